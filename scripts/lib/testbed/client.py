@@ -3,7 +3,7 @@
 import http.client
 import json
 import ssl
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from .ports import LOOPBACK
@@ -23,6 +23,12 @@ class Answer:
     body: bytes
     revision: int | None
     """The revision in the ETag, if there is one."""
+    headers: dict[str, str] = field(default_factory=dict, compare=False)
+    """Names are in lower case."""
+
+    @property
+    def text(self) -> str:
+        return self.body.decode(errors="replace")
 
     def json(self) -> dict:
         return json.loads(self.body)
@@ -43,6 +49,10 @@ class Access:
     authorities: Path | None = None
     """The certificates that it trusts, read again for each connection. With them it speaks TLS if the port does."""
     token: str | None = None
+    certificate: Path | None = None
+    """The file with its own certificate and key."""
+    source: str | None = None
+    """The address that it connects from."""
 
     @property
     def headers(self) -> dict[str, str]:
@@ -57,7 +67,8 @@ class Client:
         self.access = access or Access()
         self._host = host
         self._timeout = timeout
-        self._connection = http.client.HTTPConnection(host, port, timeout=timeout)
+        self._source = (self.access.source, 0) if self.access.source else None
+        self._connection = http.client.HTTPConnection(host, port, timeout, self._source)
 
     def __enter__(self) -> "Client":
         return self
@@ -87,7 +98,8 @@ class Client:
         try:
             self._connection.request(method, path, body, self.access.headers | (headers or {}))
             response = self._connection.getresponse()
-            return Answer(response.status, response.read(), _revision(response.getheader("ETag")))
+            fields = {name.lower(): value for name, value in response.getheaders()}
+            return Answer(response.status, response.read(), _revision(fields.get("etag")), fields)
         except (OSError, http.client.HTTPException) as error:
             self.close()
             raise NoAnswer(f"port {self.port}: {error!r}") from None
@@ -95,8 +107,10 @@ class Client:
     def _connect(self) -> None:
         if self.access.authorities is not None:
             context = ssl.create_default_context(cafile=self.access.authorities)
+            if self.access.certificate is not None:
+                context.load_cert_chain(self.access.certificate)
             self._connection = http.client.HTTPSConnection(
-                self._host, self.port, timeout=self._timeout, context=context
+                self._host, self.port, timeout=self._timeout, source_address=self._source, context=context
             )
             try:
                 return self._connection.connect()
@@ -104,7 +118,7 @@ class Client:
                 if error.reason != "WRONG_VERSION_NUMBER":
                     raise
             # The port answered the handshake with HTTP.
-            self._connection = http.client.HTTPConnection(self._host, self.port, timeout=self._timeout)
+            self._connection = http.client.HTTPConnection(self._host, self.port, self._timeout, self._source)
         self._connection.connect()
 
 

@@ -4,7 +4,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from .node import Node, NodeFailure, Site
 from .ports import free_ports, is_free
@@ -75,7 +75,7 @@ class Cluster:
 
     @classmethod
     def on_free_ports(
-        cls, programs: Programs, data: Path, extra: list[str] | None = None, count: int = 3, **more: object
+        cls, programs: Programs, data: Path, extra: list[str] | None = None, count: int = 3, **more: Any
     ) -> "Cluster":
         ports = free_ports(2 * count)
         return cls(programs, data, ports[:count], ports[count:], extra, **more)
@@ -98,7 +98,7 @@ class Cluster:
     @property
     def disorder(self) -> list[str]:
         """The nodes that ended otherwise than in order."""
-        ended = [node for node in self.nodes if node.process is not None and node.process.poll()]
+        ended = [node for node in self.nodes if node.was_started and node.process.poll()]
         return [f"{node.node_id} ended with {node.process.returncode}, see {node.log}" for node in ended]
 
     @property
@@ -145,7 +145,7 @@ class Cluster:
                 if node.is_expected:
                     node.check_running()
             time.sleep(POLL_SECONDS)
-        words = "\n".join(f"{node.node_id}: {node.last_words(2)}" for node in self.nodes if node.process is not None)
+        words = "\n".join(f"{node.node_id}: {node.last_words(2)}" for node in self.nodes if node.was_started)
         raise NodeFailure(f"waited {timeout:.0f} s in vain for {what}; the logs end so:\n{words}")
 
     def wait_ready(self, nodes: list[Node] | None = None, timeout: float = 30.0) -> None:

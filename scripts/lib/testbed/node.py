@@ -8,8 +8,9 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from . import children
 from .client import Access, Answer, Client, NoAnswer, NotSent
-from .ports import LOOPBACK
+from .ports import LOOPBACK, free_ports
 
 
 class NodeFailure(Exception):
@@ -32,6 +33,7 @@ class Site:
 class Node:
     node_id: str
     cluster_port: int
+    """0 for a standalone node."""
     client_port: int
     arguments: list[str]
     """The command that starts it, without --peers."""
@@ -44,9 +46,29 @@ class Node:
     """The nodes that it founds the cluster with, if it does not join one."""
     authorities: Path | None = None
     """The certificates that its clients trust."""
-    process: subprocess.Popen | None = field(default=None, repr=False)
     is_expected: bool = False
     """True since it was started, until it is killed or stopped."""
+    _process: children.Child | None = field(default=None, repr=False)
+    _log_offset: int = field(default=0, repr=False)
+
+    @classmethod
+    def standalone(cls, raftd: Path, data: Path, log: Path, *flags: str) -> "Node":
+        """A node without a cluster port, on a free client port."""
+        (port,) = free_ports(1)
+        return cls(
+            "node1", 0, port, [str(raftd), "--session-db-path", str(data), "--http-port", str(port), *flags], data, log
+        )
+
+    @property
+    def process(self) -> children.Child:
+        """The process of its last start."""
+        if self._process is None:
+            raise NodeFailure(f"{self.node_id} was never started")
+        return self._process
+
+    @property
+    def was_started(self) -> bool:
+        return self._process is not None
 
     @property
     def cluster_address(self) -> str:
@@ -59,26 +81,18 @@ class Node:
     @property
     def directory(self) -> Path:
         """The folder of its state."""
-        return self.data / f"cluster-{self.node_id}"
+        return self.data / (f"cluster-{self.node_id}" if self.cluster_port else "sessions")
 
     @property
     def is_running(self) -> bool:
-        return self.process is not None and self.process.poll() is None
+        return self.was_started and self.process.poll() is None
 
     def start(self, *more: str) -> None:
-        """Call it on the main thread: the node is killed when the thread that started it ends, so that none outlives
-        the script. The node leaves the terminal's process group, so that Ctrl-C reaches the script alone.
-        `more` are flags for this start."""
+        """`more` are flags for this start. The node is killed when the calling thread ends."""
         if self.peers and "--join" not in more:
             more = ("--peers", ",".join(self.peers), *more)
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(
-                [*self.site.launcher, "setpriv", "--pdeathsig", "KILL", "--", *self.arguments, *more],
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-                process_group=0,
-            )
+        self._log_offset = _size(self.log)
+        self._process = children.start([*self.arguments, *more], self.log, self.site.launcher)
         self.is_expected = True
 
     def send_signal(self, number: signal.Signals) -> None:
@@ -87,8 +101,7 @@ class Node:
     def kill(self) -> None:
         """kill -9, and waits until the process is gone."""
         self.is_expected = False
-        self.process.kill()
-        self.process.wait()
+        children.kill(self.process)
 
     def stop(self, timeout: float = 15.0) -> int:
         """SIGTERM; the exit status. A node that does not end in time is killed."""
@@ -111,6 +124,11 @@ class Node:
     def wipe(self) -> None:
         """Forgets all that it has stored. It must not run."""
         shutil.rmtree(self.directory, ignore_errors=True)
+
+    @property
+    def logged(self) -> str:
+        """Its log since its last start."""
+        return self.log.read_bytes()[self._log_offset :].decode(errors="replace")
 
     def last_words(self, lines: int = 5) -> str:
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:])

@@ -1,9 +1,17 @@
 """Ports on loopback."""
 
+import fcntl
+import os
 import random
 import socket
+import tempfile
+from functools import cache
 
 LOOPBACK = "127.0.0.1"
+CANDIDATES = range(10_000, 32_000)
+"""Below the ports of outgoing connections, one of which could take the port of a node while it is down."""
+
+_reserved: set[int] = set()
 
 
 def is_free(port: int) -> bool:
@@ -19,13 +27,31 @@ def is_free(port: int) -> bool:
 
 
 def free_ports(count: int) -> list[int]:
-    """Distinct free ports below the range that the kernel gives to outgoing connections, since one of those could
-    take the port of a node while it is down."""
-    candidates = random.SystemRandom().sample(range(10_000, 32_000), 1_000)
-    found = []
-    for port in candidates:
-        if is_free(port):
-            found.append(port)
-        if len(found) == count:
-            return found
-    raise SystemExit(f"fewer than {count} of 1000 tried ports are free")
+    """Free ports, which no other script gets while this one runs."""
+    return [free_base([0]) for _ in range(count)]
+
+
+def free_base(offsets: list[int]) -> int:
+    """A number that gives such a port with each of the offsets."""
+    for base in random.SystemRandom().sample(CANDIDATES, 1_000):
+        if all(base + offset in CANDIDATES and _reserve(base + offset) for offset in offsets):
+            return base
+    raise SystemExit("none of 1000 tried ports is free")
+
+
+def _reserve(port: int) -> bool:
+    if port in _reserved:
+        return False
+    try:
+        fcntl.lockf(_lock_file(), fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+    except (BlockingIOError, PermissionError):
+        return False
+    _reserved.add(port)
+    return is_free(port)
+
+
+@cache
+def _lock_file() -> int:
+    """An empty file in which a script locks the byte at the number of each of its ports."""
+    path = f"{tempfile.gettempdir()}/raftd-ports-{os.getuid()}"
+    return os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
