@@ -136,7 +136,6 @@ let package = Package(
         .testTarget(
             name: "RaftctlTests", dependencies: ["raftctl", "Transport", "TLS", "HTTP", "Reactor", "Bytes"],
             swiftSettings: tests),
-        .testTarget(name: "ProcessTests", swiftSettings: tests),
         .testTarget(name: "HouseTests", swiftSettings: tests),
 
         // What must hold for any bytes from outside, and the bytes that were found to matter.

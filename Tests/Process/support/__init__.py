@@ -1,0 +1,1 @@
+"""What the process tests need beside scripts/lib/testbed."""
