@@ -1,4 +1,4 @@
-"""The pictures of the page in the documentation."""
+"""The pictures of the page in the documentation: `scripts/prove/page pictures.py` takes them."""
 
 import threading
 from pathlib import Path
@@ -13,8 +13,8 @@ CHARTED_MILLISECONDS = 40_000
 LOSS_MILLISECONDS = 6_000
 
 
-def take(world: World) -> None:
-    """Takes them all. Charts need some time and some writes to be worth a look."""
+def test_take_pictures(world: World) -> None:
+    """Charts need some time and some writes to be worth a look."""
     _, second, third = world.cluster.nodes
     is_over = threading.Event()
     writer = threading.Thread(target=write, args=(world, is_over))

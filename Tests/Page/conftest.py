@@ -1,0 +1,42 @@
+"""The cluster and the browser that all tests share."""
+
+import os
+import shutil
+
+import pytest
+from playwright.sync_api import sync_playwright
+from testbed.cluster import Cluster
+from testbed.programs import Programs
+from world import World, fill, fill_many
+
+
+def pytest_addoption(parser):
+    parser.addoption("--keys", type=int, default=20_000, help="keys under one prefix")
+
+
+@pytest.fixture(scope="session")
+def cluster(request, tmp_path_factory):
+    with Cluster.on_free_ports(Programs.find(), tmp_path_factory.mktemp("nodes")) as cluster:
+        cluster.start()
+        fill(cluster.nodes[0])
+        if any(test.name.startswith("test_many") for test in request.session.items):
+            fill_many(cluster.nodes[0], request.config.getoption("keys"))
+        yield cluster
+
+
+@pytest.fixture(scope="session")
+def browser():
+    # Chromium's sandbox does not work for root.
+    flags = ["--no-sandbox"] if os.geteuid() == 0 else []
+    with sync_playwright() as playwright:
+        yield playwright.chromium.launch(executable_path=shutil.which("chromium"), args=flags)
+
+
+@pytest.fixture
+def world(cluster, browser):
+    """Fails the test if a page did what none may do."""
+    world = World(cluster, browser)
+    yield world
+    complaints = list(world.complaints)
+    world.close()
+    assert not complaints
