@@ -1,22 +1,20 @@
 """What the machine allows: a web server's fixed answer, one synced write, and the least that one put takes."""
 
 import os
-import socket
 import time
 from pathlib import Path
 
 from floor import EchoProcess, SyncingProcesses
+from testbed import children
 from testbed.figures import median
-from testbed.node import NodeFailure
+from testbed.nginx import start_nginx
 from testbed.ports import LOOPBACK, free_ports
 
 from .load import VALUE, Shape
-from .processes import find, start, stop
 
 SAMPLES = 200
-START_SECONDS = 10.0
 CONFIGURATION = """
-daemon off; master_process off; pid {folder}/nginx.pid; error_log stderr error;
+error_log stderr error;
 events {{ worker_connections 4096; }}
 http {{
     access_log off; keepalive_requests 1000000000;
@@ -41,18 +39,12 @@ class Nginx:
         self._file.write_text(CONFIGURATION.format(folder=folder, address=address, answer=VALUE.decode()))
 
     def __enter__(self) -> "Nginx":
-        command = [find("nginx"), "-p", self._folder, "-c", self._file, "-e", "stderr"]
-        self._process = start(command, self._folder / "nginx.log")
+        self._process = start_nginx(self._file, self._port)
         self.pids = [self._process.pid]
-        deadline = time.monotonic() + START_SECONDS
-        while not self._listens():
-            if self._process.poll() is not None or time.monotonic() > deadline:
-                raise NodeFailure(f"nginx does not start: {(self._folder / 'nginx.log').read_text()}")
-            time.sleep(0.01)
         return self
 
     def __exit__(self, *_: object) -> None:
-        stop([self._process])
+        children.stop(self._process)
 
     def shapes(self, operation: str, in_flight: int) -> list[Shape]:
         return [Shape(in_flight)]
@@ -62,10 +54,6 @@ class Nginx:
 
     def revision(self) -> int:
         return 0
-
-    def _listens(self) -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex((LOOPBACK, self._port)) == 0
 
 
 def sync_ms(folder: Path) -> float:

@@ -17,7 +17,7 @@ def require_programs() -> None:
 
 
 def find(program: str) -> str:
-    return shutil.which(program, path=PATH)
+    return shutil.which(program, path=PATH) or program
 
 
 def version(program: str, *arguments: str) -> str:
@@ -25,30 +25,6 @@ def version(program: str, *arguments: str) -> str:
     done = subprocess.run([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     words = done.stdout.replace("/", " ").split()
     return next(word for word in words if word[0].isdigit() and "." in word)
-
-
-def start(command: list[str | Path], log: Path) -> subprocess.Popen:
-    """A process that ends with this one, if not before."""
-    with open(log, "ab") as output:
-        return subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", "--", *command],
-            stdin=subprocess.DEVNULL,
-            stdout=output,
-            stderr=output,
-            process_group=0,
-        )
-
-
-def stop(processes: list[subprocess.Popen]) -> None:
-    """SIGTERM to all at once; what has not ended after 15 seconds is killed."""
-    for process in processes:
-        process.terminate()
-    for process in processes:
-        try:
-            process.wait(15)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            process.wait()
 
 
 def processor_seconds(pids: list[int]) -> float:

@@ -1,10 +1,10 @@
 """The two systems: three nodes each, on a fresh directory, with their default settings."""
 
 import json
-import subprocess
 import time
 from pathlib import Path
 
+from testbed import children
 from testbed.client import Client, NoAnswer, NotSent
 from testbed.cluster import Cluster
 from testbed.node import NodeFailure
@@ -12,7 +12,7 @@ from testbed.ports import LOOPBACK, free_ports
 from testbed.programs import Programs
 
 from .load import KEY, VALUE, Shape
-from .processes import find, start, stop
+from .processes import find
 
 OPERATIONS = ["put", "linearizable read", "stale read"]
 START_SECONDS = 30.0
@@ -67,7 +67,7 @@ class Etcd:
         self._body = folder / "body"
         ports = free_ports(6)
         self._client_ports, self._peer_ports = ports[:3], ports[3:]
-        self._processes: list[subprocess.Popen] = []
+        self._processes: list[children.Child] = []
 
     def __enter__(self) -> "Etcd":
         members = [f"node{number}=http://{LOOPBACK}:{port}" for number, port in enumerate(self._peer_ports, 1)]
@@ -85,13 +85,13 @@ class Etcd:
                 "--logger=zap",
                 "--log-level=error",
             ]
-            self._processes.append(start(command, self._folder / f"{name}.log"))
+            self._processes.append(children.start(command, self._folder / f"{name}.log"))
         self.pids = [process.pid for process in self._processes]
         self._leader_port = self._wait_leader()
         return self
 
     def __exit__(self, *_: object) -> None:
-        stop(self._processes)
+        children.stop(*self._processes)
 
     def shapes(self, operation: str, in_flight: int) -> list[Shape]:
         """Up to 4 connections with one stream, then 4, 16 and 20 connections that share the requests evenly."""

@@ -1,30 +1,19 @@
 """The nginx of deploy/nginx.conf before the nodes of a test."""
 
-import os
 import re
-import shutil
-import socket
-import subprocess
-import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from testbed.node import Node, NodeFailure
+from testbed import children
+from testbed.nginx import start_nginx
+from testbed.node import Node
 from testbed.ports import LOOPBACK, free_ports
 from testbed.programs import REPOSITORY
 
 CONFIGURATION = REPOSITORY / "deploy" / "nginx.conf"
-START_SECONDS = 10.0
 LINE = re.compile(
     r'"(?P<method>\S+) \S+" (?P<status>\d+) nodes="(?P<nodes>[^"]*)" statuses="[^"]*" sent="(?P<sent>[^"]*)"'
 )
-
-
-def require_nginx() -> str:
-    found = shutil.which("nginx", path=f"{os.environ.get('PATH', os.defpath)}:/usr/sbin")
-    if found is None:
-        raise SystemExit("proxy: nginx is not installed: apt-get install nginx-light")
-    return found
 
 
 @dataclass(frozen=True)
@@ -49,50 +38,20 @@ class Nginx:
     def __init__(self, folder: Path, nodes: list[Node]):
         self.folder = folder / "nginx"
         self.port = free_ports(1)[0]
-        self._program = require_nginx()
         (self.folder / "temporary").mkdir(parents=True)
         self._file = self.folder / "nginx.conf"
         self._file.write_text(self._configuration(nodes))
-        self._process: subprocess.Popen | None = None
 
     @property
     def url(self) -> str:
         return f"http://{LOOPBACK}:{self.port}/mcp"
 
     def __enter__(self) -> "Nginx":
-        main = f"daemon off; master_process off; pid {self.folder}/nginx.pid;"
-        with open(self.folder / "stderr.log", "ab") as log:
-            self._process = subprocess.Popen(
-                [
-                    "setpriv",
-                    "--pdeathsig",
-                    "KILL",
-                    "--",
-                    self._program,
-                    "-p",
-                    self.folder,
-                    "-c",
-                    self._file,
-                    "-e",
-                    "stderr",
-                    "-g",
-                    main,
-                ],
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-                process_group=0,
-            )
-        deadline = time.monotonic() + START_SECONDS
-        while not self._listens():
-            if self._process.poll() is not None or time.monotonic() > deadline:
-                raise NodeFailure(f"nginx does not start: {(self.folder / 'stderr.log').read_text()}")
-            time.sleep(0.01)
+        self._process = start_nginx(self._file, self.port)
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._process.terminate()
-        self._process.wait()
+        children.stop(self._process)
 
     def passages(self) -> list[Passage]:
         found = []
@@ -105,10 +64,6 @@ class Nginx:
                     )
                 )
         return found
-
-    def _listens(self) -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex((LOOPBACK, self.port)) == 0
 
     def _configuration(self, nodes: list[Node]) -> str:
         """The file as it is shipped, but for addresses and for where files lie."""

@@ -7,6 +7,8 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
+from testbed import children
+
 TIMEOUT_SECONDS = 900.0
 
 
@@ -27,7 +29,7 @@ class Judge:
         self._verdicts = Verdicts()
         self._lock = threading.Lock()
         self._waiting: queue.Queue[Path | None] = queue.Queue()
-        self._process: subprocess.Popen | None = None
+        self._process: children.Child | None = None
         self._is_over = False
         self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
@@ -55,28 +57,18 @@ class Judge:
         while (history := self._waiting.get()) is not None and not self._is_over:
             began = time.monotonic()
             # The process dies with this thread, and this thread with the script.
-            command = [
-                "setpriv",
-                "--pdeathsig=KILL",
-                "--",
-                "nice",
-                "-n",
-                "19",
-                self.simulator,
-                "check-history",
-                history,
-            ]
-            self._process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            command = ["nice", "-n", "19", str(self.simulator), "check-history", str(history)]
+            self._process = children.start(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
             try:
                 said, _ = self._process.communicate(timeout=TIMEOUT_SECONDS)
             except subprocess.TimeoutExpired:
                 self._process.kill()
                 said, _ = self._process.communicate()
-                said += f"no verdict within {TIMEOUT_SECONDS:.0f} s"
+                said += f"no verdict within {TIMEOUT_SECONDS:.0f} s".encode()
             if self._process.returncode == 0:
                 self._count(time.monotonic() - began)
             elif not self._is_over:
-                self.violations.append(f"{history}: {said.strip()[-2000:] or self._process.returncode}")
+                self.violations.append(f"{history}: {said.decode().strip()[-2000:] or self._process.returncode}")
 
     def _count(self, seconds: float) -> None:
         with self._lock:

@@ -1,13 +1,12 @@
 """The links between the nodes: the sum of the faults under way."""
 
-import json
-import subprocess
-import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from testbed.cluster import Cluster
-from testbed.node import NodeFailure
+
+from .helper import Helper
+from .network import Network
 
 Pair = tuple[str, str]
 
@@ -33,7 +32,7 @@ class LinkFault:
 class Links:
     """Drives the proxy and the network."""
 
-    def __init__(self, cluster: Cluster, network, log: Path):
+    def __init__(self, cluster: Cluster, network: Network, log: Path):
         self.network = network
         self.faults: dict[int, LinkFault] = {}
         self.down: set[str] = set()
@@ -46,24 +45,14 @@ class Links:
             }
             for node in cluster.nodes
         }
-        program = Path(__file__).with_name("proxy.py")
-        with open(log, "ab") as output:
-            self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", "--", sys.executable, "-B", str(program), json.dumps(sites)],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=output,
-                text=True,
-                process_group=0,
-            )
-        self._hear("ready")
+        self._proxy = Helper("proxy.py", sites, log)
+        self._proxy.hear()
 
     def __enter__(self) -> "Links":
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.process.kill()
-        self.process.wait()
+        self._proxy.kill()
 
     def put(self, number: int, fault: LinkFault) -> None:
         self.faults[number] = fault
@@ -102,7 +91,7 @@ class Links:
             for pair in sorted(held | delays.keys())
         ]
         refused = self.down.union(*(fault.refused for fault in faults))
-        self._say({"links": links, "refused": sorted(refused), "reset": reset or []})
+        self._proxy.ask({"links": links, "refused": sorted(refused), "reset": reset or []})
         if self.network.has_cables:
             self.network.set(
                 set().union(*(fault.swallowed for fault in faults)), set().union(*(fault.unplugged for fault in faults))
@@ -114,15 +103,3 @@ class Links:
             if {(one, other), (other, one)} & fault.cuts() or {one, other} & (fault.unplugged | fault.refused):
                 return False
         return True
-
-    def _say(self, order: dict) -> None:
-        try:
-            self.process.stdin.write(json.dumps(order) + "\n")
-            self.process.stdin.flush()
-        except OSError as error:
-            raise NodeFailure(f"the proxy is gone: {error}") from None
-        self._hear("done")
-
-    def _hear(self, word: str) -> None:
-        if self.process.stdout.readline().strip() != word:
-            raise NodeFailure("the proxy ended; see proxy.log")

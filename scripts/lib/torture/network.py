@@ -4,6 +4,7 @@ import os
 import subprocess
 import sys
 
+from testbed import children
 from testbed.node import Site
 from testbed.ports import LOOPBACK
 
@@ -79,7 +80,7 @@ class SecludedNetwork:
 
     def __init__(self, ids: list[str]):
         self.ids = ids
-        self.holders: dict[str, subprocess.Popen] = {}
+        self.holders: dict[str, children.Child] = {}
         self.swallowed: set[tuple[str, str]] = set()
         self.unplugged: set[str] = set()
 
@@ -94,12 +95,9 @@ class SecludedNetwork:
         return self
 
     def _lay_cable(self, number: int, node_id: str) -> None:
-        holder = subprocess.Popen(
-            ["unshare", "--net", "setpriv", "--pdeathsig", "KILL", "--", "sh", "-c", "echo; exec sleep infinity"],
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            process_group=0,
-        )
+        command = ["sh", "-c", "echo; exec sleep infinity"]
+        holder = children.start(command, launcher=["unshare", "--net"], stdout=subprocess.PIPE)
+        assert holder.stdout
         self.holders[node_id] = holder
         # Now it is in its namespace.
         holder.stdout.readline()
@@ -110,9 +108,7 @@ class SecludedNetwork:
         self._inside(node_id, "link", "set", "eth0", "up")
 
     def __exit__(self, *_: object) -> None:
-        for holder in self.holders.values():
-            holder.kill()
-            holder.wait()
+        children.kill(*self.holders.values())
 
     def _number(self, node_id: str) -> int:
         return self.ids.index(node_id) + 1
@@ -152,7 +148,10 @@ class SecludedNetwork:
         self.swallowed, self.unplugged = set(swallowed), set(unplugged)
 
 
-def network(ids: list[str], has_namespaces: bool, ports: list[int]) -> LoopbackNetwork | SecludedNetwork:
+Network = LoopbackNetwork | SecludedNetwork
+
+
+def network(ids: list[str], has_namespaces: bool, ports: list[int]) -> Network:
     """`ports`: on loopback, where the proxy stands in for the nodes; members know each other by them, so they must
     stay."""
     return SecludedNetwork(ids) if has_namespaces else LoopbackNetwork(ids, ports)

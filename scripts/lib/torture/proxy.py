@@ -237,12 +237,12 @@ class Proxy:
 async def main() -> None:
     proxy = Proxy(json.loads(sys.argv[1]))
     await proxy.listen([])
-    print("ready", flush=True)
+    print(json.dumps({"ready": True}), flush=True)
     orders = asyncio.StreamReader(limit=1 << 20)
     await proxy.loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(orders), sys.stdin)
     while line := await orders.readline():
         await proxy.obey(json.loads(line))
-        print("done", flush=True)
+        print(json.dumps({"done": True}), flush=True)
 
 
 if __name__ == "__main__":
