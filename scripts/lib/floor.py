@@ -79,7 +79,7 @@ class _Child:
 class EchoProcess:
     """A child that answers each message with its like."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         listener = socket.create_server((LOOPBACK, 0))
         self._pid = os.fork()
         if self._pid == 0:

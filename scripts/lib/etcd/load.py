@@ -38,6 +38,10 @@ class Server(Protocol):
     operations: list[str]
     pids: list[int]
 
+    def __enter__(self) -> "Server": ...
+
+    def __exit__(self, *_: object) -> None: ...
+
     def shapes(self, operation: str, in_flight: int) -> list[Shape]:
         """The ways in which it gets so many requests at once."""
 
@@ -119,7 +123,7 @@ def _doubt(operation: str, requests: int, answered: int, growth: int, output: st
     # It may grow by more: the last puts are done, though nobody waited for their answers.
     if operation == "put" and growth < answered:
         return f"{answered} puts were acknowledged, but the revision grew by {growth}"
-    received = int(re.search(r"\((\d+)\) data", output)[1])
+    received = int(re.findall(r"\((\d+)\) data", output)[0])
     if operation != "put" and received < answered * len(VALUE):
         return f"{answered} reads brought only {received} bytes"
     return None

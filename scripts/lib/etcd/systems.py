@@ -53,7 +53,7 @@ class Raftd:
         return ["--h1", f"{url}?consistency=stale" if operation == "stale read" else url]
 
     def revision(self) -> int:
-        return self._leader.ask(f"/v1/kv/{KEY}", timeout=10).revision
+        return self._leader.get(f"/v1/kv/{KEY}").revision or 0
 
 
 class Etcd:
@@ -106,7 +106,10 @@ class Etcd:
         return ["--header=content-type: application/grpc", "--header=te: trailers", f"--data={self._body}", url]
 
     def revision(self) -> int:
-        return int(self._status(self._leader_port)["header"]["revision"])
+        status = self._status(self._leader_port)
+        if status is None:
+            raise NodeFailure("the leader of etcd does not answer")
+        return int(status["header"]["revision"])
 
     def _wait_leader(self) -> int:
         """The client port of the node that leads."""

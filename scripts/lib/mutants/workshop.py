@@ -59,8 +59,8 @@ class Workshop:
         wanted = {}
         with tarfile.open(fileobj=io.BytesIO(git("archive", commit, "Package.swift", "Sources", "Tests"))) as archive:
             for member in archive:
-                if member.isfile():
-                    wanted[member.name] = archive.extractfile(member).read()
+                if member.isfile() and (file := archive.extractfile(member)):
+                    wanted[member.name] = file.read()
         wanted["Package.swift"] += (MANIFEST_TAIL % names).encode()
         for path in self.tree.rglob("*"):
             if path.is_file() and str(path.relative_to(self.tree)) not in wanted:

@@ -20,7 +20,7 @@ class Promise:
         """The objection to finding this; None when it is the acknowledged value or, above it, an unknown one."""
         if value == self.value and (revision or 0) == self.revision:
             return None
-        if value in self.unknown and revision > self.revision:
+        if value in self.unknown and (revision or 0) > self.revision:
             return None
         return (
             f"found {value!r} at revision {revision}, acknowledged {self.value!r} at {self.revision}, unknown "

@@ -85,7 +85,7 @@ class LoadClient:
             self.refused += 1
             self.refusals[answer.code] += 1
             return self.fail(answer.code)
-        if answer.status not in (200, 201):
+        if answer.status not in (200, 201) or answer.revision is None:
             self.violations.append(f"PUT {key}: {answer.status} {answer.body!r}")
             return False
         if answer.revision <= promise.revision:
@@ -111,7 +111,7 @@ class LoadClient:
             self.violations.append(f"GET {key}: {answer.status} {answer.body!r}")
         elif violation := promise.violation(value, answer.revision):
             self.violations.append(f"GET {key} on port {self.connection.port}: {violation}")
-        elif value in promise.unknown:
+        elif value in promise.unknown and answer.revision is not None:
             promise.unknown.remove(value)
             promise.acknowledge(value, answer.revision)
         self.reads += 1

@@ -3,13 +3,17 @@
 import asyncio
 import random
 import time
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from typing import TypeVar
 
 from mcp import Client
 from mcp.shared.exceptions import MCPError
+from mcp.types import TextContent, TextResourceContents
 
 from .wire import Wire, kind_of
 
+T = TypeVar("T")
 GIVE_UP_SECONDS = 60.0
 UNKNOWN = "unknown outcome"
 
@@ -75,7 +79,9 @@ class Caller:
             result = await self.client.call_tool(name, arguments)
             if not result.is_error:
                 return result.structured_content
-            text = result.content[0].text
+            content = result.content[0]
+            assert isinstance(content, TextContent)
+            text = content.text
             if not text.startswith("It is not known"):
                 raise Broken(f"{name} was refused: {text}")
             return None
@@ -84,7 +90,9 @@ class Caller:
 
     async def read(self, uri: str) -> str:
         async def attempt() -> str:
-            return (await self.client.read_resource(uri)).contents[0].text
+            content = (await self.client.read_resource(uri)).contents[0]
+            assert isinstance(content, TextResourceContents)
+            return content.text
 
         return await self._insist("read", attempt)
 
@@ -95,7 +103,7 @@ class Caller:
 
         await self._insist("subscribe", attempt)
 
-    async def _insist(self, what: str, attempt):
+    async def _insist(self, what: str, attempt: Callable[[], Awaitable[T | None]]) -> T:
         began = time.monotonic()
         while True:
             tried = time.monotonic()

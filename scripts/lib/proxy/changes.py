@@ -2,14 +2,16 @@
 stream."""
 
 import asyncio
+import math
 import random
 import re
 import time
 from dataclasses import dataclass, field
 
 from mcp import Client
-from mcp.client.subscriptions import SubscriptionLost
+from mcp.client.subscriptions import ResourceUpdated, SubscriptionLost
 from mcp.shared.exceptions import MCPError
+from mcp.types import ResourceUpdatedNotification
 
 from .caller import Caller, Failure, Tally
 from .wire import Wire, connect, is_modern, kind_of
@@ -85,7 +87,7 @@ class Stream:
     """Acknowledged."""
     caught_up: float | None = None
     """Everything was read after it began."""
-    ended: float | None = None
+    ended: float = math.inf
     how: str = ""
 
 
@@ -114,7 +116,7 @@ class Listener:
         told: asyncio.Queue[str] = asyncio.Queue()
 
         async def take(message: object) -> None:
-            if getattr(message, "method", None) == "notifications/resources/updated":
+            if isinstance(message, ResourceUpdatedNotification):
                 told.put_nowait(message.params.uri)
 
         try:
@@ -147,6 +149,7 @@ class Listener:
                     try:
                         await self._read_all(caller, stream)
                         async for event in events:
+                            assert isinstance(event, ResourceUpdated)
                             await self._read(caller, event.uri)
                         stream.how = ENDED_PROPERLY
                     except SubscriptionLost as lost:

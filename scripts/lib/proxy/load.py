@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import threading
+from collections.abc import Awaitable
 
 from .agents import Agent
 from .caller import Broken, Tally
@@ -89,7 +90,7 @@ class Load:
         await asyncio.wait([waiting, task], return_when=asyncio.FIRST_COMPLETED)
         waiting.cancel()
 
-    async def _guard(self, who: str, work) -> None:
+    async def _guard(self, who: str, work: Awaitable[None]) -> None:
         """Nothing ends unseen."""
         try:
             await work

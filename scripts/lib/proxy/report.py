@@ -1,7 +1,6 @@
 """The report in tables."""
 
 from collections import Counter
-from itertools import pairwise
 
 from testbed.figures import median, percentile, table
 
@@ -10,7 +9,7 @@ from .changes import ENDED_PROPERLY, Stream
 from .faults import Fault
 from .load import Load
 from .nginx import Passage
-from .verdict import LOST_WITH_A_NODE, WITHOUT_A_LEADER, given_up, misses
+from .verdict import LOST_WITH_A_NODE, WITHOUT_A_LEADER, given_up, misses, with_next
 
 
 def report(load: Load, faults: list[Fault], passages: list[Passage]) -> str:
@@ -115,11 +114,11 @@ def _streams(load: Load, faults: list[Fault]) -> str:
         ]
     ]
     missed = misses(load, faults)
-    notes = Counter()
+    notes: Counter[str] = Counter()
     for fault in faults:
         ended: list[tuple[Stream, Stream | None]] = []
         for listener in load.listeners:
-            for stream, following in pairwise([*listener.streams, None]):
+            for stream, following in with_next(listener.streams):
                 if stream.how and stream.node == fault.address and fault.overlaps(stream.ended, stream.ended):
                     ended.append((stream, following))
         back = [following.caught_up - fault.began for _, following in ended if following and following.caught_up]

@@ -1,10 +1,12 @@
 """The comparison of what clients saw with what they were promised."""
 
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import pairwise
+from typing import TypeVar
 
 from testbed.cluster import Cluster
+from testbed.node import Node
 
 from .agents import READ_LIMIT, Agent
 from .caller import UNKNOWN, Failure
@@ -18,6 +20,8 @@ LOST_WITH_A_NODE = ("HTTP 502", "HTTP 504", "connection broken")
 # Of a node that for the moment has no leader, or does not know what became of a write.
 # Before 2026-07-28 it may say so with the status 200.
 WITHOUT_A_LEADER = ("HTTP 503 unavailable", "HTTP 200 unavailable", UNKNOWN)
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -93,6 +97,10 @@ def lost_streams(listeners: list[Listener], faults: list[Fault]) -> list[str]:
     ]
 
 
+def with_next(items: list[T]) -> Iterator[tuple[T, T | None]]:
+    return zip(items, [*items[1:], None], strict=False)
+
+
 def misses(load: Load, faults: list[Fault]) -> list[Miss]:
     """A listener reads when it is told of a change, or begins a stream. So a write was missed when it had not read it
     before the next write of the same resource began, whose notification would hide the loss."""
@@ -105,7 +113,7 @@ def misses(load: Load, faults: list[Fault]) -> list[Miss]:
             if ready is None:
                 continue
             position = 0
-            for write, following in pairwise([*writes, None]):
+            for write, following in with_next(writes):
                 while position < len(sights) and sights[position].number < write.number:
                     position += 1
                 seen = sights[position].when if position < len(sights) else float("inf")
@@ -116,7 +124,7 @@ def misses(load: Load, faults: list[Fault]) -> list[Miss]:
     return found
 
 
-def wrong_log(node, agent: Agent) -> list[str]:
+def wrong_log(node: Node, agent: Agent) -> list[str]:
     """Every node must hold exactly what was acknowledged, each once, in order."""
     answer = node.ask(f"/v1/sessions/{agent.name}/entries?fields=index,code&limit={READ_LIMIT}", timeout=10)
     if answer is None or answer.status not in (200, 404):
@@ -135,7 +143,7 @@ def given_up(listener: Listener, faults: list[Fault]) -> Fault | None:
         return None
     broken = 0
     streams = listener.wire.streams
-    for (began, node), following in pairwise([*streams, None]):
+    for (began, node), following in with_next(streams):
         ended = following[0] if following else float("inf")
         fault = next((fault for fault in faults if fault.address == node and began <= fault.began < ended), None)
         if fault:

@@ -1,11 +1,12 @@
 """One SDK client on a connection of its own to nginx, and what HTTP said beneath it."""
 
 import time
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
 
 from mcp import Client
+from mcp.client.session import MessageHandlerFnT
 from mcp.client.streamable_http import streamable_http_client
 from mcp.shared._httpx_utils import create_mcp_http_client
 from mcp.shared.exceptions import MCPError
@@ -48,7 +49,7 @@ class Wire:
 
 @asynccontextmanager
 async def connect(
-    url: str, mode: str, wire: Wire, message_handler: Callable[[Any], Any] | None = None
+    url: str, mode: str, wire: Wire, message_handler: MessageHandlerFnT | None = None
 ) -> AsyncIterator[Client]:
     async with wire.http:
         transport = streamable_http_client(url, http_client=wire.http)

@@ -26,7 +26,7 @@ class Simulator:
     def run(self, seed: int, runs: int, skip: str = "") -> dict[str, dict[str, int]] | Failure:
         """Runs consecutive seeds. Returns what they add up to, or the first one that fails."""
         options = f"--seed {seed} --runs {runs} --nodes {self.nodes} --faults --json"
-        command = [self.program, "run", *options.split()]
+        command = [str(self.program), "run", *options.split()]
         if skip:
             command += ["--skip", skip]
         try:
@@ -45,7 +45,7 @@ class Simulator:
 
     def plan(self, seed: int) -> dict[int, str]:
         """The faults of a seed, by number."""
-        command = [self.program, "plan", "--seed", str(seed), "--nodes", self.nodes]
+        command = [str(self.program), "plan", "--seed", str(seed), "--nodes", self.nodes]
         lines = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
         return {int(line.split(".", 1)[0]): line for line in lines}
 

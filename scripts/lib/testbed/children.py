@@ -4,7 +4,7 @@ import subprocess
 from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 Child = subprocess.Popen[bytes]
 STOP_SECONDS = 15.0
@@ -19,7 +19,8 @@ def start(
     with ExitStack() as stack:
         output = stack.enter_context(open(log, "ab")) if log else None
         options = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output} | options
-        return subprocess.Popen([*launcher, "setpriv", "--pdeathsig=KILL", "--", *command], process_group=0, **options)
+        words: list[str | Path] = [*launcher, "setpriv", "--pdeathsig=KILL", "--", *command]
+        return cast(Child, subprocess.Popen(words, process_group=0, **options))
 
 
 def stop(*children: Child) -> None:

@@ -150,15 +150,18 @@ class Cluster:
 
     def wait_ready(self, nodes: list[Node] | None = None, timeout: float = 30.0) -> None:
         for node in nodes or self.nodes:
-            self.wait_for(f"{node.node_id} to be ready", lambda node=node: node.is_ready, timeout)
+            self._wait_ready(node, timeout)
+
+    def _wait_ready(self, node: Node, timeout: float) -> None:
+        self.wait_for(f"{node.node_id} to be ready", lambda: node.is_ready, timeout)
 
     def wait_leader(self, nodes: list[Node] | None = None, timeout: float = 30.0) -> Node:
         """The leader that all running nodes, or these, agree on."""
         return self.wait_for("one leader", lambda: self._leader(nodes or self.running), timeout)
 
     def _leader(self, nodes: list[Node]) -> Node | None:
-        statuses = [node.status() for node in nodes]
-        if not statuses or None in statuses or len({(status["leader_id"], status["term"]) for status in statuses}) > 1:
+        statuses = [status for node in nodes if (status := node.status())]
+        if len(statuses) < len(nodes) or len({(status["leader_id"], status["term"]) for status in statuses}) != 1:
             return None
         return next((node for node in self.nodes if node.node_id == statuses[0]["leader_id"] and node.is_running), None)
 
@@ -168,13 +171,13 @@ class Cluster:
         return self.wait_for("all nodes to hold the same", lambda: self._common_index(nodes or self.nodes), timeout)
 
     def _common_index(self, nodes: list[Node]) -> int | None:
-        statuses = [node.status() for node in nodes]
-        if None in statuses:
+        statuses = [status for node in nodes if (status := node.status())]
+        if len(statuses) < len(nodes):
             return None
         indexes = {status[name] for status in statuses for name in ("commit_index", "last_applied", "log_length")}
         return indexes.pop() if len(indexes) == 1 else None
 
     def status_table(self) -> str:
-        command = [self.programs.raftctl, "status", "--endpoints", self.endpoints]
+        command = [str(self.programs.raftctl), "status", "--endpoints", self.endpoints]
         # Its exit status tells whether the cluster is well.
         return subprocess.run(command, check=False, stdout=subprocess.PIPE, text=True).stdout.rstrip()

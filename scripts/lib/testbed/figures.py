@@ -1,15 +1,16 @@
 """Numbers as people read them."""
 
 import math
+from collections.abc import Sequence
 
 
-def percentile(values: list[float], fraction: float) -> float:
+def percentile(values: Sequence[float], fraction: float) -> float:
     """The smallest value that at least `fraction` of all do not exceed."""
     ordered = sorted(values)
     return ordered[max(0, math.ceil(fraction * len(ordered)) - 1)]
 
 
-def median(values: list[float]) -> float:
+def median(values: Sequence[float]) -> float:
     return percentile(values, 0.5)
 
 

@@ -20,8 +20,6 @@ class LoopClient:
     def __init__(self, port: int, host: str = LOOPBACK):
         self.host = host
         self.port = port
-        self._reader: asyncio.StreamReader | None = None
-        self._writer: asyncio.StreamWriter | None = None
 
     async def __aenter__(self) -> "LoopClient":
         await self.open()

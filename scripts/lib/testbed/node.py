@@ -161,6 +161,13 @@ class Node:
         except (NotSent, NoAnswer):
             return None
 
+    def get(self, path: str, timeout: float = 10.0) -> Answer:
+        """As `ask`, of a node that must answer. Raises NodeFailure."""
+        answer = self.ask(path, timeout)
+        if answer is None:
+            raise NodeFailure(f"{self.node_id} does not answer GET {path}")
+        return answer
+
     def administer(self, path: str, document: dict, timeout: float = 15.0) -> Answer:
         """POSTs to the cluster port. Raises NotSent or NoAnswer."""
         with self.client(self.cluster_port, timeout) as client:

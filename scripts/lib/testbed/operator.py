@@ -17,7 +17,7 @@ class Operator:
 
     def run(self, *arguments: object) -> str:
         """What the command prints. Raises NodeFailure."""
-        command = [self.raftctl, *map(str, arguments)]
+        command = [str(self.raftctl), *map(str, arguments)]
         variables = os.environ | {"RAFTCTL_CA": str(self.authorities), "RAFTCTL_TOKEN_FILE": str(self.token)}
         done = subprocess.run(command, env=variables, capture_output=True, text=True)
         if done.returncode != 0:

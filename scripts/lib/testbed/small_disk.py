@@ -5,6 +5,7 @@ import os
 import subprocess
 import threading
 from pathlib import Path
+from typing import BinaryIO
 
 FILLER = "filler"
 
@@ -69,7 +70,7 @@ class SmallDisk:
             for size in (1 << 20, 1 << 12, 1):
                 self._append(filler, bytes(size))
 
-    def _allocate(self, filler) -> None:
+    def _allocate(self, filler: BinaryIO) -> None:
         """Most of it, without writing it."""
         size = self.free_bytes - (4 << 20)
         if size > 0:
@@ -79,7 +80,7 @@ class SmallDisk:
                 if error.errno != errno.ENOSPC:
                     raise
 
-    def _append(self, filler, zeros: bytes) -> None:
+    def _append(self, filler: BinaryIO, zeros: bytes) -> None:
         while True:
             try:
                 if filler.write(zeros) < len(zeros):

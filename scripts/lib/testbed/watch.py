@@ -63,7 +63,7 @@ class Watch:
 
     def events(self) -> Iterator[Event]:
         """Puts and deletes; `last_id` follows, and progress moves it on. Raises WatchEnded."""
-        name, event_id, data = "", None, ""
+        name, event_id, data = "", "", ""
         while True:
             line = self._line()
             field, _, value = line.partition(":")
@@ -80,7 +80,7 @@ class Watch:
                 self.last_id = event_id or self.last_id
                 if name in ("put", "delete"):
                     yield _event(event_id, name, json.loads(data))
-                name, event_id, data = "", None, ""
+                name, event_id, data = "", "", ""
 
     def _line(self) -> str:
         try:

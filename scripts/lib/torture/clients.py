@@ -123,6 +123,7 @@ class TortureClient:
             self.not_sent += 1
             await line.pause()
             return None
+        assert line.connection is not None
         headers = dict(request.headers or {})
         if key is not None:
             headers["Idempotency-Key"] = f'"{key}"'

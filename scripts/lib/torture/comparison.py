@@ -29,7 +29,7 @@ def compare_hashes(statuses: list[dict | None]) -> tuple[int, str] | None:
     if None in statuses:
         return None
     hashes: dict[int, dict[str, str]] = {}
-    for status in statuses:
+    for status in filter(None, statuses):
         found = status["replica_hash"]
         if found["mismatch"] or found["convicted"]:
             raise NodeFailure(f"{status['node_id']} knows of states that differ: {found}")

@@ -10,7 +10,7 @@ from testbed.terms import doubled_terms
 from .availability import Availability
 from .clients_process import ClientsProcess
 from .comparison import compare_contents, compare_hashes
-from .faults import Faults
+from .faults import End, Faults
 from .links import Links
 from .machines import Machines
 from .roster import IN, Roster
@@ -51,7 +51,9 @@ class Epoch:
         self.clients.begin(self.number)
         began = time.monotonic()
         order = count()
-        events = [(began + fault.at, next(order), fault, None) for fault in self.schedule]
+        events: list[tuple[float, int, Fault, End]] = [
+            (began + fault.at, next(order), fault, None) for fault in self.schedule
+        ]
         heapq.heapify(events)
         while events and events[0][0] < began + EPOCH_SECONDS:
             self.wait_until(events[0][0])

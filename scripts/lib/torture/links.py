@@ -6,7 +6,7 @@ from pathlib import Path
 from testbed.cluster import Cluster
 
 from .helper import Helper
-from .network import Network
+from .network import Network, SecludedNetwork
 
 Pair = tuple[str, str]
 
@@ -92,7 +92,7 @@ class Links:
         ]
         refused = self.down.union(*(fault.refused for fault in faults))
         self._proxy.ask({"links": links, "refused": sorted(refused), "reset": reset or []})
-        if self.network.has_cables:
+        if isinstance(self.network, SecludedNetwork):
             self.network.set(
                 set().union(*(fault.swallowed for fault in faults)), set().union(*(fault.unplugged for fault in faults))
             )

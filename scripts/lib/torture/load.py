@@ -11,6 +11,7 @@ from collections.abc import Coroutine, Iterable
 from dataclasses import dataclass
 from itertools import pairwise, repeat
 from pathlib import Path
+from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
@@ -78,6 +79,7 @@ class TortureLoad:
     async def finish(self) -> dict:
         """Everybody ends what is under way; the watchers see the last change."""
         epoch, self.epoch = self.epoch, None
+        assert epoch is not None
         epoch.is_over.set()
         asked = await asyncio.gather(*epoch.tasks)
         sessions = sorted(set().union(*(one.sessions for one in asked)))
@@ -143,7 +145,7 @@ async def serve(load: TortureLoad) -> None:
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(orders), sys.stdin)
     failure = asyncio.create_task(load.failed())
 
-    async def unless_failed(work: Coroutine) -> object:
+    async def unless_failed(work: Coroutine) -> Any:
         task = asyncio.ensure_future(work)
         await asyncio.wait([task, failure], return_when=asyncio.FIRST_COMPLETED)
         if failure.done():

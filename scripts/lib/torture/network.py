@@ -47,8 +47,6 @@ def has_disks() -> bool:
 class LoopbackNetwork:
     """All that can be cut is what goes through the proxy."""
 
-    has_cables = False
-
     def __init__(self, ids: list[str], ports: list[int]):
         self.proxy_ports = dict(zip(ids, ports, strict=True))
 
@@ -76,7 +74,6 @@ class SecludedNetwork:
     it. So a route in a namespace that swallows all that goes there keeps one node from saying anything to one other."""
 
     PORT = 7001
-    has_cables = True
 
     def __init__(self, ids: list[str]):
         self.ids = ids

@@ -42,11 +42,12 @@ class Operations:
         self.values: dict[str, str] = {}
 
     def heard(self, key: str, revision: int | None, value: str | None) -> None:
-        for found, what in ((self.revisions, revision), (self.values, value)):
-            if what is None:
-                found.pop(key, None)
-            else:
-                found[key] = what
+        self.revisions.pop(key, None)
+        self.values.pop(key, None)
+        if revision is not None:
+            self.revisions[key] = revision
+        if value is not None:
+            self.values[key] = value
 
     def next(self) -> Request:
         kind = self.dice.choices(list(MIX), list(MIX.values()))[0]

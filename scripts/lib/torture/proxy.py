@@ -17,6 +17,7 @@ import sys
 import time
 from collections import deque
 from dataclasses import dataclass
+from functools import partial
 
 # Of what waits in one direction of one connection; more stays with the kernel.
 QUEUE_BYTES = 4 << 20
@@ -37,7 +38,7 @@ PLAIN = Rule()
 
 
 class Rules:
-    def __init__(self):
+    def __init__(self) -> None:
         self.rules: dict[tuple[str | None, str], Rule] = {}
 
     def of(self, sender: str | None, recipient: str) -> Rule:
@@ -108,7 +109,8 @@ class End(asyncio.Protocol):
         self.heard = heard
         self.said = said
 
-    def connection_made(self, transport: asyncio.Transport) -> None:
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        assert isinstance(transport, asyncio.Transport)
         transport.get_extra_info("socket").setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.heard.source = transport
         self.said.target = transport
@@ -195,7 +197,7 @@ class Proxy:
                 self.listeners.pop(node_id).close()
             elif node_id not in refused and node_id not in self.listeners:
                 self.listeners[node_id] = await self.loop.create_server(
-                    lambda node_id=node_id: self.accept(node_id), *site["listen"], reuse_address=True
+                    partial(self.accept, node_id), *site["listen"], reuse_address=True
                 )
 
     def accept(self, recipient: str) -> Connection:

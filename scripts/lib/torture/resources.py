@@ -115,6 +115,6 @@ class Resources:
             return {}
         return {"expected_head": None if chance < 0.55 else self.heads.get(session)}
 
-    def _tags(self, may_remove: bool = False) -> dict[str, str | None]:
+    def _tags(self, may_remove: bool = False) -> dict:
         keys = self.dice.sample(range(TAG_KEYS), self.dice.randint(0, 3))
         return {f"tag{key}": None if may_remove and self.dice.random() < 0.3 else self._label() for key in sorted(keys)}

@@ -104,7 +104,7 @@ class Roster:
         request = self.requests.get(node.node_id)
         if request is None:
             self.ask(node, leader)
-        elif not request.thread.is_alive() and self.is_removed(node, request, status):
+        elif request.thread and not request.thread.is_alive() and self.is_removed(node, request, status):
             del self.requests[node.node_id]
             self.machines.kill(node)
             node.wipe()

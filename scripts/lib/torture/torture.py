@@ -76,7 +76,8 @@ class Torture:
 
     def set_up(self, stack: ExitStack) -> None:
         ids = list(self.state.roster)
-        lines = stack.enter_context(network(ids, has_network(), self.state.proxy_ports))
+        lines = network(ids, has_network(), self.state.proxy_ports)
+        stack.enter_context(lines)
         disks = {node_id: self.disk(node_id) for node_id in ids} if has_disks() else {}
         for disk in disks.values():
             stack.enter_context(disk)
