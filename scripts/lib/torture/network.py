@@ -6,6 +6,7 @@ import sys
 
 from testbed import children
 from testbed.node import Site
+from testbed.packages import require_debian
 from testbed.ports import LOOPBACK
 
 HUB = "10.77.0.1"
@@ -22,6 +23,7 @@ def seclude() -> None:
     touched, and the kernel takes all of it back when the last process in it ends, however it ends."""
     if MARK in os.environ:
         return
+    require_debian("e2fsprogs", "iproute2")
     whose = ROOT if os.geteuid() == 0 else USER
     command = ["unshare", "--net", "--mount", *(["--user", "--map-root-user"] if whose == USER else [])]
     tried = subprocess.run(

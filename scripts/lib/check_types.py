@@ -1,0 +1,40 @@
+"""Usage: scripts/lib/check_types.py client | script
+
+mypy: strictly on the Python client with its tests and the examples, or by mypy.ini on all Python in scripts.
+"""
+
+import subprocess
+from pathlib import Path
+
+from testbed.packages import install
+from testbed.programs import REPOSITORY
+from testbed.running import Arguments, run
+
+CLIENT = REPOSITORY / "clients" / "python"
+LIBRARY = REPOSITORY / "scripts" / "lib"
+
+
+def main() -> int:
+    parser = Arguments(__doc__)
+    parser.add_argument("what", choices=["client", "script"])
+    what = parser.parse_args().what
+    mypy = [str(install("python-client", CLIENT / "requirements.txt")), "-m", "mypy", "--no-error-summary"]
+    if what == "client":
+        return subprocess.run([*mypy, "--strict"], cwd=CLIENT).returncode
+    with_sdk = install("mcp-sdk", REPOSITORY / "Tests" / "SDK" / "requirements.txt")
+    mypy += [f"--config-file={LIBRARY / 'mypy.ini'}", f"--python-executable={with_sdk}"]
+    if subprocess.run([*mypy, LIBRARY], cwd=REPOSITORY).returncode != 0:
+        return 1
+    # One at a time, since each is the module __main__.
+    statuses = [subprocess.run([*mypy, script], cwd=REPOSITORY).returncode for script in commands()]
+    return 1 if any(statuses) else 0
+
+
+def commands() -> list[Path]:
+    """The Python files without an extension."""
+    files = [file for file in sorted(LIBRARY.parent.rglob("*")) if file.is_file() and not file.suffix]
+    return [file for file in files if b"python3" in file.read_bytes().partition(b"\n")[0]]
+
+
+if __name__ == "__main__":
+    run(main)

@@ -1,0 +1,1 @@
+"""The usual run: all that scripts/test runs."""

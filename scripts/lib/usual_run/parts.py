@@ -1,0 +1,59 @@
+"""The parts of the usual run, and which of them share the machine."""
+
+from dataclasses import dataclass
+from enum import Enum
+
+
+class Lane(Enum):
+    """The parts of a lane run one after the other. Nodes go by the clock, so only few lanes run at a time."""
+
+    FIRST = "before all others"
+    TIMED = "has a bound on time or fills the disk: beside the background only"
+    WAITING = "mostly waits: beside a busy part"
+    BUSY = "takes a core: beside a waiting part"
+    BACKGROUND = "does not depend on time: at low priority, beside all but the first"
+
+
+@dataclass(frozen=True)
+class Part:
+    name: str
+    lane: Lane
+    command: str
+    """Relative to `scripts`; $RAFTD_BIN_DIR is filled in."""
+    needs_root: bool = False
+
+
+PARTS = [
+    Part("swift", Lane.FIRST, "lib/swift-tests run"),
+    Part("page", Lane.TIMED, "prove/page"),
+    Part("grow", Lane.TIMED, "prove/grow --seconds 1"),
+    Part("bounded", Lane.TIMED, "prove/bounded --short"),
+    Part("processes", Lane.WAITING, "prove/processes"),
+    Part("released", Lane.WAITING, "prove/released"),
+    Part("upgrade", Lane.WAITING, "prove/upgrade --from $RAFTD_BIN_DIR/raftd --rounds 1"),
+    Part("close", Lane.WAITING, "prove/close --seconds 3"),
+    Part("disk-full", Lane.WAITING, "prove/disk-full --seconds 5", needs_root=True),
+    Part("verdict", Lane.WAITING, "prove/verdict --untimed", needs_root=True),
+    Part("proxy", Lane.WAITING, "prove/proxy --clients 20 --period 1 --listeners 6 --seconds 30"),
+    Part("alerts", Lane.WAITING, "prove/alerts"),
+    Part("python-client", Lane.BUSY, "prove/python-client"),
+    Part("langgraph", Lane.BUSY, "prove/langgraph"),
+    Part("mcp-sdk", Lane.BUSY, "prove/mcp-sdk"),
+    Part("restarts", Lane.BUSY, "prove/restarts --clients 8 --rounds 1"),
+    Part("fleet", Lane.BUSY, "prove/fleet"),
+    Part("torture", Lane.BUSY, "prove/processes long/test_torture.py"),
+    Part("mutants", Lane.BACKGROUND, "prove/processes long/test_mutants.py"),
+    Part("instructions", Lane.BACKGROUND, "prove/processes long/test_instructions.py"),
+    Part("openapi", Lane.BACKGROUND, "prove/openapi-check --short"),
+    Part("sim", Lane.BACKGROUND, "prove/sim --runs 2 --jobs 1"),
+]
+
+DEBIAN_PACKAGES = ["chromium", "e2fsprogs", "iproute2", "nginx", "prometheus", "strace", "valgrind"]
+ENVIRONMENTS = {
+    "processes": "Tests/Process",
+    "page": "Tests/Page",
+    "openapi-check": "Tests/OpenAPI",
+    "mcp-sdk": "Tests/SDK",
+    "python-client": "clients/python",
+}
+"""With the folders of their requirements. Each part installs what it needs; a whole run does so during the build."""
