@@ -7,11 +7,10 @@ from enum import Enum
 class Lane(Enum):
     """The parts of a lane run one after the other. Nodes go by the clock, so only few lanes run at a time."""
 
-    FIRST = "before all others"
-    TIMED = "has a bound on time or fills the disk: beside the background only"
-    WAITING = "mostly waits: beside a busy part"
+    ALONE = "takes all cores, has a bound on time, or keeps the disk busy"
+    WAITING = "mostly waits, or is short: beside a busy part"
     BUSY = "takes a core: beside a waiting part"
-    BACKGROUND = "does not depend on time: at low priority, beside all but the first"
+    BACKGROUND = "builds, and starts no nodes: beside both, at low priority"
 
 
 @dataclass(frozen=True)
@@ -24,10 +23,10 @@ class Part:
 
 
 PARTS = [
-    Part("swift", Lane.FIRST, "lib/swift-tests run"),
-    Part("page", Lane.TIMED, "prove/page"),
-    Part("grow", Lane.TIMED, "prove/grow --seconds 1"),
-    Part("bounded", Lane.TIMED, "prove/bounded --short"),
+    Part("swift", Lane.ALONE, "lib/swift-tests run"),
+    Part("page", Lane.ALONE, "prove/page"),
+    Part("grow", Lane.ALONE, "prove/grow --seconds 1"),
+    Part("bounded", Lane.ALONE, "prove/bounded --short"),
     Part("processes", Lane.WAITING, "prove/processes"),
     Part("released", Lane.WAITING, "prove/released"),
     Part("upgrade", Lane.WAITING, "prove/upgrade --from $RAFTD_BIN_DIR/raftd --rounds 1"),
@@ -36,6 +35,9 @@ PARTS = [
     Part("verdict", Lane.WAITING, "prove/verdict --untimed", needs_root=True),
     Part("proxy", Lane.WAITING, "prove/proxy --clients 20 --period 1 --listeners 6 --seconds 30"),
     Part("alerts", Lane.WAITING, "prove/alerts"),
+    Part("instructions", Lane.WAITING, "prove/processes long/test_instructions.py"),
+    Part("openapi", Lane.WAITING, "prove/openapi-check --short"),
+    Part("sim", Lane.WAITING, "prove/sim --runs 2 --jobs 1"),
     Part("python-client", Lane.BUSY, "prove/python-client"),
     Part("langgraph", Lane.BUSY, "prove/langgraph"),
     Part("mcp-sdk", Lane.BUSY, "prove/mcp-sdk"),
@@ -43,9 +45,6 @@ PARTS = [
     Part("fleet", Lane.BUSY, "prove/fleet"),
     Part("torture", Lane.BUSY, "prove/processes long/test_torture.py"),
     Part("mutants", Lane.BACKGROUND, "prove/processes long/test_mutants.py"),
-    Part("instructions", Lane.BACKGROUND, "prove/processes long/test_instructions.py"),
-    Part("openapi", Lane.BACKGROUND, "prove/openapi-check --short"),
-    Part("sim", Lane.BACKGROUND, "prove/sim --runs 2 --jobs 1"),
 ]
 
 DEBIAN_PACKAGES = ["chromium", "e2fsprogs", "iproute2", "nginx", "prometheus", "strace", "valgrind"]

@@ -29,11 +29,9 @@ class Runner:
     def run(self) -> list[Part]:
         """Returns the parts that have not passed."""
         try:
-            self._start(Lane.FIRST).join()
-            background = self._start(Lane.BACKGROUND)
-            self._start(Lane.TIMED).join()
-            for lane in [self._start(Lane.WAITING), self._start(Lane.BUSY), background]:
-                lane.join()
+            self._start(Lane.ALONE).join()
+            for thread in [self._start(lane) for lane in Lane if lane is not Lane.ALONE]:
+                thread.join()
         finally:
             self._is_over = True
             for child in list(self._running):
@@ -55,7 +53,9 @@ class Runner:
         log.unlink(missing_ok=True)
         command = [os.path.expandvars(word) for word in f"scripts/{part.command}".split()]
         began = time.monotonic()
-        child = children.start(command, log, ["nice"] if part.lane is Lane.BACKGROUND else [], cwd=REPOSITORY)
+        child = children.start(
+            command, log, ["nice", "-n", "10"] if part.lane is Lane.BACKGROUND else [], cwd=REPOSITORY
+        )
         self._running.add(child)
         try:
             verdict = "passed" if child.wait(LIMIT_SECONDS) == 0 else "FAILED"
@@ -63,6 +63,8 @@ class Runner:
             verdict = "HANGS"
             _interrupt(child)
         self._running.remove(child)
+        if self._is_over:
+            return
         lines = log.read_text(errors="replace").strip().split("\n")
         if verdict == "passed":
             self._passed.add(part)
