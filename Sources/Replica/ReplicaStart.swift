@@ -119,8 +119,7 @@ private struct Replay {
     init(_ snapshot: FoundSnapshot.Newest?) {
         stateMachine = snapshot?.stateMachine ?? StateMachine()
         engineLog = RaftLog(base: snapshot?.stored.position ?? .zero)
-        let view = stateMachine.view()
-        if snapshot != nil { configurations = [(view.configurationIndex, view.configuration)] }
+        if snapshot != nil { configurations = [(stateMachine.configurationIndex, stateMachine.configuration)] }
     }
 
     mutating func add(_ entries: [LogEntry], commitIndex: LogIndex) {

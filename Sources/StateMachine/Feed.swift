@@ -42,7 +42,7 @@ public enum FeedPage: Sendable, Equatable {
     case belowFloor(floor: UInt64)
 }
 
-extension StateMachine.View {
+extension StateMachine {
     /// The changes after `position` that lie in one of the scopes, a page at a time.
     /// - Parameters:
     ///   - scopes: at most one of each kind, of keys, sessions and heaps.
@@ -83,7 +83,9 @@ extension StateMachine.View {
 
     /// The first revision from which on all changes in the scopes are kept; `nil` without scopes.
     /// - Complexity: O(scopes).
-    func feedFloor(of scopes: [AccessRules.Scope]) -> UInt64? { scopes.map { history(of: $0.resource).floor }.max() }
+    public func feedFloor(of scopes: [AccessRules.Scope]) -> UInt64? {
+        scopes.map { history(of: $0.resource).floor }.max()
+    }
 
     private func history(of resource: AccessRules.Resource) -> EventHistory {
         switch resource {

@@ -9,15 +9,16 @@ extension StateMachine {
     /// - Precondition: `position.index >= lastApplied`: revisions never go back.
     public func rebased(to position: LogPosition, configuration: Configuration) -> StateMachine {
         precondition(position.index >= lastApplied, "\(position) lies before \(lastApplied), the state's last entry")
-        var view = current
-        view.position = position
-        view.configuration = configuration
-        view.configurationIndex = position.index
-        view.members.keepMembers(of: configuration)
-        view.comparison = CorruptionCheck()
+        var state = self
+        state.noted = nil
+        state.position = position
+        state.configuration = configuration
+        state.configurationIndex = position.index
+        state.members.keepMembers(of: configuration)
+        state.comparison = CorruptionCheck()
         // Of nodes that are no members here.
-        view.retries = RetryTable()
-        view.history.restart(keysFrom: position.index + 1, resourcesFrom: position.index + 1)
-        return StateMachine(view)
+        state.retries = RetryTable()
+        state.history.restart(keysFrom: position.index + 1, resourcesFrom: position.index + 1)
+        return state
     }
 }

@@ -1,273 +1,194 @@
 import Bytes
 public import Raft
 
+// The parts of the state, all in one list: snapshots, the hash and the size go over it.
+//
+// **A new kind of state** gets a folder with a type like ``HeapTags``: it keeps the data, carries out its commands, and knows its size, its hash and
+// its items in a snapshot. The command and the outcome stand beside it, with their bytes. Then it needs
+//
+// 1. here: a property, a case of `Part`, and a line wherever the compiler now misses one. It does not ask for `contentBytes`: without a
+//    term there, `--max-state-size` does not count the new part;
+// 2. in Operation.swift, Outcome.swift and StateMachine+Operations.swift: a case each;
+// 3. in StateHash.swift: a kind of element, as the last one: an earlier place changes all hashes, and old snapshots are refused;
+// 4. to read it: a case of `Query` and `Answer`, and a line in StateMachine+Queries.swift of Replica;
+// 5. in EntryDescription.swift of raftctl: its command in words;
+// 6. its commands in RandomLoad.swift of the tests, and its items in docs/DISK_FORMAT.md.
+//
+// Nobody may propose its commands before all members run a release that knows them (``Release``): an older one would make another state of them.
+// As long as the new part is empty, snapshots and hashes are the same as before, so their versions stay.
+
 /// The replicated state: the committed entries, applied in order, make the same one on every node (thesis 2.1).
 ///
-/// Deterministic: the only inputs are the entries. Nothing here reads a clock, a hash seed or a locale.
+/// Deterministic: the only inputs are the entries. Nothing here reads a clock, a hash seed or a locale. A copy takes O(1), is not changed by later
+/// entries, and may be read on another thread.
 public struct StateMachine: Sendable {
-    var current: View
-
-    /// The hash that this node's state had at the last comparison, if it applied that entry itself. Not replicated: nodes may differ in it.
-    public private(set) var noted: NotedHash?
-
-    /// Before the first entry.
-    public init() { self.init(View()) }
-
-    /// The first entry that a later release made. From there on this state is not the cluster's, and whoever applies entries must stop.
-    public private(set) var unknownEntry: UnknownEntry?
-
-    init(_ view: View) { current = view }
-
-    /// The index of the last entry applied; 0 before the first.
-    public var lastApplied: LogIndex { current.lastApplied }
-
+    /// The last entry applied; zero before the first.
+    public internal(set) var position = LogPosition.zero
     /// The time of the last command applied, in Unix milliseconds.
-    public var lastTimestamp: UInt64 { current.lastTimestamp }
-
-    /// The number of keys.
-    public var count: Int { current.count }
-
-    /// The bytes that `--max-state-size` limits: of keys and values, session logs, tags and leases. The other parts have limits of their own.
-    @inline(__always)
-    public var contentBytes: Int { current.contentBytes }
-
-    /// About how many bytes of memory the state takes. See ``View/approximateBytes``.
-    public var approximateBytes: Int { current.approximateBytes }
-
-    /// The attributes that the members have announced, ascending by instance.
-    @inline(__always)
-    public var memberAttributes: [MemberAttributes] { current.memberAttributes }
-
+    public internal(set) var lastTimestamp: UInt64 = 0
+    /// The members, as the last configuration entry applied tells them.
+    public internal(set) var configuration = Configuration.none
+    /// The index of that entry; 0 before the first.
+    public internal(set) var configurationIndex: LogIndex = 0
     /// The hashes of their states that the members have reported, and the verdict.
-    public var comparison: CorruptionCheck { current.comparison }
+    public internal(set) var comparison = CorruptionCheck()
+    /// The time by which the parts forget.
+    var clock = LogClock()
 
-    /// An immutable copy of the state, which later entries do not change. May be read on another thread.
-    /// - Complexity: O(1).
-    public func view() -> View { current }
+    var members = MemberDirectory()
+    var keys = KeyValueStore()
+    /// The outcomes of requests that nodes forward.
+    var retries = RetryTable()
+    /// The outcomes of requests that clients gave a key.
+    var idempotencyTable: IdempotencyTable
+    var history: ChangeHistory
+    var sessionLogs = SessionLogs()
+    var heapTags = HeapTags()
+    var mcpSessions: MCPSessions
+    var tokens = AccessTokens()
+    var leases = Leases()
+    /// The contents that the log may have, as far as it has told that.
+    public internal(set) var logContents = FormatFile.LogContents.first
 
-    /// The value of `key`, `nil` when it is absent.
-    @inline(__always)
-    public func get(_ key: [UInt8]) -> Versioned? { current.get(key) }
+    // Neither encoded nor hashed: nodes may differ in these.
 
-    /// The entries whose keys begin with `prefix`, in order, a page at a time. See ``View/list(prefix:startAfter:limit:maxBytes:)``.
-    public func list(prefix: [UInt8], startAfter: [UInt8]? = nil, limit: Int, maxBytes: Int) -> Page {
-        current.list(prefix: prefix, startAfter: startAfter, limit: limit, maxBytes: maxBytes)
-    }
+    /// The hash that this node's state had at the last comparison, if it applied that entry itself.
+    public internal(set) var noted: NotedHash?
+    /// The first entry that a later release made. From there on this state is not the cluster's, and whoever applies entries must stop.
+    public internal(set) var unknownEntry: UnknownEntry?
 
-    /// The changes after `position` to keys that begin with `prefix`. See ``View/events(after:prefix:limit:maxBytes:)``.
-    public func events(after position: EventPosition, prefix: [UInt8] = [], limit: Int, maxBytes: Int) -> EventPage {
-        current.events(after: position, prefix: prefix, limit: limit, maxBytes: maxBytes)
-    }
+    /// The state before the first entry.
+    public init() { self.init(history: .keys) }
 
-    /// The changes after `position` with their contents. See ``View/feed(of:after:limit:maxBytes:)``.
-    public func feed(
-        of scopes: [AccessRules.Scope], after position: EventPosition, limit: Int, maxBytes: Int
-    ) -> FeedPage {
-        current.feed(of: scopes, after: position, limit: limit, maxBytes: maxBytes)
-    }
-
-    /// The first revision from which on all changes in the scopes are kept; `nil` without scopes.
-    public func feedFloor(of scopes: [AccessRules.Scope]) -> UInt64? { current.feedFloor(of: scopes) }
-
-    /// The answer to a question about session logs. See ``SessionLogs/answer(_:)``.
-    public func answer(_ query: SessionQuery) -> SessionAnswer { current.answer(query) }
-
-    /// The answer to a question about heaps. See ``HeapTags/answer(_:)``.
-    public func answer(_ query: HeapQuery) -> HeapAnswer { current.answer(query) }
-
-    /// The answer to a question about leases. See ``Leases/answer(_:)``.
-    public func answer(_ query: LeaseQuery) -> LeaseAnswer { current.leases.answer(query) }
-
-    /// Two states in which this is the same have the same leases.
-    public var leasesHash: StateHash { current.leases.hash }
-
-    /// The leases that the last entry has granted; `nil` if it has granted none.
-    public var latestGrants: LeaseGrants? {
-        current.leases.latest.token == lastApplied && lastApplied > 0 ? current.leases.latest : nil
-    }
-
-    /// The lease of this name; `nil` when nobody holds it.
-    /// - Complexity: O(log n).
-    public func lease(_ name: [UInt8]) -> Lease? { current.leases.get(name) }
-
-    /// True while there are leases.
-    public var hasLeases: Bool { current.leases.count > 0 }
-
-    /// Calls `body` with the leases from a name on, ascending, until it returns `false`.
-    public func forEachLease(from name: [UInt8], _ body: (_ name: [UInt8], _ lease: Lease) -> Bool) {
-        current.leases.leases.forEach(from: name, body)
-    }
-
-    /// The MCP session of this id; `nil` when there is none, or no more.
-    public func mcpSession(_ id: MCPSessionID) -> MCPSession? { current.mcpSessions.get(id) }
-
-    /// The MCP sessions that have ended after an entry, or were subscribed to something else; `nil` if some of them may be forgotten.
-    public func mcpSessions(changedAfter index: LogIndex) -> [MCPSessionID]? {
-        current.mcpSessions.news.sessions(changedAfter: index)
-    }
-
-    /// The number of MCP sessions.
-    public var mcpSessionCount: Int { current.mcpSessions.count }
-
-    /// True once half of the room for MCP sessions is taken.
-    public var isHalfFullOfMCPSessions: Bool { current.mcpSessions.isHalfFull }
-
-    /// True if a use of the session must be recorded by ``MCPSessionCommand/touch(_:)``: the last recorded one is older than a quarter of
-    /// the time for which an unused session is certainly kept.
-    public func isUseOld(of session: MCPSession) -> Bool {
-        current.clock.now - session.lastUsed >= MCPSessions.guaranteedMilliseconds / 4
-    }
-
-    /// True if whoever has no token is refused: one was created, and ``TokenCommand/open`` did not come after.
-    public var isClosed: Bool { current.tokens.isClosed }
-
-    /// The token that has a secret with this id, and that secret. Whoever asks compares the digest and the times.
-    /// - Complexity: O(log n).
-    public func token(bySecret id: UInt64) -> (AccessToken, AccessToken.Secret)? { current.tokens.owner(of: id) }
-
-    /// The token of this name.
-    public func token(named name: [UInt8]) -> AccessToken? { current.tokens.get(name) }
-
-    /// All tokens, ascending by name.
-    public var tokens: [AccessToken] { current.tokens.all }
-
-    /// True if a member may run an earlier release than this one, and not know what came with it.
-    public func mayRun(_ member: Member, before release: Release) -> Bool {
-        current.members.mayRun(member, before: release)
-    }
-
-    /// True if a member's log may come to be read by a program that does not know what came with the release.
-    public func mayMisread(_ member: Member, _ release: Release) -> Bool { current.members.mayMisread(member, release) }
-
-    /// The contents that the log may have, as far as it has told that (``Operation/upgrade(to:)``).
-    public var logContents: FormatFile.LogContents { current.logContents }
-
-    /// The index of the entry that last changed the tokens; 0 before the first.
-    public var tokenRevision: UInt64 { current.tokens.revision }
-
-    /// The key of a request as it was recorded, if an earlier release has executed that: only so its retry is found.
-    public func asRecorded(_ key: IdempotencyKey) -> IdempotencyKey {
-        guard !key.formerFingerprints.isEmpty else { return key }
-        let kept = current.idempotencyTable.fingerprint(of: key.scope)
-        let former =
-            key.formerFingerprints.first { $0.value == kept }
-            // Members of that release would not find it otherwise.
-            ?? key.formerFingerprints.first { former in
-                current.configuration.members.contains { mayRun($0, before: former.end) }
-            }
-        return former.map { IdempotencyKey(scope: key.scope, fingerprint: $0.value) } ?? key
-    }
-
-    /// The changes of session logs and heaps after `position`. See ``View/resourceChanges(after:limit:)``.
-    public func resourceChanges(after position: EventPosition, limit: Int) -> ResourceChangePage {
-        current.resourceChanges(after: position, limit: limit)
-    }
-
-    /// Applies a committed entry.
-    /// - Returns: the outcome of the command; `nil` for an entry that carries none.
-    /// - Precondition: `entry.index == lastApplied + 1`
-    @discardableResult
-    public mutating func apply(_ entry: LogEntry) -> Outcome? {
-        precondition(
-            entry.index == lastApplied + 1, "entry \(entry.position) applied after \(lastApplied): entries come densely"
-        )
-        current.position = entry.position
-        switch entry.kind {
-        case .noop: return nil
-        case .configuration:
-            configure(entry)
-            return nil
-        case .command:
-            let outcome = applyCommand(entry.payload, index: entry.index)
-            current.history.trim(keeping: entry.index)
-            return outcome
-        }
-    }
-
-    /// Takes the members that a configuration entry tells. One that does not decode changes nothing, on every node alike.
-    private mutating func configure(_ entry: LogEntry) {
-        guard let configuration = try? ConfigurationCodec.decode(entry.payload) else { return }  // discarded: see above
-        current.configuration = configuration
-        current.configurationIndex = entry.index
-        current.members.keepMembers(of: configuration)
-        current.comparison.keepMembers(of: configuration)
-    }
-
-    /// Carries out a command. One that does not decode is invalid on every node alike: it was committed, so none may stop at it. But one of a kind
-    /// that is unknown here was carried out by others.
-    private mutating func applyCommand(_ payload: [UInt8], index: LogIndex) -> Outcome {
-        do {
-            var reader = ByteReader(payload)
-            let time = try LeaderTime(reading: &reader)
-            current.lastTimestamp = time.following(current.lastTimestamp)
-            current.clock.advance(to: time.milliseconds)
-            current.retries.expire(at: current.clock.now)
-            current.idempotencyTable.expire(at: current.clock.now)
-            return once(try Command(readingToEndOf: &reader), index: index)
-        } catch {
-            if case .unknown(let reason) = error, unknownEntry == nil {
-                unknownEntry = UnknownEntry(position: current.position, reason: reason)
-            }
-            return .invalid(reason: error.description)
-        }
-    }
-
-    /// Carries a command out unless it is a copy of one that was (thesis 6.3).
-    private mutating func once(_ command: Command, index: LogIndex) -> Outcome {
-        guard let request = command.requestID else { return onceForItsKey(command, index: index) }
-        switch current.retries.admit(request, completedBelow: command.completedBelow, at: current.clock.now) {
-        case .superseded: return .superseded
-        case .duplicate(let outcome): return outcome
-        case .new:
-            let outcome = onceForItsKey(command, index: index)
-            current.retries.record(outcome, for: request)
-            return outcome
-        }
-    }
-
-    /// Carries a command out unless the client has had it carried out before, under the same key.
-    private mutating func onceForItsKey(_ command: Command, index: LogIndex) -> Outcome {
-        guard let key = command.idempotencyKey else { return perform(command.operation, index: index) }
-        let now = current.clock.now
-        switch current.idempotencyTable.verdict(on: key, at: now) {
-        case .repeated(.lease(.granted(let token, _))): return .lease(.grantedBefore(token: token))
-        case .repeated(let outcome):
-            if outcome.isDone, current.logContents >= .upgrades { current.endLease(of: command.operation) }
-            return outcome
-        case .reused: return .keyReused
-        case .new:
-            guard hasRoom(for: key, of: command.operation, at: now) else { return .retryTableFull }
-            let outcome = perform(command.operation, index: index)
-            // Who asks again for a lease that another held may get it by then.
-            if case .lease(.held) = outcome { return outcome }
-            // The next holder's request counts.
-            if case .leaseLost = outcome, current.logContents >= .upgrades { return outcome }
-            current.idempotencyTable.record(outcome, for: key, at: now)
-            return outcome
-        }
-    }
-
-    /// Tells whether the outcome can be kept. Members of earlier releases forget none to make room.
-    private mutating func hasRoom(for key: IdempotencyKey, of operation: Operation, at now: UInt64) -> Bool {
-        let extraBytes = current.extraOutcomeBytes(of: operation)
-        if current.idempotencyTable.hasRoom(for: key, extraBytes: extraBytes) { return true }
-        guard !current.configuration.members.contains(where: { mayRun($0, before: .withLeases) }) else { return false }
-        return current.idempotencyTable.makeRoom(for: key, extraBytes: extraBytes, at: now)
-    }
-
-    private mutating func perform(_ operation: Operation, index: LogIndex) -> Outcome {
-        let outcome = current.perform(operation, index: index)
-        if case .compareHashes = operation { noted = NotedHash(index: index, hash: current.hash) }
-        return outcome
+    /// An empty state with other limits.
+    init(
+        history: EventHistory.Limits = .keys, idempotencyTable: IdempotencyTable.Limits = .standard,
+        resources: EventHistory.Limits = .resources, mcpSessions: MCPSessions.Limits = .standard
+    ) {
+        self.history = ChangeHistory(keys: history, resources: resources)
+        self.idempotencyTable = IdempotencyTable(limits: idempotencyTable)
+        self.mcpSessions = MCPSessions(limits: mcpSessions)
     }
 }
 
-/// A committed entry of a kind that this release does not know.
-public struct UnknownEntry: Error, Sendable, Equatable, CustomStringConvertible {
-    let position: LogPosition
-    let reason: String
+extension StateMachine {
+    /// A part of the state, in the order in which a snapshot has them. The number is that of its frames there; 1 and 8 are taken.
+    enum Part: UInt8, CaseIterable, Sendable {
+        case members = 2
+        case keys = 3
+        case retrySessions = 4
+        /// Of the sessions before.
+        case retryOutcomes = 5
+        case idempotencyTable = 6
+        case keyEvents = 7
+        case sessionLogs = 9
+        case heapTags = 10
+        case resourceChanges = 11
+        case mcpSessions = 12
+        case tokens = 13
+        case leases = 14
+        case logContents = 15
+    }
 
-    public var description: String {
-        "the entry \(position) was written by a later release than \(Version.current) (\(reason)): run that release or a later one"
+    /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
+    func byteCount(of part: Part) -> Int {
+        switch part {
+        case .members: members.bytes
+        case .keys: keys.bytes
+        case .retrySessions: retries.bytes
+        case .retryOutcomes: 0  // Counted with their sessions.
+        case .idempotencyTable: idempotencyTable.bytes
+        case .keyEvents: history.keys.bytes
+        case .sessionLogs: sessionLogs.bytes
+        case .heapTags: heapTags.bytes
+        case .resourceChanges: history.resources.bytes
+        case .mcpSessions: mcpSessions.bytes
+        case .tokens: tokens.bytes
+        case .leases: leases.bytes
+        case .logContents: 0
+        }
+    }
+
+    /// The sum of the hashes of all elements of a part.
+    private func hash(of part: Part) -> StateHash {
+        switch part {
+        case .members: .zero  // Hashed with the head.
+        case .keys: keys.hash
+        case .retrySessions: retries.hash
+        case .retryOutcomes: .zero  // Hashed with their sessions.
+        case .idempotencyTable: idempotencyTable.hash
+        case .keyEvents: history.keys.hash
+        case .sessionLogs: sessionLogs.hash
+        case .heapTags: heapTags.hash
+        case .resourceChanges: history.resources.hash
+        case .mcpSessions: mcpSessions.hash
+        case .tokens: tokens.hash
+        case .leases: leases.hash
+        case .logContents: logContents.hash
+        }
+    }
+
+    /// The numbers of items of a part that the head of a snapshot tells. None for a part that is new: the head stays as it is.
+    private func itemCounts(of part: Part) -> [Int] {
+        switch part {
+        case .members: [members.attributes.count]
+        case .keys: [keys.count]
+        case .retrySessions: [retries.sessionCount]
+        case .retryOutcomes: [retries.outcomeCount]
+        case .idempotencyTable: [idempotencyTable.count]
+        case .keyEvents: [history.keys.count]
+        case .sessionLogs: [sessionLogs.count, Int(sessionLogs.entryCount)]
+        case .heapTags: [heapTags.count]
+        case .resourceChanges: [history.resources.count]
+        case .mcpSessions: [mcpSessions.count]
+        case .tokens, .leases, .logContents: []
+        }
+    }
+
+    /// Writes items of a part, from the cursor on, until the frame is full.
+    /// - Returns: `true` when nothing is left of the part.
+    func encode(_ part: Part, from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
+        switch part {
+        case .members: return members.encode(from: &cursor, into: &writer)
+        case .keys: return keys.encode(from: &cursor, into: &writer)
+        case .retrySessions: return retries.encodeSessions(from: &cursor, into: &writer)
+        case .retryOutcomes: return retries.encodeOutcomes(from: &cursor, into: &writer)
+        case .idempotencyTable: return idempotencyTable.encode(from: &cursor, into: &writer)
+        case .keyEvents: return history.encodeKeyEvents(from: &cursor, into: &writer, keys)
+        case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer)
+        case .heapTags: return heapTags.encode(from: &cursor, into: &writer)
+        case .resourceChanges:
+            return history.encodeResourceChanges(from: &cursor, into: &writer, withDetails: !hasOldMembers)
+        case .mcpSessions: return mcpSessions.encode(from: &cursor, into: &writer)
+        case .tokens: return tokens.encode(from: &cursor, into: &writer)
+        case .leases: return leases.encode(from: &cursor, into: &writer)
+        case .logContents:
+            logContents.encode(into: &writer)
+            return true
+        }
+    }
+
+    /// True if a member is known to run a release that cannot read all that this one writes.
+    private var hasOldMembers: Bool { members.attributes.contains { !$0.isAtLeast(.withLeases) } }
+
+    /// About how many bytes of memory the state takes. Values that keys and history share count twice.
+    public var approximateBytes: Int { Part.allCases.reduce(0) { $0 + byteCount(of: $1) } }
+
+    /// The part of it that `--max-state-size` limits: the data of clients. The others have limits of their own.
+    @inline(__always)
+    public var contentBytes: Int { keys.bytes + sessionLogs.bytes + heapTags.bytes + leases.bytes }
+
+    /// The numbers of items of all parts, in their order.
+    var itemCounts: [Int] { Part.allCases.flatMap(itemCounts) }
+
+    /// The hash of the whole state. It equals the one of the same state read from a snapshot.
+    /// - Complexity: O(members + forwarding nodes).
+    public var hash: StateHash {
+        var writer = ByteWriter(reserving: 1024)
+        encodeHead(into: &writer)
+        for attributes in members.attributes { attributes.encode(into: &writer) }
+        var head = ElementHasher(.head)
+        head.add(writer.bytes)
+        return Part.allCases.reduce(head.finish()) { $0 + hash(of: $1) }
     }
 }

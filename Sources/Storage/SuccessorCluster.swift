@@ -58,20 +58,19 @@ public enum DirectoryRewrite {
     public static func write(
         _ state: StateMachine, identity: Identity, term: Term, into directory: String
     ) throws(DiskFailure) {
-        let view = state.view()
-        precondition(view.position.term <= term, "term \(term) is before the state, which is at \(view.position)")
+        precondition(state.position.term <= term, "term \(term) is before the state, which is at \(state.position)")
         precondition(
-            view.configuration.member(of: identity.instance)?.nodeID == identity.nodeID,
+            state.configuration.member(of: identity.instance)?.nodeID == identity.nodeID,
             "\(identity.nodeID) is no member of the configuration that it shall begin with")
         try PrivateFolder.make(directory)
         for name in [SegmentedLog.directory, SnapshotFile.directory] { try PrivateFolder.make("\(directory)/\(name)") }
         let executor = try DiskExecutor(directory: directory, keepsFilesOpen: false)
-        try write(SnapshotEncoder(view), of: view.position, with: executor)
-        var operations = emptyLog(behind: view.position, of: view.configuration.clusterID)
+        try write(SnapshotEncoder(state), of: state.position, with: executor)
+        var operations = emptyLog(behind: state.position, of: state.configuration.clusterID)
         operations += MetaFile.operations(for: HardState(currentTerm: term, votedFor: nil))
-        operations += PeersFile.operations(for: view.configuration.members)
+        operations += PeersFile.operations(for: state.configuration.members)
         let format = FormatFile(
-            nodeID: identity.nodeID, instance: identity.instance, clusterID: view.configuration.clusterID,
+            nodeID: identity.nodeID, instance: identity.instance, clusterID: state.configuration.clusterID,
             logContents: .newest)
         try perform(operations + format.operations(), with: executor)
     }

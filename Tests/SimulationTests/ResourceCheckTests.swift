@@ -43,9 +43,8 @@ import Testing
         for name in requests.heaps {
             #expect(state.answer(HeapQuery.tags(heap: name)) == .tags(model.resources.tags(of: name)))
         }
-        let view = state.view()
-        #expect(view.sessionLogCount == model.resources.sessionCount && view.sessionLogCount > 5)
-        #expect(view.taggedHeapCount == model.resources.heapCount && view.taggedHeapCount > 2)
+        #expect(state.sessionLogCount == model.resources.sessionCount && state.sessionLogCount > 5)
+        #expect(state.taggedHeapCount == model.resources.heapCount && state.taggedHeapCount > 2)
     }
 
     @Test func aFifthOfAllRequestsIsAboutThem() {

@@ -41,9 +41,9 @@ struct AccessTokenTests {
         #expect(machine.after(Self.create("b", Self.secret(2))) == .token(.exists))
         #expect(machine.after(Self.create("b", Self.secret(1), .everything)) == .token(.exists))
         #expect(machine.after(Self.create("c", Self.secret(1))) == .token(.exists), "the id is another token's")
-        #expect(machine.state.tokenRevision == 1 && machine.state.tokens.count == 1)
+        #expect(machine.state.tokenRevision == 1 && machine.state.allTokens.count == 1)
         #expect(machine.after(Self.create("a", Self.secret(2), .everything), at: 7) == .token(.created(revision: 7)))
-        #expect(machine.state.tokens.map(\.name) == ["a", "b"].map(Self.bytes))
+        #expect(machine.state.allTokens.map(\.name) == ["a", "b"].map(Self.bytes))
 
         let token = try #require(machine.state.token(named: Self.bytes("b")))
         #expect(token.rules == Self.reader && token.expiresAt == 90 && token.secrets == [Self.secret(1)])
@@ -102,15 +102,15 @@ struct AccessTokenTests {
         let machine = Machine()
         #expect(machine.after(.open) == .token(.revoked(revision: 1, existed: false)))
         #expect(machine.after(.revoke(name: Self.bytes("t"))) == .token(.revoked(revision: 2, existed: false)))
-        #expect(machine.state.tokenRevision == 0 && machine.state.current.tokens.hash == .zero)
+        #expect(machine.state.tokenRevision == 0 && machine.state.tokens.hash == .zero)
         #expect(machine.after(Self.create("t", Self.secret(1))) == .token(.created(revision: 3)))
         #expect(machine.after(.revoke(name: Self.bytes("t"))) == .token(.revoked(revision: 4, existed: true)))
-        #expect(machine.state.token(bySecret: 1) == nil && machine.state.tokens.isEmpty)
-        #expect(machine.state.isClosed && machine.state.tokenRevision == 4 && machine.state.current.tokens.bytes == 0)
+        #expect(machine.state.token(bySecret: 1) == nil && machine.state.allTokens.isEmpty)
+        #expect(machine.state.isClosed && machine.state.tokenRevision == 4 && machine.state.tokens.bytes == 0)
         #expect(machine.after(Self.create("t", Self.secret(1))) == .token(.created(revision: 5)))
         #expect(machine.after(.open) == .token(.revoked(revision: 6, existed: true)))
-        #expect(!machine.state.isClosed && machine.state.tokens.isEmpty && machine.state.tokenRevision == 6)
-        #expect(machine.state.token(bySecret: 1) == nil && machine.state.current.tokens.bytes == 0)
+        #expect(!machine.state.isClosed && machine.state.allTokens.isEmpty && machine.state.tokenRevision == 6)
+        #expect(machine.state.token(bySecret: 1) == nil && machine.state.tokens.bytes == 0)
     }
 
     @Test("there are limits: to their number, and to what all of them take")
@@ -141,9 +141,9 @@ struct AccessTokenTests {
         let machine = Machine()
         #expect(machine.after(.open) == .token(.revoked(revision: 1, existed: false)))
         func kinds() -> [UInt8] { machine.state.snapshotFrames.dropFirst().map { $0[SnapshotFormat.frameHeaderSize] } }
-        #expect(!kinds().contains(StateMachine.View.Part.tokens.rawValue))
+        #expect(!kinds().contains(StateMachine.Part.tokens.rawValue))
         #expect(machine.after(Self.create("t", Self.secret(1))) == .token(.created(revision: 2)))
-        #expect(kinds().contains(StateMachine.View.Part.tokens.rawValue))
+        #expect(kinds().contains(StateMachine.Part.tokens.rawValue))
     }
 
     @Test("tokens go with their state into another cluster")
@@ -151,6 +151,6 @@ struct AccessTokenTests {
         let machine = Machine()
         #expect(machine.after(Self.create("t", Self.secret(1))) == .token(.created(revision: 1)))
         let other = machine.state.rebased(to: LogPosition(index: 9, term: 3), configuration: .none)
-        #expect(other.isClosed && other.tokens == machine.state.tokens && other.tokenRevision == 1)
+        #expect(other.isClosed && other.allTokens == machine.state.allTokens && other.tokenRevision == 1)
     }
 }

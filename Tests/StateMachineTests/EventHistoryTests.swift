@@ -60,13 +60,13 @@ struct EventHistoryTests {
         var load = RandomLoad(seed: seed, keyCount: 30)
         var state = StateMachine(history: .init(count: 700, bytes: .max))
         for _ in 0..<3500 { state.apply(load.entry(after: state.lastApplied)) }
-        let floor = state.view().historyFloor
+        let floor = state.history.keys.floor
         let oldest = EventPosition(revision: floor - 1, number: .max)
         guard let all = pages(state, after: oldest, prefix: "", limit: 5000, maxBytes: .max) else {
             Issue.record("seed \(seed): nothing from the floor on")
             return
         }
-        #expect(floor > 1 && all.count == state.view().historyCount && all.count <= 700, "seed \(seed)")
+        #expect(floor > 1 && all.count == state.history.keys.count && all.count <= 700, "seed \(seed)")
         #expect(zip(all, all.dropFirst()).allSatisfy { $0.position < $1.position }, "seed \(seed)")
         for place in all.map(\.position).filter({ $0.revision % 60 == 0 }) + [oldest] {
             for prefix in ["", "key1", "key7", "none"] {
@@ -112,13 +112,13 @@ struct EventHistoryTests {
         }
         write(1...3, size: 1)
         write(1...3, size: 1)
-        #expect(log.machine.view().historyFloor == 2 && log.machine.view().historyCount == 3)
+        #expect(log.machine.history.keys.floor == 2 && log.machine.history.keys.count == 3)
         write(1...6, size: 1)
-        #expect(log.machine.view().historyFloor == 3 && log.machine.view().historyCount == 6)
+        #expect(log.machine.history.keys.floor == 3 && log.machine.history.keys.count == 6)
         write(1...1, size: 9000)
-        #expect(log.machine.view().historyFloor == 4 && log.machine.view().historyCount == 1)
+        #expect(log.machine.history.keys.floor == 4 && log.machine.history.keys.count == 1)
         write(1...1, size: 1)
-        #expect(log.machine.view().historyFloor == 5 && log.machine.view().historyCount == 1)
+        #expect(log.machine.history.keys.floor == 5 && log.machine.history.keys.count == 1)
     }
 
     @Test("the standard limits are those of the contract")
@@ -147,8 +147,8 @@ struct EventHistoryTests {
     func views() {
         var log = Applied(StateMachine(history: .init(count: 1000, bytes: .max)))
         for number in 0..<1500 { log.put("k\(number)", "v\(number)") }
-        let view = log.machine.view()
-        let start = EventPosition(revision: view.historyFloor, number: 0)
+        let view = log.machine
+        let start = EventPosition(revision: view.history.keys.floor, number: 0)
         let before = view.events(after: start, limit: .max, maxBytes: .max)
         for number in 0..<1500 { log.put("l\(number)") }
         #expect(view.events(after: start, limit: .max, maxBytes: .max) == before)

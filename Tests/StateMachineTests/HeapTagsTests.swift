@@ -48,7 +48,7 @@ struct HeapTagsTests {
         #expect(apply(.clear) == .heap(.cleared(revision: 4, deleted: true)))
         #expect(apply(.clear) == .heap(.cleared(revision: 5, deleted: false)))
         #expect(state.answer(.tags(heap: Self.bytes("h"))) == .tags([]))
-        #expect(state.view().taggedHeapCount == 0 && state.contentBytes == 0 && state.current.heapTags.hash == .zero)
+        #expect(state.taggedHeapCount == 0 && state.contentBytes == 0 && state.heapTags.hash == .zero)
         // What changed nothing is told to nobody.
         let start = EventPosition(revision: 0, number: .max)
         guard case .page(let told, _) = state.resourceChanges(after: start, limit: 9) else { return }
@@ -57,7 +57,7 @@ struct HeapTagsTests {
 
     @Test("a merge that would make too many changes nothing")
     func tooMany() throws {
-        var view = StateMachine().current
+        var view = StateMachine()
         let many = (0..<HeapTag.maximumCount).map { Self.tag("k\(1000 + $0)", "") }
         let heap = Self.bytes("h")
         func merge(_ changes: [TagChange]) -> Outcome {

@@ -67,7 +67,7 @@ struct IdempotencyTableTests {
 
     @Test("a full table forgets what is a minute old, and otherwise takes no new key and does nothing")
     func full() {
-        var log = Applied(StateMachine(keyed: .init(count: 3, bytes: .max)))
+        var log = Applied(StateMachine(idempotencyTable: .init(count: 3, bytes: .max)))
         for (place, name) in ["a", "b", "c"].enumerated() { log.apply(put(1), key: named(name), at: UInt64(place)) }
         #expect(log.apply(put(9), key: named("d"), at: minute - 1) == .retryTableFull)
         #expect(log.machine.get(key) == Versioned(value: [1], revision: 3))
@@ -77,13 +77,13 @@ struct IdempotencyTableTests {
         #expect(log.apply(put(9), key: named("e"), at: minute) == .retryTableFull)
         #expect(log.apply(put(1), key: named("b"), at: minute) == .put(revision: 2, created: false))
         #expect(log.apply(put(1), key: named("a"), at: minute + 1) == .put(revision: 10, created: false))
-        #expect(log.machine.view().keyedRetryCount == 3)
+        #expect(log.machine.idempotencyTable.count == 3)
     }
 
     /// It would keep them, and its state would be another.
     @Test("while a member of an earlier release is there, nothing is forgotten early")
     func fullBesideAnOldMember() {
-        var log = Applied(StateMachine(keyed: .init(count: 1, bytes: .max)))
+        var log = Applied(StateMachine(idempotencyTable: .init(count: 1, bytes: .max)))
         let old = Member(number: 1, nodeID: "n1", address: "h:1", instance: InstanceID(high: 1, low: 1))
         log.apply(.configuration, ConfigurationCodec.encode(Configuration(clusterID: .none, members: [old])))
         log.apply(put(1), key: named("a"), at: 0)
@@ -92,7 +92,7 @@ struct IdempotencyTableTests {
 
     @Test("bytes fill it too: those of a long outcome are counted before anything is done")
     func fullOfBytes() {
-        var log = Applied(StateMachine(keyed: .init(count: 1000, bytes: 1000)))
+        var log = Applied(StateMachine(idempotencyTable: .init(count: 1000, bytes: 1000)))
         log.apply(.put(key: key, value: [UInt8](repeating: 1, count: 900), condition: .none))
         let get = Operation.transaction(
             Transaction(compare: [], then: [.get(key: key), .put(key: [0x78], value: [])], otherwise: []))
@@ -112,10 +112,10 @@ struct IdempotencyTableTests {
         var log = Applied()
         for number in 0..<1000 { log.apply(put(1), key: named("n\(number)"), at: 0) }
         for time in 1...10 as ClosedRange<UInt64> { log.apply(put(1), at: time * minute) }
-        let left = log.machine.view().keyedRetryCount
+        let left = log.machine.idempotencyTable.count
         #expect((800..<1000).contains(left))
         #expect(log.apply(put(7), key: named("n999"), at: 10 * minute) == .put(revision: 1011, created: false))
-        #expect(log.machine.view().keyedRetryCount == 1)
+        #expect(log.machine.idempotencyTable.count == 1)
         #expect(log.machine.get(key)?.value == [7])
     }
 

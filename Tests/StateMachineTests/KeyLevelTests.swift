@@ -8,12 +8,12 @@ struct KeyLevelTests {
         "/", "/a", "a", "a/", "a//b", "a/b", "a/b/c", "a/b/d", "a0", "b/1", "b/2", "b/2/x", "c", "é/a", "é/b",
     ]
 
-    private let view: StateMachine.View
+    private let state: StateMachine
 
     init() {
         var log = Applied()
         for key in Self.keys.shuffled() { log.apply(.put(key: Array(key.utf8), value: [1, 2, 3], condition: .none)) }
-        view = log.machine.view()
+        state = log.machine
     }
 
     /// The level as a reader of all keys would make it.
@@ -30,7 +30,7 @@ struct KeyLevelTests {
         var found: [[UInt8]] = []
         var next: [UInt8]?
         repeat {
-            let level = view.level(
+            let level = state.level(
                 prefix: Array(prefix.utf8), delimiter: delimiter?.asciiValue, startAfter: next, limit: limit)
             let items = level.entries.map(\.key) + level.prefixes
             #expect(items.count <= limit && level.entries.allSatisfy { $0.size == 3 })

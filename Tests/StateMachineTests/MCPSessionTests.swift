@@ -55,7 +55,7 @@ struct MCPSessionTests {
         #expect(apply(.close(Self.id(1)), at: 900_006) == .mcpSession(.done))
         #expect(apply(.close(Self.id(1)), at: 900_006) == .mcpSession(.unknown))
         #expect(state.mcpSession(Self.id(1)) == nil && state.mcpSessionCount == 0)
-        #expect(state.current.mcpSessions.hash == .zero && state.current.mcpSessions.bytes == 0)
+        #expect(state.mcpSessions.hash == .zero && state.mcpSessions.bytes == 0)
     }
 
     @Test("what nobody uses for a day is forgotten, and nothing that somebody uses")
@@ -116,13 +116,13 @@ struct MCPSessionTests {
     @Test("a snapshot whose sessions are of the future, or lie before its state's clock, is refused")
     func snapshotOfTheFuture() throws {
         var state = StateMachine()
-        state.current.position = LogPosition(index: 10, term: 1)
+        state.position = LogPosition(index: 10, term: 1)
         func restore(lastUsed: UInt64, subscribedAt: UInt64) throws {
-            state.current.mcpSessions = MCPSessions()
+            state.mcpSessions = MCPSessions()
             var session = MCPSession(revision: [0x61], sessionLog: [0x62], lastUsed: lastUsed)
             let isSubscribed = session.subscribe([0x63], at: subscribedAt)
             try #require(isSubscribed)
-            state.current.mcpSessions.put(Self.id(1), session)
+            state.mcpSessions.put(Self.id(1), session)
             #expect(try state.restored().mcpSession(Self.id(1)) == session)
         }
         try restore(lastUsed: 0, subscribedAt: 10)

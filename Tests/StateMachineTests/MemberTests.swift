@@ -24,13 +24,13 @@ struct MemberTests {
     @Test("the last configuration entry counts; bytes that are none change nothing")
     func configurations() {
         var log = Applied()
-        #expect(log.machine.view().configuration == .none && log.machine.view().configurationIndex == 0)
+        #expect(log.machine.configuration == .none && log.machine.configurationIndex == 0)
         log.apply(.configuration, ConfigurationCodec.encode(configuration(1, 2)))
         log.put("k")
         log.apply(.configuration, [1, 2, 3])
-        #expect(log.machine.view().configuration == configuration(1, 2))
-        #expect(log.machine.view().configurationIndex == 1)
-        #expect(log.machine.view().position == LogPosition(index: 3, term: 1))
+        #expect(log.machine.configuration == configuration(1, 2))
+        #expect(log.machine.configurationIndex == 1)
+        #expect(log.machine.position == LogPosition(index: 3, term: 1))
     }
 
     @Test("of each member the last announcement is kept, and none of who is no member")
@@ -55,8 +55,8 @@ struct MemberTests {
         log.apply(.delete(key: [0x78], condition: .none), key: named)
         let position = LogPosition(index: 1_000_004, term: 7)
         let state = log.machine.rebased(to: position, configuration: configuration(3))
-        #expect(state.view().position == position && state.view().configuration == configuration(3))
-        #expect(state.view().configurationIndex == position.index && state.memberAttributes.isEmpty)
+        #expect(state.position == position && state.configuration == configuration(3))
+        #expect(state.configurationIndex == position.index && state.memberAttributes.isEmpty)
         #expect(state.get(Array("k".utf8)) == Versioned(value: Array("v".utf8), revision: 3))
         for place in [EventPosition(revision: 3, number: 0), EventPosition(revision: 1_000_004, number: 0)] {
             #expect(state.events(after: place, limit: 1, maxBytes: 1) == .belowFloor(floor: 1_000_005))

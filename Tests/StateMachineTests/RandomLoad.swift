@@ -257,26 +257,18 @@ extension StateMachine {
     var snapshot: [UInt8] { snapshotFrames.flatMap { $0 } }
 
     var snapshotFrames: [[UInt8]] {
-        var encoder = SnapshotEncoder(view())
+        var encoder = SnapshotEncoder(self)
         var frames: [[UInt8]] = []
         while let frame = encoder.next() { frames.append(frame) }
         return frames
     }
 
-    /// A state whose history and table of keys are small.
-    init(
-        history: EventHistory.Limits = .keys, keyed: IdempotencyTable.Limits = .standard,
-        resources: EventHistory.Limits = .resources, mcpSessions: MCPSessions.Limits = .standard
-    ) {
-        self.init(View(history: history, idempotencyTable: keyed, resources: resources, mcpSessions: mcpSessions))
-    }
-
     /// What a node has that loads the snapshot of this one.
     func restored() throws -> StateMachine {
         var decoder = SnapshotDecoder(
-            View(
-                history: current.history.keys.limits, idempotencyTable: current.idempotencyTable.limits,
-                resources: current.history.resources.limits, mcpSessions: current.mcpSessions.limits))
+            StateMachine(
+                history: history.keys.limits, idempotencyTable: idempotencyTable.limits,
+                resources: history.resources.limits, mcpSessions: mcpSessions.limits))
         try decoder.add(snapshot[...])
         return try decoder.finish().0
     }

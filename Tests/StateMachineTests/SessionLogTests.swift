@@ -91,7 +91,7 @@ struct SessionLogTests {
         for name in ["a", "a:b", "a\u{0}", "a/b", "é", "e\u{301}"] {
             #expect(machine.entries(name).map(\.entry.outputHeap) == [Self.bytes("of \(name)")])
         }
-        #expect(machine.state.view().sessionLogCount == 6)
+        #expect(machine.state.sessionLogCount == 6)
         #expect(machine.names == ["a", "a\u{0}", "a/b", "a:b", "e\u{301}", "é"])
     }
 
@@ -152,7 +152,7 @@ struct SessionLogTests {
         // All entries of a log that was never cut have the same sums.
         var fresh = SessionLog(first: 10)
         for logged in machine.entries("t") { fresh.append(logged.entry.encode(timestamp: logged.timestamp)) }
-        let log = try #require(machine.state.view().sessionLogs.get(Self.bytes("t")))
+        let log = try #require(machine.state.sessionLogs.get(Self.bytes("t")))
         #expect(log.chunks.map(\.key) == fresh.chunks.map(\.key) && log.entriesHash == fresh.entriesHash)
     }
 
@@ -275,24 +275,24 @@ struct SessionLogTests {
             // discarded: it is the next one
             _ = try machine.apply("s", .append(Self.entry("h\(number)", code: code), expecting: .anything))
         }
-        let alone = machine.state.view().sessionLogs.bytes
+        let alone = machine.state.sessionLogs.bytes
         for number in 0..<20 {
             #expect(
                 try machine.apply("s", .fork(to: Self.bytes("t\(number)"), through: 1000))
                     == .forked(revision: UInt64(2001 + number)))
         }
-        let shared = machine.state.view().sessionLogs.bytes
+        let shared = machine.state.sessionLogs.bytes
         // Each has a chunk of its own, to which its next entry is added.
         #expect(shared - alone < 20 * 1 << 20 / 4, "20 forks of 2 MB take \(shared - alone) bytes")
         let loaded = try machine.state.restored()
-        let logs = loaded.view().sessionLogs
+        let logs = loaded.sessionLogs
         #expect(logs.bytes == shared)
         let (s, t) = (try #require(logs.get(Self.bytes("s"))), try #require(logs.get(Self.bytes("t7"))))
         #expect(t.closedChunks.count > 10 && zip(s.chunks, t.closedChunks).allSatisfy { $0 === $1 })
         for name in ["s"] + (0..<20).map({ "t\($0)" }) {
             #expect(try machine.apply(name, .delete) != .deleted(revision: machine.state.lastApplied, deleted: false))
         }
-        #expect(machine.state.view().sessionLogs.bytes == 0)
+        #expect(machine.state.sessionLogs.bytes == 0)
     }
 
     @Test("whatever changes a log is told once, in order")

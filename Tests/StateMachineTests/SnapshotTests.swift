@@ -15,7 +15,6 @@ struct SnapshotTests {
 
     /// Everything that can be asked of a state.
     private func expectSame(_ left: StateMachine, _ right: StateMachine, _ comment: Comment) {
-        let (left, right) = (left.view(), right.view())
         #expect(left.position == right.position && left.lastTimestamp == right.lastTimestamp, comment)
         #expect(left.configuration == right.configuration, comment)
         #expect(left.configurationIndex == right.configurationIndex, comment)
@@ -25,12 +24,14 @@ struct SnapshotTests {
         #expect(
             left.list(prefix: [], limit: .max, maxBytes: .max) == right.list(prefix: [], limit: .max, maxBytes: .max),
             comment)
-        #expect(left.historyFloor == right.historyFloor && left.historyCount == right.historyCount, comment)
-        let start = EventPosition(revision: left.historyFloor, number: 0)
+        #expect(
+            left.history.keys.floor == right.history.keys.floor && left.history.keys.count == right.history.keys.count,
+            comment)
+        let start = EventPosition(revision: left.history.keys.floor, number: 0)
         #expect(
             left.events(after: start, limit: .max, maxBytes: .max)
                 == right.events(after: start, limit: .max, maxBytes: .max), comment)
-        #expect(left.keyedRetryCount == right.keyedRetryCount, comment)
+        #expect(left.idempotencyTable.count == right.idempotencyTable.count, comment)
         #expect(left.sessionLogCount == right.sessionLogCount, comment)
         #expect(left.taggedHeapCount == right.taggedHeapCount, comment)
         #expect(left.tokens.all == right.tokens.all && left.tokens.revision == right.tokens.revision, comment)
@@ -49,7 +50,7 @@ struct SnapshotTests {
         #expect(
             left.resourceChanges(after: floor, limit: .max) == right.resourceChanges(after: floor, limit: .max), comment
         )
-        #expect(StateMachine(left).snapshot == StateMachine(right).snapshot, comment)
+        #expect(left.snapshot == right.snapshot, comment)
     }
 
     @Test("a state comes back, its figures too", arguments: 1...12 as ClosedRange<UInt64>)
@@ -69,17 +70,17 @@ struct SnapshotTests {
         let history = EventHistory.Limits(count: 60, bytes: 12_000)
         let keyed = IdempotencyTable.Limits(count: 25, bytes: 2000)
         let resources = EventHistory.Limits(count: 50, bytes: 12_000)
-        var straight = StateMachine(history: history, keyed: keyed, resources: resources)
+        var straight = StateMachine(history: history, idempotencyTable: keyed, resources: resources)
         var other = straight
         for step in 0..<2000 {
             if load.below(100) == 0 { other = try other.restored() }
             let entry = load.entry(after: straight.lastApplied)
             #expect(straight.apply(entry) == other.apply(entry), "seed \(seed) step \(step)")
-            #expect(straight.view().historyFloor == other.view().historyFloor, "seed \(seed) step \(step)")
+            #expect(straight.history.keys.floor == other.history.keys.floor, "seed \(seed) step \(step)")
             #expect(straight.approximateBytes == other.approximateBytes, "seed \(seed) step \(step)")
         }
-        #expect(straight.view().historyFloor > 1000, "the history was never full")
-        #expect(straight.current.history.resources.floor > 1000, "the history of the resources was never full")
+        #expect(straight.history.keys.floor > 1000, "the history was never full")
+        #expect(straight.history.resources.floor > 1000, "the history of the resources was never full")
         expectSame(straight, other, "seed \(seed)")
     }
 
@@ -124,13 +125,13 @@ struct SnapshotTests {
         #expect(frames.count > 64 && frames.allSatisfy { $0.count < size + SnapshotFormat.frameSize })
         let restored = try state.restored()
         expectSame(restored, state, "64 outcomes")
-        #expect(restored.current.hash == state.current.hash)
+        #expect(restored.hash == state.hash)
     }
 
     @Test("the encoder tells the size and the checksum of all its bytes")
     func figures() {
         let state = Self.state(seed: 5, entries: 300)
-        var encoder = SnapshotEncoder(state.view())
+        var encoder = SnapshotEncoder(state)
         var bytes: [UInt8] = []
         while let frame = encoder.next() { bytes += frame }
         #expect(encoder.size == UInt64(bytes.count) && encoder.checksum == CRC32C.checksum(bytes))
@@ -141,9 +142,9 @@ struct SnapshotTests {
         var load = RandomLoad(seed: 8)
         var state = Self.state(seed: 7, entries: 500)
         let before = state.snapshot
-        let view = state.view()
+        let view = state
         for _ in 0..<500 { state.apply(load.entry(after: state.lastApplied)) }
-        #expect(StateMachine(view).snapshot == before)
+        #expect(view.snapshot == before)
     }
 
     /// The failure of a decoder that is given these bytes at once.
@@ -211,10 +212,10 @@ struct SnapshotTests {
     @Test("a session log with an index that no cluster comes to is refused", arguments: [11, .max] as [UInt64])
     func indexOfASessionLog(first: UInt64) throws {
         var state = StateMachine()
-        state.current.position = LogPosition(index: 10, term: 1)
-        state.current.sessionLogs.put([0x61], SessionLog(first: 10))
+        state.position = LogPosition(index: 10, term: 1)
+        state.sessionLogs.put([0x61], SessionLog(first: 10))
         #expect(throws: Never.self) { try state.restored() }
-        state.current.sessionLogs.put([0x61], SessionLog(first: first))
+        state.sessionLogs.put([0x61], SessionLog(first: first))
         #expect(throws: SnapshotFailure.self) { try state.restored() }
     }
 
@@ -244,12 +245,12 @@ extension StateMachine {
     /// The state as releases before 0.3 have it.
     fileprivate var withoutDetails: StateMachine {
         var state = self
-        let floors = (current.history.keys.floor, current.history.resources.floor)
-        state.current.history.restart(keysFrom: floors.0, resourcesFrom: floors.1)
-        state.current.history.keys = current.history.keys
-        current.history.resources.forEach(from: 0) { event in
+        let floors = (history.keys.floor, history.resources.floor)
+        state.history.restart(keysFrom: floors.0, resourcesFrom: floors.1)
+        state.history.keys = history.keys
+        history.resources.forEach(from: 0) { event in
             let change = ResourceChange(event)
-            state.current.history.append(
+            state.history.append(
                 ResourceChange(position: change.position, resource: change.resource, kind: change.kind))
             return true
         }

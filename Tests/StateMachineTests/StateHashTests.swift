@@ -11,35 +11,36 @@ struct StateHashTests {
         var load = RandomLoad(seed: seed, withRelease03: true)
         // So small that things are forgotten, too.
         var state = StateMachine(
-            history: EventHistory.Limits(count: 40, bytes: 8000), keyed: IdempotencyTable.Limits(count: 25, bytes: 2000)
+            history: EventHistory.Limits(count: 40, bytes: 8000),
+            idempotencyTable: IdempotencyTable.Limits(count: 25, bytes: 2000)
         )
-        var last = state.current.hash
+        var last = state.hash
         for step in 0..<1500 {
             state.apply(load.entry(after: state.lastApplied))
-            let hash = state.current.hash
+            let hash = state.hash
             #expect(hash != last, "seed \(seed) step \(step)")
             last = hash
             guard step % 50 == 0 else { continue }
             // The decoder hashes all that it reads, and refuses what does not fit; the sums are compared one by one to name the culprit.
-            let restored = try state.restored().current
+            let restored = try state.restored()
             let comment: Comment = "seed \(seed) step \(step)"
-            #expect(restored.keys.hash == state.current.keys.hash, comment)
-            #expect(restored.history.keys.hash == state.current.history.keys.hash, comment)
-            #expect(restored.idempotencyTable.hash == state.current.idempotencyTable.hash, comment)
-            #expect(restored.retries.hash == state.current.retries.hash, comment)
-            #expect(restored.sessionLogs.hash == state.current.sessionLogs.hash, comment)
-            #expect(restored.heapTags.hash == state.current.heapTags.hash, comment)
-            #expect(restored.tokens.hash == state.current.tokens.hash, comment)
-            #expect(restored.mcpSessions.hash == state.current.mcpSessions.hash, comment)
-            #expect(restored.history.resources.hash == state.current.history.resources.hash, comment)
+            #expect(restored.keys.hash == state.keys.hash, comment)
+            #expect(restored.history.keys.hash == state.history.keys.hash, comment)
+            #expect(restored.idempotencyTable.hash == state.idempotencyTable.hash, comment)
+            #expect(restored.retries.hash == state.retries.hash, comment)
+            #expect(restored.sessionLogs.hash == state.sessionLogs.hash, comment)
+            #expect(restored.heapTags.hash == state.heapTags.hash, comment)
+            #expect(restored.tokens.hash == state.tokens.hash, comment)
+            #expect(restored.mcpSessions.hash == state.mcpSessions.hash, comment)
+            #expect(restored.history.resources.hash == state.history.resources.hash, comment)
             #expect(restored.hash == hash, comment)
         }
-        #expect(state.current.historyFloor > 500, "the history was never full")
+        #expect(state.history.keys.floor > 500, "the history was never full")
     }
 
     @Test("equal states have equal hashes, whatever they went through in between")
     func pathDoesNotMatter() throws {
-        var left = StateMachine().current
+        var left = StateMachine()
         var right = left
         // discarded: what was there before does not matter
         _ = left.put([1], [1], revision: 1)
@@ -58,7 +59,7 @@ struct StateHashTests {
         var load = RandomLoad(seed: 5)
         var state = StateMachine()
         for _ in 0..<400 { state.apply(load.entry(after: state.lastApplied)) }
-        let view = state.current
+        let view = state
         try #require(view.comparison.index > 0 && !view.memberAttributes.isEmpty && view.retries.outcomeCount > 0)
         let key = Array("key1".utf8)
         let position = EventPosition(revision: view.lastApplied, number: 99)
@@ -67,7 +68,7 @@ struct StateHashTests {
         let mcpSession = MCPSessionID(high: 9, low: 9)
         let secret = AccessToken.Secret(id: 1, digest: [UInt8](repeating: 1, count: 32))
         var unseen = ChangeHistory()
-        let changes: [(String, (inout StateMachine.View) -> Void)] = [
+        let changes: [(String, (inout StateMachine) -> Void)] = [
             ("index", { $0.position = LogPosition(index: $0.position.index + 1, term: $0.position.term) }),
             ("term", { $0.position = LogPosition(index: $0.position.index, term: $0.position.term + 1) }),
             ("timestamp", { $0.lastTimestamp += 1 }),
@@ -181,24 +182,24 @@ struct StateHashTests {
         #expect(
             StateHash.delete(Array("a longer key".utf8), at: EventPosition(revision: 8, number: 1)).description
                 == "049a783fb9390c79b7d6e2f3cbc19f4a")
-        #expect(StateMachine().current.hash.description == "b65918bc92604babbbb150e9966bb058")
+        #expect(StateMachine().hash.description == "b65918bc92604babbbb150e9966bb058")
     }
 
     @Test("a snapshot of a state that was damaged in memory is refused")
     func damagedInMemory() throws {
         var state = StateMachine()
-        state.current.position = LogPosition(index: 3, term: 1)
+        state.position = LogPosition(index: 3, term: 1)
         // discarded: the key is new
-        _ = state.current.put([1], [1], revision: 1)
+        _ = state.put([1], [1], revision: 1)
         #expect(throws: Never.self) { try state.restored() }
         let position = EventPosition(revision: 2, number: 0)
         let hash = Event(position: position, key: [1], kind: .put(value: [1])).hash
-        state.current.history.keys.append(position, key: [1], value: [2], hash: hash)
+        state.history.keys.append(position, key: [1], value: [2], hash: hash)
         #expect(throws: SnapshotFailure.self) { try state.restored() }
     }
 }
 
-extension StateMachine.View {
+extension StateMachine {
     fileprivate mutating func put(_ key: [UInt8], _ value: [UInt8], revision: UInt64) -> Versioned? {
         keys.put(key, value, at: EventPosition(revision: revision, number: 0), history: &history)
     }

@@ -147,7 +147,7 @@ struct StateMachineTests {
     func views() {
         var log = Applied()
         for number in 0..<1000 { log.put("k\(number)", "old") }
-        let view = log.machine.view()
+        let view = log.machine
         let before = view.list(prefix: [], limit: 2000, maxBytes: .max)
         for number in 0..<1000 { log.apply(.delete(key: Array("k\(number)".utf8), condition: .none)) }
         log.put("new")
@@ -176,7 +176,7 @@ struct StateMachineTests {
             log.apply(.delete(key: Array("k".utf8), condition: .none), at: minute * 60_000)
         }
         let change = log.machine.approximateBytes
-        #expect(change > 1 && log.machine.view().historyCount == 1 && log.machine.count == 0)
+        #expect(change > 1 && log.machine.history.keys.count == 1 && log.machine.count == 0)
         log.put("k", "abc")
         log.apply(.delete(key: Array("k".utf8), condition: .none))
         #expect(log.machine.approximateBytes == change)

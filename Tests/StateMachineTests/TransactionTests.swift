@@ -60,7 +60,7 @@ struct TransactionTests {
         }
         #expect((300...1400).contains(successes), "seed \(seed): one branch is hardly ever taken")
         var found: [[UInt8]: Versioned] = [:]
-        log.machine.view().forEach { key, value in
+        log.machine.forEach { key, value in
             found[key] = value
             return true
         }

@@ -43,10 +43,10 @@ import Testing
     @Test func aSnapshotKnowsIt() throws {
         var log = Applied()
         log.put("k", "v")
-        let before = log.machine.view().hash
+        let before = log.machine.hash
         log.apply(.upgrade(to: .upgrades))
-        #expect(log.machine.view().hash != before)
-        var (encoder, decoder) = (SnapshotEncoder(log.machine.view()), SnapshotDecoder())
+        #expect(log.machine.hash != before)
+        var (encoder, decoder) = (SnapshotEncoder(log.machine), SnapshotDecoder())
         while let bytes = encoder.next() { try decoder.add(bytes[...]) }
         #expect(try decoder.finish().0.logContents == .upgrades)
     }

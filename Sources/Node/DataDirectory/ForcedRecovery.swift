@@ -107,7 +107,7 @@ struct Survivor {
     /// The highest term in the log and the hard state.
     let highestTerm: Term
 
-    var configuration: Configuration { state.view().configuration }
+    var configuration: Configuration { state.configuration }
 
     /// Reads the directory without changing it.
     /// - Throws: exit 65 for damage; exit 1 for another node's directory, or one without a cluster.

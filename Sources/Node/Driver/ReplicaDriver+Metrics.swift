@@ -64,7 +64,7 @@ extension ReplicaDriver {
     private func addState(_ status: ReplicaStatus, to document: inout MetricsDocument) {
         document.add("raftd_state_size_bytes", "What --max-state-size limits.", status.contentBytes)
         document.add("raftd_state_limit_bytes", "The smallest --max-state-size of the members.", status.contentLimit)
-        let state = replica.stateMachine.view()
+        let state = replica.stateMachine
         document.add(
             "raftd_state_objects", "What is in the state.", by: "kind",
             [

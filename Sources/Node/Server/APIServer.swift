@@ -297,10 +297,10 @@ final class APIServer {
     private func backUp(by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
         try backups.checkRoom()
         replica.ask(.read(.snapshot, .linearizable), by: caller) { [backups] answer in
-            guard case .snapshot(let view) = answer else { return handle.respond(answer.refusal) }
+            guard case .snapshot(let state) = answer else { return handle.respond(answer.refusal) }
             do throws(APIError) {
                 try backups.checkRoom()
-                backups.start(view, handle)
+                backups.start(state, handle)
             } catch {
                 handle.respond(error.response)
             }

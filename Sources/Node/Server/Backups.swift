@@ -12,7 +12,7 @@ final class Backups {
         var encoder: SnapshotEncoder
         var stream: ResponseStream?
 
-        init(_ view: StateMachine.View) { encoder = SnapshotEncoder(view) }
+        init(_ state: StateMachine) { encoder = SnapshotEncoder(state) }
     }
 
     private var count = 0
@@ -24,13 +24,13 @@ final class Backups {
         }
     }
 
-    func start(_ view: StateMachine.View, _ handle: ResponseHandle) {
-        let backup = Backup(view)
+    func start(_ state: StateMachine, _ handle: ResponseHandle) {
+        let backup = Backup(state)
         count += 1
         let head = HTTPResponse(
             .ok, contentType: "application/octet-stream",
             headers: [
-                HTTPHeader("Content-Disposition", "attachment; filename=\"raftd-\(view.lastApplied).backup\""),
+                HTTPHeader("Content-Disposition", "attachment; filename=\"raftd-\(state.lastApplied).backup\""),
                 HTTPHeader("Cache-Control", "no-store"), HTTPHeader("X-Content-Type-Options", "nosniff"),
             ])
         backup.stream = handle.stream(head) { [weak self] event in self?.take(event, backup) }

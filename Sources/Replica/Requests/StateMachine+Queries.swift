@@ -9,7 +9,7 @@ extension StateMachine {
         case .list(let prefix, let startAfter, let limit, let maxBytes):
             .page(list(prefix: prefix, startAfter: startAfter, limit: limit, maxBytes: maxBytes))
         case .level(let prefix, let delimiter, let startAfter, let limit):
-            .level(view().level(prefix: prefix, delimiter: delimiter, startAfter: startAfter, limit: limit))
+            .level(level(prefix: prefix, delimiter: delimiter, startAfter: startAfter, limit: limit))
         case .session(let query): .session(answer(query))
         case .heap(let query): .heap(answer(query))
         case .lease(let query): .lease(answer(query))
@@ -19,8 +19,8 @@ extension StateMachine {
                 milliseconds(of: claim, ending).map { .lease(.granted(token: claim.token, milliseconds: $0)) }
                     ?? .leaseLost)
         case .revision: .revision(lastApplied)
-        case .snapshot: .snapshot(view())
-        case .tokens: .tokens(tokens, isClosed: isClosed)
+        case .snapshot: .snapshot(self)
+        case .tokens: .tokens(allTokens, isClosed: isClosed)
         }
     }
 

@@ -45,13 +45,13 @@ struct FoundSnapshot {
         _ file: SnapshotFile, _ image: some DirectoryImage, _ cluster: ClusterID
     ) throws(RecoveryFailure) -> Newest {
         let loaded = try LoadedSnapshot.read(file.path, from: image)
-        let view = loaded.stateMachine.view()
-        let owner = view.configuration.clusterID
+        let state = loaded.stateMachine
+        let owner = state.configuration.clusterID
         guard owner != .none else {
             throw .corruption(CorruptionError(path: file.path, offset: 0, reason: "it belongs to no cluster"))
         }
-        guard view.position == file.position else {
-            throw .corruption(CorruptionError(path: file.path, offset: 0, reason: "it is of \(view.position)"))
+        guard state.position == file.position else {
+            throw .corruption(CorruptionError(path: file.path, offset: 0, reason: "it is of \(state.position)"))
         }
         guard cluster == .none || owner == cluster else {
             throw .corruption(

@@ -17,37 +17,38 @@ extension Replica {
         guard case .ready(let loaded) = receiver.phase, !disk.holdsHardState else {
             return false
         }
-        let view = loaded.stateMachine.view()
-        guard raft.needsSnapshot(at: view.position) else {
+        let state = loaded.stateMachine
+        guard raft.needsSnapshot(at: state.position) else {
             discardReceived()
             return false
         }
         // These acknowledgements are of entries that are void now.
         emit(disk.abandonEntries().compactMap(Replica.void))
         receiver.phase = .installing
-        startLogJob(.install, installOperations(view), now: now)
+        startLogJob(.install, installOperations(state), now: now)
         snapshots.abandonWaiting()
         stateMachine = loaded.stateMachine
         raft.step(
             .snapshotInstalled(
-                view.position, configuration: view.configuration, configurationIndex: view.configurationIndex), now: now
+                state.position, configuration: state.configuration, configurationIndex: state.configurationIndex),
+            now: now
         )
-        abandonProposals(through: view.position.index)
+        abandonProposals(through: state.position.index)
         answerReads()
         return true
     }
 
-    private func installOperations(_ view: StateMachine.View) -> [DiskOperation] {
-        let cluster = view.configuration.clusterID
+    private func installOperations(_ state: StateMachine) -> [DiskOperation] {
+        let cluster = state.configuration.clusterID
         if log.clusterID != cluster {
             // This log can only hold the first entry of a cluster that never came to be.
             log.truncate(after: .zero)
             log.clusterID = cluster
         }
-        let path = SnapshotFile.path(of: view.position, isReceived: true)
+        let path = SnapshotFile.path(of: state.position, isReceived: true)
         return [
             .rename(from: SnapshotFile.receivingPath, to: path), .syncDirectory(path: SnapshotFile.directory),
-        ] + log.reset(to: view.position, commitIndex: view.position.index)
+        ] + log.reset(to: state.position, commitIndex: state.position.index)
     }
 
     /// The message that takes the place of an acknowledgement of void entries: its recipient needs an answer, but one that acknowledges

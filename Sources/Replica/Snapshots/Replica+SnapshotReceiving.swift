@@ -181,10 +181,10 @@ extension Replica {
 
     /// The reason why a complete snapshot is not the one that was announced; `nil` if it is.
     private func mismatch(_ loaded: LoadedSnapshot, _ key: SnapshotReceiver.Key) -> String? {
-        let view = loaded.stateMachine.view()
-        if view.position != key.position { return "it was announced as \(key.position) and is of \(view.position)" }
+        let state = loaded.stateMachine
+        if state.position != key.position { return "it was announced as \(key.position) and is of \(state.position)" }
         if loaded.size != key.size || loaded.checksum != key.checksum { return "it is not the file that was announced" }
-        let cluster = view.configuration.clusterID
+        let cluster = state.configuration.clusterID
         if raft.clusterID != .none, cluster != raft.clusterID { return "it is of cluster \(cluster)" }
         return nil
     }

@@ -40,8 +40,8 @@ struct Snapshots {
     /// The time at which a failed one is tried again.
     func deadline(now: Instant) -> Instant { retryAt > now ? retryAt : .never }
 
-    mutating func begin(_ view: StateMachine.View) {
-        waiting = SnapshotWriter(id: nextID, view)
+    mutating func begin(_ state: StateMachine) {
+        waiting = SnapshotWriter(id: nextID, state)
         nextID += 1
     }
 
@@ -102,7 +102,7 @@ extension Replica {
     /// Begins a snapshot when one is due, and has it written when its entries are durable.
     func makeSnapshot(now: Instant) {
         guard !receiver.isInstalling, !isStopping else { return }
-        if snapshots.isFree(now: now), isSnapshotDue { snapshots.begin(stateMachine.view()) }
+        if snapshots.isFree(now: now), isSnapshotDue { snapshots.begin(stateMachine) }
         guard snapshots.hasWork else { return }
         if let writer = snapshots.takeWriter(durable: raft.persistedIndex) {
             effects.append(.writeSnapshot(writer))

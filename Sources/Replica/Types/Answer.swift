@@ -12,7 +12,7 @@ public enum Answer: Sendable {
     /// The time that each lease lasts from now on, in milliseconds; `nil` for one that is lost.
     case renewed([UInt64?])
     case revision(UInt64)
-    indirect case snapshot(StateMachine.View)
+    indirect case snapshot(StateMachine)
     /// - Parameter isClosed: true if whoever has none is refused.
     case tokens([AccessToken], isClosed: Bool)
     /// The write may or may not have taken effect.

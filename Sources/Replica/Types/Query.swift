@@ -4,7 +4,7 @@ public import StateMachine
 public enum Query: Sendable {
     case get(key: [UInt8])
     case list(prefix: [UInt8], startAfter: [UInt8]?, limit: Int, maxBytes: Int)
-    /// Keys without their values. See ``StateMachine/View/level(prefix:delimiter:startAfter:limit:)``.
+    /// Keys without their values. See ``StateMachine/level(prefix:delimiter:startAfter:limit:)``.
     case level(prefix: [UInt8], delimiter: UInt8?, startAfter: [UInt8]?, limit: Int)
     case session(SessionQuery)
     case heap(HeapQuery)

@@ -25,10 +25,10 @@ public struct SnapshotWriter: Sendable {
     private var offset: UInt64 = 0
     private var step = Step.create
 
-    public init(id: UInt64, _ view: StateMachine.View) {
+    public init(id: UInt64, _ state: StateMachine) {
         self.id = id
-        position = view.position
-        encoder = SnapshotEncoder(view)
+        position = state.position
+        encoder = SnapshotEncoder(state)
     }
 
     private var path: String { SnapshotFile.path(of: position, isReceived: false) }

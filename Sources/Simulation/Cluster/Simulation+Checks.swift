@@ -109,10 +109,9 @@ extension Simulation {
     func compareTouchedResources(_ node: SimulatedNode, _ state: StateMachine) throws(Violation) {
         let model = model.resources
         try compare(node, state, sessions: model.touched.sessions, heaps: model.touched.heaps)
-        let view = state.view()
-        guard view.sessionLogCount == model.sessionCount, view.taggedHeapCount == model.heapCount else {
+        guard state.sessionLogCount == model.sessionCount, state.taggedHeapCount == model.heapCount else {
             throw Violation(
-                "\(node.nodeID) holds \(view.sessionLogCount) session logs and tags of \(view.taggedHeapCount) heaps, where \(model.sessionCount) and \(model.heapCount) belong"
+                "\(node.nodeID) holds \(state.sessionLogCount) session logs and tags of \(state.taggedHeapCount) heaps, where \(model.sessionCount) and \(model.heapCount) belong"
             )
         }
     }

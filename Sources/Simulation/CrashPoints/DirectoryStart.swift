@@ -183,7 +183,7 @@ enum EntryDigest {
 
     static func of(_ stateMachine: StateMachine) -> UInt64 {
         var digest = Digest()
-        var encoder = SnapshotEncoder(stateMachine.view())
+        var encoder = SnapshotEncoder(stateMachine)
         while let bytes = encoder.next() { digest.add(bytes) }
         return digest.value
     }

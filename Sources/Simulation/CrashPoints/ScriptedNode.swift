@@ -153,7 +153,7 @@ struct ScriptedNode {
         let end = Int(chain.committed) - back
         var state = StateMachine()
         for entry in chain.entries.prefix(end) { state.apply(entry) }
-        var writer = SnapshotWriter(id: 1, state.view())
+        var writer = SnapshotWriter(id: 1, state)
         let (old, new) = (snapshot, writer.position)
         precondition(new.index > old.index, "a snapshot is newer than the one before")
         snapshot = new

@@ -15,8 +15,8 @@ import Bytes
 // One head, any number of frames of each part of the state, in the order of the parts, and one end. A frame is closed by the first item that
 // makes it a MiB.
 //
-//      1 head      see View+Head.swift
-//      2…          the parts: see `StateMachine.View.Part`, and for their items the file of each
+//      1 head      see StateMachine+Head.swift
+//      2…          the parts: see `StateMachine.Part`, and for their items the file of each
 //      8 end       bytes before this frame 8, CRC-32C of them 4, hash of the state 16
 enum SnapshotFormat {
     static let magic = Array("RAFTDSNP".utf8)

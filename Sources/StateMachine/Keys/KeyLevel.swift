@@ -17,7 +17,7 @@ public struct KeyLevel: Sendable, Equatable {
     public let revision: UInt64
 }
 
-extension StateMachine.View {
+extension StateMachine {
     /// The keys that begin with `prefix`, one level of their tree, a page at a time.
     /// - Parameters:
     ///   - delimiter: ends a level; `nil` for all keys side by side.

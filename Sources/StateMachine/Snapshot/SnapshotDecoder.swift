@@ -7,7 +7,7 @@ public struct SnapshotDecoder: Sendable {
     private var loader: StateLoader
     private var hasHead = false
     /// The whole state, once the end was read.
-    private var view: StateMachine.View?
+    private var state: StateMachine?
     /// Not looked at yet: less than a frame.
     private var pending: [UInt8] = []
     /// The number of bytes before `pending`.
@@ -16,10 +16,10 @@ public struct SnapshotDecoder: Sendable {
     /// Of all before `pending`.
     private var crc = CRC32C()
 
-    public init() { self.init(StateMachine.View()) }
+    public init() { self.init(StateMachine()) }
 
-    /// - Parameter view: an empty one, whose limits hold.
-    init(_ view: StateMachine.View) { loader = StateLoader(view) }
+    /// - Parameter state: an empty one, whose limits hold.
+    init(_ state: StateMachine) { loader = StateLoader(state) }
 
     /// Takes the next bytes.
     /// - Throws: when a frame is damaged, or is none that an encoder writes; the decoder is of no use then.
@@ -47,12 +47,12 @@ public struct SnapshotDecoder: Sendable {
     /// - Throws: when the end is missing.
     public mutating func finish() throws(SnapshotFailure) -> (StateMachine, size: UInt64, checksum: UInt32) {
         let size = offset + UInt64(pending.count)
-        guard let view, pending.isEmpty else {
+        guard let state, pending.isEmpty else {
             throw SnapshotFailure(offset: size, reason: "the snapshot ends here, in the middle")
         }
         // Who goes on with the state must be the only one who refers to it.
-        self.view = nil
-        return (StateMachine(view), size, crc.value)
+        self.state = nil
+        return (state, size, crc.value)
     }
 
     /// The end of the frame that begins at `start`; `nil` while it has not come.
@@ -61,7 +61,7 @@ public struct SnapshotDecoder: Sendable {
         guard hasPrologue else {
             return available >= SnapshotFormat.prologueSize ? SnapshotFormat.prologueSize : nil
         }
-        guard view == nil || available == 0 else {
+        guard state == nil || available == 0 else {
             throw SnapshotFailure(offset: offset + UInt64(start), reason: "bytes follow the end of the snapshot")
         }
         guard available >= SnapshotFormat.frameHeaderSize else { return nil }
@@ -113,9 +113,9 @@ public struct SnapshotDecoder: Sendable {
             let size = try reader.readUInt64()
             let whole = try reader.readUInt32()
             guard size == offset, whole == crc.value else { throw .malformed("the end belongs to another snapshot") }
-            view = try loader.finish(hash: StateHash(high: try reader.readUInt64(), low: try reader.readUInt64()))
+            state = try loader.finish(hash: StateHash(high: try reader.readUInt64(), low: try reader.readUInt64()))
         default:
-            guard let part = StateMachine.View.Part(rawValue: kind) else {
+            guard let part = StateMachine.Part(rawValue: kind) else {
                 throw .unknown("a frame is of the unknown kind \(kind): upgrade this program")
             }
             try loader.restore(part, from: &reader)

@@ -9,17 +9,17 @@ public struct SnapshotEncoder: Sendable {
     private enum Step: Sendable {
         case head
         /// The parts that are left, none or more.
-        case parts(ArraySlice<StateMachine.View.Part>)
+        case parts(ArraySlice<StateMachine.Part>)
         case done
     }
 
-    private let view: StateMachine.View
+    private let state: StateMachine
     private var crc = CRC32C()
     private var step = Step.head
     /// The place in the part that comes next.
     private var cursor = SnapshotCursor()
 
-    public init(_ view: StateMachine.View) { self.view = view }
+    public init(_ state: StateMachine) { self.state = state }
 
     /// CRC-32C of all bytes it has made; final once `next` has returned `nil`.
     public var checksum: UInt32 { crc.value }
@@ -36,12 +36,12 @@ public struct SnapshotEncoder: Sendable {
     private mutating func nextFrame() -> [UInt8]? {
         switch step {
         case .head:
-            step = .parts(StateMachine.View.Part.allCases[...])
-            return SnapshotEncoder.prologue + frame(SnapshotFormat.head) { view.encodeHead(into: &$0) }
+            step = .parts(StateMachine.Part.allCases[...])
+            return SnapshotEncoder.prologue + frame(SnapshotFormat.head) { state.encodeHead(into: &$0) }
         case .parts(var parts):
             while let part = parts.first {
                 var isOver = false
-                let frame = frame(part.rawValue) { isOver = view.encode(part, from: &cursor, into: &$0) }
+                let frame = frame(part.rawValue) { isOver = state.encode(part, from: &cursor, into: &$0) }
                 if isOver {
                     parts.removeFirst()
                     cursor = SnapshotCursor()
@@ -53,7 +53,7 @@ public struct SnapshotEncoder: Sendable {
             return frame(SnapshotFormat.end) { writer in
                 writer.append(size)
                 writer.append(crc.value)
-                let hash = view.hash
+                let hash = state.hash
                 writer.append(hash.high)
                 writer.append(hash.low)
             }

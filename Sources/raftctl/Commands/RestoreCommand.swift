@@ -54,7 +54,7 @@ struct RestoreCommand: ParsableCommand {
         try ToolFailure.reported {
             let backup = try SnapshotReader.state(inFile: file)
             let cluster = SuccessorCluster(
-                of: nodeID, at: address, continuing: backup, after: backup.view().position)
+                of: nodeID, at: address, continuing: backup, after: backup.position)
             let path = try write(cluster)
             report(path, cluster, backup)
         }

@@ -77,10 +77,10 @@ struct InspectionReport {
     }
 
     private func forEachEntry(_ prefix: String, _ body: (Page.Entry) -> Void) {
-        let view = applied.machine.view()
+        let state = applied.machine
         var after: [UInt8]?
         repeat {
-            let page = view.list(prefix: Array(prefix.utf8), startAfter: after, limit: 1000, maxBytes: 4 << 20)
+            let page = state.list(prefix: Array(prefix.utf8), startAfter: after, limit: 1000, maxBytes: 4 << 20)
             for entry in page.entries { body(entry) }
             after = page.next
         } while after != nil

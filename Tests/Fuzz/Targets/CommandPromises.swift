@@ -14,12 +14,12 @@ enum CommandPromises {
             try promise(
                 throughout.apply(entry) == restored.apply(entry), "entry \(place) has another outcome after a snapshot")
             if place % 3 == 1 || place == payloads.count - 1 {
-                let snapshot = SnapshotBytes.encode(throughout.view())
+                let snapshot = SnapshotBytes.encode(throughout)
                 try promise(
-                    SnapshotBytes.encode(restored.view()) == snapshot, "the states differ after entry \(place)")
+                    SnapshotBytes.encode(restored) == snapshot, "the states differ after entry \(place)")
                 restored = try SnapshotBytes.decode(snapshot)
             }
         }
-        try promise(throughout.view().hash == restored.view().hash, "the hashes differ")
+        try promise(throughout.hash == restored.hash, "the hashes differ")
     }
 }

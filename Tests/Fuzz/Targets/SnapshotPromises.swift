@@ -32,12 +32,12 @@ enum SnapshotPromises {
         try promise(
             whole.size == UInt64(bytes.count) && whole.checksum == CRC32C.checksum(bytes), "the size or sum is wrong")
         var restored = try SnapshotBytes.decode(whole.state)
-        try promise(SnapshotBytes.encode(restored.view()) == whole.state, "a state changes on its way")
+        try promise(SnapshotBytes.encode(restored) == whole.state, "a state changes on its way")
         // It can be gone on with, however much time the next entry says has passed.
         let payload = Command.payload(timestamp: .max, commandBytes: Seeds.commands[3].encode())
         for index in restored.lastApplied + 1...restored.lastApplied + 2 {
             restored.apply(
-                LogEntry(term: restored.view().position.term, index: index, kind: .command, payload: payload))
+                LogEntry(term: restored.position.term, index: index, kind: .command, payload: payload))
         }
     }
 
@@ -48,7 +48,7 @@ enum SnapshotPromises {
             for piece in pieces { try decoder.add(piece) }
             let (stateMachine, size, checksum) = try decoder.finish()
             (trace.size, trace.checksum) = (size, checksum)
-            trace.state = SnapshotBytes.encode(stateMachine.view())
+            trace.state = SnapshotBytes.encode(stateMachine)
         } catch {
             trace.failure = error
         }

@@ -36,8 +36,8 @@ import Testing
             cluster: format.clusterID, image: image, settings: SegmentedLog.Settings())
         #expect(start.hardState.currentTerm == 4)
         #expect(start.commitIndex == position.index && start.log.lastPosition == position)
-        #expect(start.stateMachine.view().configuration == configuration)
-        #expect(start.stateMachine.view().get(Array("key".utf8))?.value == Array("value".utf8))
+        #expect(start.stateMachine.configuration == configuration)
+        #expect(start.stateMachine.get(Array("key".utf8))?.value == Array("value".utf8))
         #expect(try folder.mode("cluster-n1") == 0o700)
     }
 

@@ -174,7 +174,7 @@ import Transport
     @Test func aBackupIsTheStateOfOneMoment() throws {
         let world = try PortWorld()
         for number in 0..<100 { world.put("\(number)", [UInt8](repeating: UInt8(number), count: 100_000)) }
-        var encoder = SnapshotEncoder(world.state.view())
+        var encoder = SnapshotEncoder(world.state)
         var expected: [UInt8] = []
         while let frame = encoder.next() { expected += frame }
         let backup = world.get("/v1/backup")

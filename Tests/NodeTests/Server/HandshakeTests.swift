@@ -339,8 +339,7 @@ import Testing
 extension PortWorld {
     /// The state as it would be, had so many changes come since that none is kept.
     fileprivate func forgettingChanges() throws -> StateMachine {
-        let view = state.view()
-        return state.rebased(to: view.position, configuration: view.configuration)
+        return state.rebased(to: state.position, configuration: state.configuration)
     }
 
     /// The state when its leader's clock has gone on.

@@ -260,7 +260,7 @@ extension Simulation {
         let replica = try replica(place)
         let position = EventPosition(revision: replica.stateMachine.lastApplied, number: 7)
         let event = Event(position: position, key: Array("key".utf8), kind: .delete)
-        replica.stateMachine.current.history.keys.append(position, key: event.key, value: nil, hash: event.hash)
+        replica.stateMachine.history.keys.append(position, key: event.key, value: nil, hash: event.hash)
     }
 
     /// Asks each of these places again and again, until `isOver`.

@@ -17,9 +17,9 @@ enum SeedDirectory {
         )
         if withSnapshot {
             let state = Seeds.state
-            let path = SnapshotFile.path(of: state.view().position, isReceived: false)
+            let path = SnapshotFile.path(of: state.position, isReceived: false)
             disk.perform(.create(path: path))
-            disk.perform(.write(path: path, offset: 0, bytes: SnapshotBytes.encode(state.view())))
+            disk.perform(.write(path: path, offset: 0, bytes: SnapshotBytes.encode(state)))
         }
         return try Disks.files(of: disk)
     }

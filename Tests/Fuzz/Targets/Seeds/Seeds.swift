@@ -17,7 +17,7 @@ public enum Seeds {
                     target: "wire-values", name: "seed-configuration", bytes: ConfigurationCodec.encode(configuration)),
                 Seed(target: "wire-values", name: "seed-command", bytes: commands[0].encode()),
                 Seed(target: "commands", name: "seed-commands", bytes: Container.pack(payloads)),
-                Seed(target: "snapshot-stream", name: "seed-state", bytes: SnapshotBytes.encode(state.view())),
+                Seed(target: "snapshot-stream", name: "seed-state", bytes: SnapshotBytes.encode(state)),
                 Seed(target: "documents", name: "seed-raft-meta", bytes: MetaFile.encode(hardState)),
                 Seed(target: "documents", name: "seed-format", bytes: format.encode()),
                 Seed(target: "documents", name: "seed-peers", bytes: PeersFile.encode(configuration.members)),
@@ -26,7 +26,7 @@ public enum Seeds {
 
     /// States that nobody comes to, with checksums that fit.
     private static var extremes: [Seed] {
-        let state = SnapshotBytes.encode(state.view())
+        let state = SnapshotBytes.encode(state)
         // Behind the prologue, a frame's header and kind, and the cluster's id.
         let index = 12 + 8 + 1 + 16
         let places = ["last-index": index, "last-term": index + 8, "last-clock": index + 24]

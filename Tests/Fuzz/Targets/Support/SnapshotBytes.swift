@@ -2,8 +2,8 @@ import StateMachine
 
 /// Snapshots as bytes.
 enum SnapshotBytes {
-    static func encode(_ view: StateMachine.View) -> [UInt8] {
-        var encoder = SnapshotEncoder(view)
+    static func encode(_ state: StateMachine) -> [UInt8] {
+        var encoder = SnapshotEncoder(state)
         var bytes: [UInt8] = []
         while let frame = encoder.next() { bytes += frame }
         return bytes

@@ -4,7 +4,7 @@ import Raft
 // The head of a snapshot: cluster id 16, index 8, term 8, last timestamp 8, clock 8 + 8, index of the configuration 8, floor of the history of
 // keys 8, of that of session logs and heaps 8, configuration (length, bytes of `ConfigurationCodec`), comparison (`CorruptionCheck`), and the
 // numbers of items of all parts, each a varint.
-extension StateMachine.View {
+extension StateMachine {
     func encodeHead(into writer: inout ByteWriter) {
         writer.append(configuration.clusterID)
         writer.append(position.index)
@@ -20,7 +20,7 @@ extension StateMachine.View {
         for count in itemCounts { writer.appendVarint(UInt64(count)) }
     }
 
-    /// Reads the head into an empty view.
+    /// Reads the head into an empty state.
     /// - Returns: the numbers of items that follow.
     mutating func restoreHead(from reader: inout ByteReader) throws(ByteReader.Failure) -> [Int] {
         let clusterID = try reader.readRandomID()

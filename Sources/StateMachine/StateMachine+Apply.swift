@@ -1,0 +1,108 @@
+import Bytes
+public import Raft
+
+// The way of a committed entry: it is decoded, recognised if it is a retry, and else performed.
+
+extension StateMachine {
+    /// Applies a committed entry.
+    /// - Returns: the outcome of the command; `nil` for an entry that carries none.
+    /// - Precondition: `entry.index == lastApplied + 1`
+    @discardableResult
+    public mutating func apply(_ entry: LogEntry) -> Outcome? {
+        precondition(
+            entry.index == lastApplied + 1, "entry \(entry.position) applied after \(lastApplied): entries come densely"
+        )
+        position = entry.position
+        switch entry.kind {
+        case .noop: return nil
+        case .configuration:
+            configure(entry)
+            return nil
+        case .command:
+            let outcome = applyCommand(entry.payload, index: entry.index)
+            history.trim(keeping: entry.index)
+            return outcome
+        }
+    }
+
+    /// Takes the members that a configuration entry tells. One that does not decode changes nothing, on every node alike.
+    private mutating func configure(_ entry: LogEntry) {
+        guard let configuration = try? ConfigurationCodec.decode(entry.payload) else { return }  // discarded: see above
+        self.configuration = configuration
+        configurationIndex = entry.index
+        members.keepMembers(of: configuration)
+        comparison.keepMembers(of: configuration)
+    }
+
+    /// Carries out a command. One that does not decode is invalid on every node alike: it was committed, so none may stop at it. But one of a kind
+    /// that is unknown here was carried out by others.
+    private mutating func applyCommand(_ payload: [UInt8], index: LogIndex) -> Outcome {
+        do {
+            var reader = ByteReader(payload)
+            let time = try LeaderTime(reading: &reader)
+            lastTimestamp = time.following(lastTimestamp)
+            clock.advance(to: time.milliseconds)
+            retries.expire(at: clock.now)
+            idempotencyTable.expire(at: clock.now)
+            return once(try Command(readingToEndOf: &reader), index: index)
+        } catch {
+            if case .unknown(let reason) = error, unknownEntry == nil {
+                unknownEntry = UnknownEntry(position: position, reason: reason)
+            }
+            return .invalid(reason: error.description)
+        }
+    }
+
+    /// Carries a command out unless it is a copy of one that was (thesis 6.3).
+    private mutating func once(_ command: Command, index: LogIndex) -> Outcome {
+        guard let request = command.requestID else { return onceForItsKey(command, index: index) }
+        switch retries.admit(request, completedBelow: command.completedBelow, at: clock.now) {
+        case .superseded: return .superseded
+        case .duplicate(let outcome): return outcome
+        case .new:
+            let outcome = onceForItsKey(command, index: index)
+            retries.record(outcome, for: request)
+            return outcome
+        }
+    }
+
+    /// Carries a command out unless the client has had it carried out before, under the same key.
+    private mutating func onceForItsKey(_ command: Command, index: LogIndex) -> Outcome {
+        guard let key = command.idempotencyKey else { return perform(command.operation, index: index) }
+        let now = clock.now
+        switch idempotencyTable.verdict(on: key, at: now) {
+        case .repeated(.lease(.granted(let token, _))): return .lease(.grantedBefore(token: token))
+        case .repeated(let outcome):
+            if outcome.isDone, logContents >= .upgrades { endLease(of: command.operation) }
+            return outcome
+        case .reused: return .keyReused
+        case .new:
+            guard hasRoom(for: key, of: command.operation, at: now) else { return .retryTableFull }
+            let outcome = perform(command.operation, index: index)
+            // Who asks again for a lease that another held may get it by then.
+            if case .lease(.held) = outcome { return outcome }
+            // The next holder's request counts.
+            if case .leaseLost = outcome, logContents >= .upgrades { return outcome }
+            idempotencyTable.record(outcome, for: key, at: now)
+            return outcome
+        }
+    }
+
+    /// Tells whether the outcome can be kept. Members of earlier releases forget none to make room.
+    private mutating func hasRoom(for key: IdempotencyKey, of operation: Operation, at now: UInt64) -> Bool {
+        let extraBytes = extraOutcomeBytes(of: operation)
+        if idempotencyTable.hasRoom(for: key, extraBytes: extraBytes) { return true }
+        guard !configuration.members.contains(where: { mayRun($0, before: .withLeases) }) else { return false }
+        return idempotencyTable.makeRoom(for: key, extraBytes: extraBytes, at: now)
+    }
+}
+
+/// A committed entry of a kind that this release does not know.
+public struct UnknownEntry: Error, Sendable, Equatable, CustomStringConvertible {
+    let position: LogPosition
+    let reason: String
+
+    public var description: String {
+        "the entry \(position) was written by a later release than \(Version.current) (\(reason)): run that release or a later one"
+    }
+}

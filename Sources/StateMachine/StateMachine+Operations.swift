@@ -1,0 +1,114 @@
+import Raft
+
+// Each operation is handed to the part that it changes. What concerns several parts is decided here.
+
+extension StateMachine {
+    /// Carries out an operation.
+    /// - Parameter index: of its entry.
+    mutating func perform(_ operation: Operation, index: LogIndex) -> Outcome {
+        switch operation {
+        case .put(let key, let value, let condition):
+            if let refusal = refusal(of: condition, for: key) { return refusal }
+            let position = EventPosition(revision: index, number: 0)
+            return .put(revision: index, created: keys.put(key, value, at: position, history: &history) == nil)
+        case .delete(let key, let condition):
+            if let refusal = refusal(of: condition, for: key) { return refusal }
+            let position = EventPosition(revision: index, number: 0)
+            return .delete(revision: index, deleted: keys.remove(key, at: position, history: &history) != nil)
+        case .transaction(let transaction):
+            return Outcome(keys.perform(transaction, revision: index, history: &history), revision: index)
+        case .deleteAll(let prefix):
+            let (count, next) = keys.remove(prefix: prefix, revision: index, history: &history)
+            return .deletedAll(revision: index, count: count, next: next)
+        case .session(let command): return perform(command, index: index)
+        case .heap(let command): return .heap(heapTags.perform(command, revision: index, history: &history))
+        case .mcpSession(let command):
+            return .mcpSession(mcpSessions.perform(command, now: clock.now, index: index))
+        case .token(let command): return .token(tokens.perform(command, timestamp: lastTimestamp, index: index))
+        case .lease(let command): return .lease(perform(command))
+        case .underLease(let claim, let ends, let operation):
+            guard leases.isHeld(claim) else { return .leaseLost }
+            let outcome = perform(operation, index: index)
+            // discarded: the lease is held, so it ends
+            if ends, outcome.isDone { _ = perform(LeaseCommand.release(claim)) }
+            return outcome
+        case .expiring(let expiry, let operation): return perform(operation, until: expiry, index: index)
+        case .announce(let attributes): members.announce(attributes, in: configuration)
+        case .compareHashes:
+            comparison.begin(at: index)
+            noted = NotedHash(index: index, hash: hash)
+        case .reportHash(let report): comparison.add(report, from: configuration)
+        case .upgrade(let contents): logContents = max(logContents, contents)
+        }
+        return .noted
+    }
+
+    /// Ends the lease that an operation ends, when a client repeats it that holds another lease than the first did.
+    mutating func endLease(of operation: Operation) {
+        // discarded: nothing comes of it if the first one has ended it
+        if case .underLease(let claim, ends: true, _) = operation { _ = perform(LeaseCommand.release(claim)) }
+    }
+
+    /// Adds to a session log and tags the heap, or does neither.
+    private mutating func perform(_ command: SessionCommand, index: LogIndex) -> Outcome {
+        if let tagging = command.tagging, !heapTags.admits(tagging) { return .heap(.tooMany) }
+        let outcome = sessionLogs.perform(command, timestamp: lastTimestamp, revision: index, history: &history)
+        if case .appended = outcome, let tagging = command.tagging {
+            // discarded: it was asked before whether the heap may have them
+            _ = heapTags.perform(tagging, revision: index, history: &history)
+        }
+        return .session(outcome)
+    }
+
+    /// Changes the leases, and deletes the keys that end with them.
+    private mutating func perform(_ command: LeaseCommand) -> LeaseOutcome {
+        var ended: [LeasedKey] = []
+        let outcome = leases.perform(command, at: position, ended: &ended)
+        for key in ended where keys.get(key.key)?.revision == key.revision {
+            // discarded: nobody asks for the value
+            _ = keys.remove(key.key, at: history.position(at: position.index), history: &history, isExpiry: true)
+        }
+        return outcome
+    }
+
+    private mutating func perform(_ operation: Operation, until expiry: KeyExpiry, index: LogIndex) -> Outcome {
+        if let refusal = refusal(of: expiry, for: operation.writtenKeys() ?? []) { return refusal }
+        let outcome = perform(operation, index: index)
+        for key in operation.writtenKeys(outcome) ?? [] { leases.add(LeasedKey(key: key, revision: index), expiry) }
+        return outcome
+    }
+
+    @inline(__always)
+    private func refusal(of condition: Condition, for key: [UInt8]) -> Outcome? {
+        // Spares the usual write a search.
+        if condition == .none { return nil }
+        let revision = keys.get(key)?.revision
+        return condition.holds(for: revision) ? nil : .preconditionFailed(current: revision)
+    }
+
+    /// The most that the outcome of an operation takes beside a plain one, were it carried out now.
+    func extraOutcomeBytes(of operation: Operation) -> Int {
+        switch operation {
+        case .transaction(let transaction): keys.extraOutcomeBytes(of: transaction)
+        case .session: Name.maximumCount
+        case .heap(let command): heapTags.extraOutcomeBytes(of: command)
+        case .lease: Name.maximumCount + Lease.maximumValueCount
+        case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
+        case .deleteAll: Key.maximumCount
+        case .put, .delete, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade: 0
+        }
+    }
+
+    /// The reason why these keys may not end as it says; `nil` if they may.
+    private mutating func refusal(of expiry: KeyExpiry, for written: [[UInt8]]) -> Outcome? {
+        guard case .with(let claim) = expiry else { return nil }
+        guard let lease = leases.get(claim.name), lease.token == claim.token else { return .leaseLost }
+        guard lease.keyCount + written.count > Lease.maximumKeys else { return nil }
+        // Releases before 0.4 count all that ever ended with it.
+        guard logContents >= .upgrades else { return .lease(.tooManyKeys) }
+        let kept = leases.keepKeys(of: claim.name) { [keys] in keys.get($0.key)?.revision == $0.revision }
+        let known = Set(kept.map(\.key))
+        let new = Set(written).subtracting(known)
+        return known.count + new.count > Lease.maximumKeys ? .lease(.tooManyKeys) : nil
+    }
+}
