@@ -3,16 +3,46 @@ import Raft
 
 // Fields that commands, outcomes and snapshots have in common.
 
-/// A part of a command or of an outcome, which knows its own bytes.
+/// A command, an outcome or a field of one, which knows its own bytes.
 protocol ByteEncodable {
     func encode(into writer: inout ByteWriter)
 }
 
-extension ByteEncodable {
-    /// Appends the number of its kind, and the bytes behind it.
-    func encode(into writer: inout ByteWriter, as number: UInt8) {
-        writer.append(number)
-        encode(into: &writer)
+/// Little-endian.
+extension UInt64: ByteEncodable {
+    func encode(into writer: inout ByteWriter) { writer.append(self) }
+}
+
+extension Bool: ByteEncodable {
+    func encode(into writer: inout ByteWriter) { writer.append(flag: self) }
+}
+
+extension RandomID: ByteEncodable {
+    func encode(into writer: inout ByteWriter) { writer.append(self) }
+}
+
+/// Behind their length.
+extension [UInt8]: ByteEncodable {
+    func encode(into writer: inout ByteWriter) { writer.appendLengthPrefixed(self) }
+}
+
+/// A flag, and the value if there is one.
+extension Optional: ByteEncodable where Wrapped: ByteEncodable {
+    func encode(into writer: inout ByteWriter) {
+        writer.append(flag: self != nil)
+        self?.encode(into: &writer)
+    }
+}
+
+/// Elements behind their count.
+struct Counted<Element: ByteEncodable>: ByteEncodable {
+    let elements: [Element]
+
+    init(_ elements: [Element]) { self.elements = elements }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.appendVarint(UInt64(elements.count))
+        for element in elements { element.encode(into: &writer) }
     }
 }
 
@@ -38,6 +68,13 @@ extension ByteReader {
 }
 
 extension ByteWriter {
+    /// Appends one case of a command or an outcome: its number, then its fields.
+    @inline(__always)
+    mutating func append<each Field: ByteEncodable>(kind: UInt8, _ field: repeat each Field) {
+        append(kind)
+        repeat (each field).encode(into: &self)
+    }
+
     /// Appends 0 or 1.
     mutating func append(flag: Bool) { append((flag ? 1 : 0) as UInt8) }
 

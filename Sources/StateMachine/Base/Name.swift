@@ -43,11 +43,3 @@ extension ByteReader {
     /// Reads a flag, and a name behind it if it is set.
     mutating func readOptionalName() throws(Failure) -> [UInt8]? { try readFlag() ? try readName() : nil }
 }
-
-extension ByteWriter {
-    /// Appends a flag, and the name if there is one.
-    mutating func append(optionalName name: [UInt8]?) {
-        append(flag: name != nil)
-        if let name { appendLengthPrefixed(name) }
-    }
-}

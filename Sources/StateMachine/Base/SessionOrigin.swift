@@ -1,7 +1,7 @@
 import Bytes
 
 /// The place in another log where a fork began.
-public struct SessionOrigin: Sendable, Equatable {
+public struct SessionOrigin: Sendable, Equatable, ByteEncodable {
     /// The other log's name. It may be gone, or another one by now.
     public let session: [UInt8]
     /// The index of the last entry that came from it.

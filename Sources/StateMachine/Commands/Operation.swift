@@ -115,7 +115,7 @@ extension Operation {
 //     14 deleteAll      prefix (length, bytes)
 //     15 upgrade        the number of the contents (u8)
 //     others        see the file of the type that the case holds
-extension Operation {
+extension Operation: ByteEncodable {
     /// Commands of format 1 have no others.
     var isPlain: Bool {
         switch self {
@@ -126,38 +126,22 @@ extension Operation {
 
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .put(let key, let value, let condition):
-            writer.append(1 as UInt8)
-            condition.encode(into: &writer)
-            writer.appendLengthPrefixed(key)
-            writer.appendLengthPrefixed(value)
-        case .delete(let key, let condition):
-            writer.append(2 as UInt8)
-            condition.encode(into: &writer)
-            writer.appendLengthPrefixed(key)
-        case .transaction(let transaction): transaction.encode(into: &writer, as: 3)
-        case .announce(let attributes): attributes.encode(into: &writer, as: 4)
-        case .compareHashes: writer.append(5 as UInt8)
-        case .reportHash(let report): report.encode(into: &writer, as: 6)
-        case .session(let command): command.encode(into: &writer, as: 7)
-        case .heap(let command): command.encode(into: &writer, as: 8)
-        case .mcpSession(let command): command.encode(into: &writer, as: 9)
-        case .token(let command): command.encode(into: &writer, as: 10)
-        case .lease(let command): command.encode(into: &writer, as: 11)
-        case .underLease(let claim, let ends, let operation):
-            writer.append(12 as UInt8)
-            claim.encode(into: &writer)
-            writer.append(flag: ends)
-            operation.encode(into: &writer)
-        case .expiring(let expiry, let operation):
-            writer.append(13 as UInt8)
-            expiry.encode(into: &writer)
-            operation.encode(into: &writer)
-        case .deleteAll(let prefix):
-            writer.append(14 as UInt8)
-            writer.appendLengthPrefixed(prefix)
+        case .put(let key, let value, let condition): writer.append(kind: 1, condition, key, value)
+        case .delete(let key, let condition): writer.append(kind: 2, condition, key)
+        case .transaction(let transaction): writer.append(kind: 3, transaction)
+        case .announce(let attributes): writer.append(kind: 4, attributes)
+        case .compareHashes: writer.append(kind: 5)
+        case .reportHash(let report): writer.append(kind: 6, report)
+        case .session(let command): writer.append(kind: 7, command)
+        case .heap(let command): writer.append(kind: 8, command)
+        case .mcpSession(let command): writer.append(kind: 9, command)
+        case .token(let command): writer.append(kind: 10, command)
+        case .lease(let command): writer.append(kind: 11, command)
+        case .underLease(let claim, let ends, let operation): writer.append(kind: 12, claim, ends, operation)
+        case .expiring(let expiry, let operation): writer.append(kind: 13, expiry, operation)
+        case .deleteAll(let prefix): writer.append(kind: 14, prefix)
         case .upgrade(let contents):
-            writer.append(15 as UInt8)
+            writer.append(kind: 15)
             writer.append(UInt8(contents.rawValue))
         }
     }

@@ -100,44 +100,25 @@ extension Outcome {
 
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .put(let revision, let isNew):
-            writer.append(1 as UInt8)
-            writer.append(revision)
-            writer.append(flag: isNew)
-        case .delete(let revision, let wasThere):
-            writer.append(2 as UInt8)
-            writer.append(revision)
-            writer.append(flag: wasThere)
-        case .preconditionFailed(let current):
-            writer.append(3 as UInt8)
-            writer.append(flag: current != nil)
-            if let current { writer.append(current) }
-        case .superseded: writer.append(4 as UInt8)
+        case .put(let revision, let isNew): writer.append(kind: 1, revision, isNew)
+        case .delete(let revision, let wasThere): writer.append(kind: 2, revision, wasThere)
+        case .preconditionFailed(let current): writer.append(kind: 3, current)
+        case .superseded: writer.append(kind: 4)
         case .invalid(let reason):
             precondition(reason.utf8.count <= Outcome.maximumReasonCount, "a reason of \(reason.utf8.count) bytes")
-            writer.append(5 as UInt8)
-            writer.appendLengthPrefixed(reason)
+            writer.append(kind: 5, Array(reason.utf8))
         case .transaction(let revision, let succeeded, let results):
-            writer.append(6 as UInt8)
-            writer.append(revision)
-            writer.append(flag: succeeded)
-            writer.appendVarint(UInt64(results.count))
-            for result in results { result.encode(into: &writer) }
-        case .noted: writer.append(7 as UInt8)
-        case .keyReused: writer.append(8 as UInt8)
-        case .retryTableFull: writer.append(9 as UInt8)
-        case .session(let outcome): outcome.encode(into: &writer, as: 10)
-        case .heap(let outcome): outcome.encode(into: &writer, as: 11)
-        case .mcpSession(let outcome): outcome.encode(into: &writer, as: 12)
-        case .token(let outcome): outcome.encode(into: &writer, as: 13)
-        case .lease(let outcome): outcome.encode(into: &writer, as: 14)
-        case .leaseLost: writer.append(15 as UInt8)
-        case .deletedAll(let revision, let count, let next):
-            writer.append(16 as UInt8)
-            writer.append(revision)
-            writer.append(count)
-            writer.append(flag: next != nil)
-            if let next { writer.appendLengthPrefixed(next) }
+            writer.append(kind: 6, revision, succeeded, Counted(results))
+        case .noted: writer.append(kind: 7)
+        case .keyReused: writer.append(kind: 8)
+        case .retryTableFull: writer.append(kind: 9)
+        case .session(let outcome): writer.append(kind: 10, outcome)
+        case .heap(let outcome): writer.append(kind: 11, outcome)
+        case .mcpSession(let outcome): writer.append(kind: 12, outcome)
+        case .token(let outcome): writer.append(kind: 13, outcome)
+        case .lease(let outcome): writer.append(kind: 14, outcome)
+        case .leaseLost: writer.append(kind: 15)
+        case .deletedAll(let revision, let count, let next): writer.append(kind: 16, revision, count, next)
         }
     }
 

@@ -83,14 +83,9 @@ extension HeapCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(heap)
         switch action {
-        case .replace(let tags):
-            writer.append(1 as UInt8)
-            writer.append(tags)
-        case .merge(let changes):
-            writer.append(2 as UInt8)
-            writer.appendVarint(UInt64(changes.count))
-            for change in changes { change.encode(into: &writer) }
-        case .clear: writer.append(3 as UInt8)
+        case .replace(let tags): writer.append(kind: 1, Counted(tags))
+        case .merge(let changes): writer.append(kind: 2, Counted(changes))
+        case .clear: writer.append(kind: 3)
         }
     }
 
@@ -113,8 +108,8 @@ extension HeapCommand: ByteEncodable {
     }
 }
 
-extension TagChange {
-    fileprivate func encode(into writer: inout ByteWriter) {
+extension TagChange: ByteEncodable {
+    func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(key)
         writer.append(flag: value != nil)
         if let value { writer.appendLengthPrefixed(value) }
@@ -129,14 +124,10 @@ extension TagChange {
     }
 }
 
-extension ByteWriter {
-    /// Appends tags behind their count.
-    mutating func append(_ tags: [HeapTag]) {
-        appendVarint(UInt64(tags.count))
-        for tag in tags {
-            appendLengthPrefixed(tag.key)
-            appendLengthPrefixed(tag.value)
-        }
+extension HeapTag: ByteEncodable {
+    func encode(into writer: inout ByteWriter) {
+        writer.appendLengthPrefixed(key)
+        writer.appendLengthPrefixed(value)
     }
 }
 
@@ -165,15 +156,9 @@ extension ByteReader {
 extension HeapOutcome: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .tags(let tags, let revision):
-            writer.append(1 as UInt8)
-            writer.append(revision)
-            writer.append(tags)
-        case .cleared(let revision, let deleted):
-            writer.append(2 as UInt8)
-            writer.append(revision)
-            writer.append(flag: deleted)
-        case .tooMany: writer.append(3 as UInt8)
+        case .tags(let tags, let revision): writer.append(kind: 1, revision, Counted(tags))
+        case .cleared(let revision, let deleted): writer.append(kind: 2, revision, deleted)
+        case .tooMany: writer.append(kind: 3)
         }
     }
 

@@ -128,7 +128,7 @@ extension HeapTags {
     func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
         cursor.write(heaps, to: &writer) { name, tags, writer in
             writer.appendLengthPrefixed(name)
-            writer.append(tags.tags)
+            Counted(tags.tags).encode(into: &writer)
         }
     }
 

@@ -58,18 +58,14 @@ extension ChangeDetail {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .entry(let index, let hash):
-            writer.append(1 as UInt8)
+            writer.append(kind: 1)
             writer.appendVarint(index)
             writer.append(hash)
-        case .fork(let origin):
-            writer.append(2 as UInt8)
-            origin.encode(into: &writer)
+        case .fork(let origin): writer.append(kind: 2, origin)
         case .trim(let first):
-            writer.append(3 as UInt8)
+            writer.append(kind: 3)
             writer.appendVarint(first)
-        case .tags(let hash):
-            writer.append(4 as UInt8)
-            writer.append(hash)
+        case .tags(let hash): writer.append(kind: 4, hash)
         }
     }
 

@@ -22,16 +22,13 @@ public enum Condition: Sendable, Equatable {
 }
 
 // The bytes of a condition: kind 1 (0: none, 1: matchesAny, 2: exists, 3: absent); then for matchesAny the revisions: count, each 8.
-extension Condition {
+extension Condition: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .none: writer.append(0 as UInt8)
-        case .matchesAny(let revisions):
-            writer.append(1 as UInt8)
-            writer.appendVarint(UInt64(revisions.count))
-            for revision in revisions { writer.append(revision) }
-        case .exists: writer.append(2 as UInt8)
-        case .absent: writer.append(3 as UInt8)
+        case .none: writer.append(kind: 0)
+        case .matchesAny(let revisions): writer.append(kind: 1, Counted(revisions))
+        case .exists: writer.append(kind: 2)
+        case .absent: writer.append(kind: 3)
         }
     }
 

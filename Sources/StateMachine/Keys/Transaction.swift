@@ -146,15 +146,9 @@ extension Comparison {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(key)
         switch demand {
-        case .value(let value):
-            writer.append(1 as UInt8)
-            writer.appendLengthPrefixed(value)
-        case .revision(let revision):
-            writer.append(2 as UInt8)
-            writer.append(revision)
-        case .exists(let exists):
-            writer.append(3 as UInt8)
-            writer.append(flag: exists)
+        case .value(let value): writer.append(kind: 1, value)
+        case .revision(let revision): writer.append(kind: 2, revision)
+        case .exists(let exists): writer.append(kind: 3, exists)
         }
     }
 
@@ -173,16 +167,9 @@ extension Comparison {
 extension TransactionOperation {
     fileprivate func encode(into writer: inout ByteWriter) {
         switch self {
-        case .put(let key, let value):
-            writer.append(1 as UInt8)
-            writer.appendLengthPrefixed(key)
-            writer.appendLengthPrefixed(value)
-        case .delete(let key):
-            writer.append(2 as UInt8)
-            writer.appendLengthPrefixed(key)
-        case .get(let key):
-            writer.append(3 as UInt8)
-            writer.appendLengthPrefixed(key)
+        case .put(let key, let value): writer.append(kind: 1, key, value)
+        case .delete(let key): writer.append(kind: 2, key)
+        case .get(let key): writer.append(kind: 3, key)
         }
     }
 
@@ -198,18 +185,13 @@ extension TransactionOperation {
     }
 }
 
-extension TransactionResult {
+extension TransactionResult: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .put(let created):
-            writer.append(1 as UInt8)
-            writer.append(flag: created)
-        case .delete(let deleted):
-            writer.append(2 as UInt8)
-            writer.append(flag: deleted)
+        case .put(let created): writer.append(kind: 1, created)
+        case .delete(let deleted): writer.append(kind: 2, deleted)
         case .get(let found):
-            writer.append(3 as UInt8)
-            writer.append(flag: found != nil)
+            writer.append(kind: 3, found != nil)
             guard let found else { return }
             writer.append(found.revision)
             writer.appendLengthPrefixed(found.value)

@@ -12,15 +12,11 @@ public enum KeyExpiry: Sendable, Equatable {
 }
 
 // The bytes: u8 (1: after, 2: with), then milliseconds u64, or a claim as in Lease.swift.
-extension KeyExpiry {
+extension KeyExpiry: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .after(let milliseconds):
-            writer.append(1 as UInt8)
-            writer.append(milliseconds)
-        case .with(let claim):
-            writer.append(2 as UInt8)
-            claim.encode(into: &writer)
+        case .after(let milliseconds): writer.append(kind: 1, milliseconds)
+        case .with(let claim): writer.append(kind: 2, claim)
         }
     }
 

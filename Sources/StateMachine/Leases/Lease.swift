@@ -78,7 +78,7 @@ public struct LeaseClaim: Sendable, Equatable {
 
 // The bytes of a claim: name (length, bytes), token u64. Those of a lease: owner, value (each length, bytes), milliseconds u64, token u64.
 
-extension LeaseClaim {
+extension LeaseClaim: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(name)
         writer.append(token)
@@ -89,7 +89,7 @@ extension LeaseClaim {
     }
 }
 
-extension Lease {
+extension Lease: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(owner)
         writer.appendLengthPrefixed(value)

@@ -66,19 +66,9 @@ extension LeaseCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .grant(let name, let owner, let value, let milliseconds):
-            writer.append(1 as UInt8)
-            writer.appendLengthPrefixed(name)
-            writer.appendLengthPrefixed(owner)
-            writer.appendLengthPrefixed(value)
-            writer.append(milliseconds)
-        case .release(let claim):
-            writer.append(2 as UInt8)
-            claim.encode(into: &writer)
-        case .expire(let claims, let term):
-            writer.append(3 as UInt8)
-            writer.appendVarint(UInt64(claims.count))
-            for claim in claims { claim.encode(into: &writer) }
-            writer.append(term)
+            writer.append(kind: 1, name, owner, value, milliseconds)
+        case .release(let claim): writer.append(kind: 2, claim)
+        case .expire(let claims, let term): writer.append(kind: 3, Counted(claims), term)
         }
     }
 
@@ -102,24 +92,12 @@ extension LeaseCommand: ByteEncodable {
 extension LeaseOutcome: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .granted(let token, let milliseconds):
-            writer.append(1 as UInt8)
-            writer.append(token)
-            writer.append(milliseconds)
-        case .held(let lease):
-            writer.append(2 as UInt8)
-            lease.encode(into: &writer)
-        case .released(let revision, let existed):
-            writer.append(3 as UInt8)
-            writer.append(revision)
-            writer.append(flag: existed)
-        case .expired(let count):
-            writer.append(4 as UInt8)
-            writer.append(count)
-        case .tooManyKeys: writer.append(5 as UInt8)
-        case .grantedBefore(let token):
-            writer.append(6 as UInt8)
-            writer.append(token)
+        case .granted(let token, let milliseconds): writer.append(kind: 1, token, milliseconds)
+        case .held(let lease): writer.append(kind: 2, lease)
+        case .released(let revision, let existed): writer.append(kind: 3, revision, existed)
+        case .expired(let count): writer.append(kind: 4, count)
+        case .tooManyKeys: writer.append(kind: 5)
+        case .grantedBefore(let token): writer.append(kind: 6, token)
         }
     }
 

@@ -53,26 +53,11 @@ public enum MCPSessionOutcome: UInt8, Sendable, Equatable {
 extension MCPSessionCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .open(let id, let revision, let sessionLog):
-            writer.append(1 as UInt8)
-            writer.append(id)
-            writer.appendLengthPrefixed(revision)
-            writer.appendLengthPrefixed(sessionLog)
-        case .close(let id):
-            writer.append(2 as UInt8)
-            writer.append(id)
-        case .touch(let ids):
-            writer.append(3 as UInt8)
-            writer.appendVarint(UInt64(ids.count))
-            for id in ids { writer.append(id) }
-        case .subscribe(let id, let uri):
-            writer.append(4 as UInt8)
-            writer.append(id)
-            writer.appendLengthPrefixed(uri)
-        case .unsubscribe(let id, let uri):
-            writer.append(5 as UInt8)
-            writer.append(id)
-            writer.appendLengthPrefixed(uri)
+        case .open(let id, let revision, let sessionLog): writer.append(kind: 1, id, revision, sessionLog)
+        case .close(let id): writer.append(kind: 2, id)
+        case .touch(let ids): writer.append(kind: 3, Counted(ids))
+        case .subscribe(let id, let uri): writer.append(kind: 4, id, uri)
+        case .unsubscribe(let id, let uri): writer.append(kind: 5, id, uri)
         }
     }
 

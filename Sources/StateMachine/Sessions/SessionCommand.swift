@@ -138,26 +138,17 @@ extension SessionCommand: ByteEncodable {
             let hasMore = firstRelease != nil
             writer.append(hasMore ? 5 : 1 as UInt8)
             if hasMore {
-                writer.append(flag: index != nil)
-                if let index { writer.append(index) }
-                writer.append(tags)
+                index.encode(into: &writer)
+                Counted(tags).encode(into: &writer)
             }
             expected.encode(into: &writer)
             entry.encode(into: &writer)
             if hasMore { writer.append(flag: entry.meta != nil) }
             if let meta = entry.meta { writer.appendLengthPrefixed(meta) }
-        case .fork(let target, let last):
-            writer.append(6 as UInt8)
-            writer.appendLengthPrefixed(target)
-            writer.append(flag: last != nil)
-            if let last { writer.append(last) }
-        case .copy(let target):
-            writer.append(2 as UInt8)
-            writer.appendLengthPrefixed(target)
-        case .trim(let index):
-            writer.append(3 as UInt8)
-            writer.append(index)
-        case .delete: writer.append(4 as UInt8)
+        case .fork(let target, let last): writer.append(kind: 6, target, last)
+        case .copy(let target): writer.append(kind: 2, target)
+        case .trim(let index): writer.append(kind: 3, index)
+        case .delete: writer.append(kind: 4)
         }
     }
 
@@ -189,11 +180,9 @@ extension SessionCommand: ByteEncodable {
 extension ExpectedHead {
     fileprivate func encode(into writer: inout ByteWriter) {
         switch self {
-        case .anything: writer.append(0 as UInt8)
-        case .empty: writer.append(1 as UInt8)
-        case .heap(let head):
-            writer.append(2 as UInt8)
-            writer.appendLengthPrefixed(head)
+        case .anything: writer.append(kind: 0)
+        case .empty: writer.append(kind: 1)
+        case .heap(let head): writer.append(kind: 2, head)
         }
     }
 
@@ -211,30 +200,15 @@ extension ExpectedHead {
 extension SessionOutcome: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .appended(let index, let revision):
-            writer.append(1 as UInt8)
-            writer.append(index)
-            writer.append(revision)
-        case .headMismatch(let head):
-            writer.append(2 as UInt8)
-            writer.append(optionalName: head)
-        case .forked(let revision):
-            writer.append(3 as UInt8)
-            writer.append(revision)
-        case .targetExists: writer.append(4 as UInt8)
-        case .sourceEmpty: writer.append(5 as UInt8)
-        case .trimmed(let revision, let removed):
-            writer.append(6 as UInt8)
-            writer.append(revision)
-            writer.append(removed)
-        case .deleted(let revision, let deleted):
-            writer.append(7 as UInt8)
-            writer.append(revision)
-            writer.append(flag: deleted)
-        case .indexMismatch(let next):
-            writer.append(8 as UInt8)
-            writer.append(next)
-        case .entryMissing: writer.append(9 as UInt8)
+        case .appended(let index, let revision): writer.append(kind: 1, index, revision)
+        case .headMismatch(let head): writer.append(kind: 2, head)
+        case .forked(let revision): writer.append(kind: 3, revision)
+        case .targetExists: writer.append(kind: 4)
+        case .sourceEmpty: writer.append(kind: 5)
+        case .trimmed(let revision, let removed): writer.append(kind: 6, revision, removed)
+        case .deleted(let revision, let deleted): writer.append(kind: 7, revision, deleted)
+        case .indexMismatch(let next): writer.append(kind: 8, next)
+        case .entryMissing: writer.append(kind: 9)
         }
     }
 

@@ -54,9 +54,9 @@ public struct LoggedSessionEntry: Sendable, Equatable {
 
 extension SessionEntry {
     func encode(into writer: inout ByteWriter) {
-        writer.append(optionalName: inputHeap)
+        inputHeap.encode(into: &writer)
         writer.appendLengthPrefixed(outputHeap)
-        writer.append(optionalName: outputFS)
+        outputFS.encode(into: &writer)
         writer.appendLengthPrefixed(code)
     }
 

@@ -79,7 +79,7 @@ extension AccessToken {
     func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(name)
         rules.encode(into: &writer)
-        writer.append(optional: expiresAt)
+        expiresAt.encode(into: &writer)
         writer.append(createdAt)
         writer.appendLengthPrefixed(createdBy)
         writer.appendVarint(UInt64(secrets.count))
@@ -101,25 +101,17 @@ extension AccessToken {
     }
 }
 
-extension AccessToken.Secret {
+extension AccessToken.Secret: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         writer.append(id)
         writer.append(bytes: digest)
-        writer.append(optional: expiresAt)
+        expiresAt.encode(into: &writer)
     }
 
     init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
         id = try reader.readUInt64()
         digest = try reader.readBytes(AccessToken.Secret.digestCount)
         expiresAt = try reader.readOptionalUInt64()
-    }
-}
-
-extension ByteWriter {
-    /// Appends a flag, and the number if there is one.
-    mutating func append(optional number: UInt64?) {
-        append(flag: number != nil)
-        if let number { append(number) }
     }
 }
 

@@ -61,22 +61,10 @@ extension TokenCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .create(let name, let secret, let rules, let expiry, let creator):
-            writer.append(1 as UInt8)
-            writer.appendLengthPrefixed(name)
-            writer.append(flag: secret != nil)
-            secret?.encode(into: &writer)
-            rules.encode(into: &writer)
-            writer.append(optional: expiry)
-            writer.appendLengthPrefixed(creator)
-        case .rotate(let name, let secret, let oldExpiry):
-            writer.append(2 as UInt8)
-            writer.appendLengthPrefixed(name)
-            secret.encode(into: &writer)
-            writer.append(oldExpiry)
-        case .revoke(let name):
-            writer.append(3 as UInt8)
-            writer.appendLengthPrefixed(name)
-        case .open: writer.append(4 as UInt8)
+            writer.append(kind: 1, name, secret, rules, expiry, creator)
+        case .rotate(let name, let secret, let oldExpiry): writer.append(kind: 2, name, secret, oldExpiry)
+        case .revoke(let name): writer.append(kind: 3, name)
+        case .open: writer.append(kind: 4)
         }
     }
 
@@ -106,15 +94,13 @@ extension TokenCommand: ByteEncodable {
 extension TokenOutcome: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .created(let revision): writer.append(1, revision)
-        case .unchanged(let revision): writer.append(2, revision)
-        case .exists: writer.append(3 as UInt8)
-        case .rotated(let revision): writer.append(4, revision)
-        case .unknown: writer.append(5 as UInt8)
-        case .full: writer.append(6 as UInt8)
-        case .revoked(let revision, let existed):
-            writer.append(7, revision)
-            writer.append(flag: existed)
+        case .created(let revision): writer.append(kind: 1, revision)
+        case .unchanged(let revision): writer.append(kind: 2, revision)
+        case .exists: writer.append(kind: 3)
+        case .rotated(let revision): writer.append(kind: 4, revision)
+        case .unknown: writer.append(kind: 5)
+        case .full: writer.append(kind: 6)
+        case .revoked(let revision, let existed): writer.append(kind: 7, revision, existed)
         }
     }
 
@@ -130,12 +116,5 @@ extension TokenOutcome: ByteEncodable {
         case 7: self = .revoked(revision: try reader.readUInt64(), existed: try reader.readFlag())
         default: throw .malformed("the outcome \(kind) of a change of the tokens is unknown")
         }
-    }
-}
-
-extension ByteWriter {
-    fileprivate mutating func append(_ kind: UInt8, _ revision: UInt64) {
-        append(kind)
-        append(revision)
     }
 }
