@@ -9,15 +9,12 @@ import Bytes
 ///     members            each: number (4), flags (1): 1 learner, 2 named, 4 bound, 8 to be promoted; node id (text) if named;
 ///                        address (text); instance (16) if bound
 ///
-/// Version 1, which is still read, has no next number and no flag 8.
-///
 /// Integers are little-endian, a text stands behind its length as a varint. No checksum of its own: record and message
 /// carry one.
 public enum ConfigurationCodec {
     public typealias Failure = CodecFailure
 
     private static let version: UInt8 = 2
-    private static let oldVersion: UInt8 = 1
 
     private enum Flags {
         static let learner: UInt8 = 1
@@ -40,21 +37,19 @@ public enum ConfigurationCodec {
         return writer.bytes
     }
 
-    /// - Throws: ``CodecFailure`` for anything that ``encode(_:)`` would not have written, in this version or the one before.
+    /// - Throws: ``CodecFailure`` for anything that ``encode(_:)`` would not have written.
     public static func decode(_ bytes: [UInt8]) throws(Failure) -> Configuration {
         var reader = FieldReader(bytes[...])
         let version = try reader.byte("version")
-        guard version == Self.version || version == oldVersion else { throw .unsupportedVersion(version) }
-        let isOld = version == oldVersion
+        guard version == Self.version else { throw .unsupportedVersion(version) }
         let clusterID = try reader.randomID("cluster id")
-        let toldNumber = isOld ? nil : try reader.uint32("next number")
+        let nextNumber = try reader.uint32("next number")
         // Number, flags, length and one byte of an address.
         let count = try reader.count("members", maximum: PeerCodec.maximumMembers, minimumSize: 4 + 1 + 2)
         var members: [Member] = []
         members.reserveCapacity(count)
-        for _ in 0..<count { members.append(try readMember(from: &reader, isOld: isOld)) }
+        for _ in 0..<count { members.append(try readMember(from: &reader)) }
         try reader.expectEnd()
-        let nextNumber = toldNumber ?? (members.last?.number ?? 0) &+ 1
         if let violation = violation(in: members, nextNumber: nextNumber) { throw .malformed(violation) }
         return Configuration(clusterID: clusterID, members: members, nextNumber: nextNumber)
     }
@@ -71,9 +66,9 @@ public enum ConfigurationCodec {
         if let instance = member.instance { writer.append(instance) }
     }
 
-    private static func readMember(from reader: inout FieldReader, isOld: Bool) throws(Failure) -> Member {
+    private static func readMember(from reader: inout FieldReader) throws(Failure) -> Member {
         let number = try reader.uint32("member's number")
-        let known = Flags.learner | Flags.named | Flags.bound | (isOld ? 0 : Flags.toBePromoted)
+        let known = Flags.learner | Flags.named | Flags.bound | Flags.toBePromoted
         let flags = try reader.flags("member's flags", known: known)
         let isNamed = flags & Flags.named != 0
         let nodeID = isNamed ? try reader.text("member's node id", maximum: PeerCodec.maximumNodeIDSize) : nil

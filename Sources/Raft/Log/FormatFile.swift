@@ -14,8 +14,6 @@ public struct FormatFile: Sendable, Equatable {
     static let waitingVersion: UInt64 = 3
     /// The newest readable version.
     static let newestVersion = LogContents.newest.rawValue
-    /// The oldest readable version. It had no snapshots, so its log begins at index 1.
-    public static let oldestVersion: UInt64 = 1
 
     public let nodeID: String
     public let instance: InstanceID
@@ -99,7 +97,7 @@ public struct FormatFile: Sendable, Equatable {
 
     private static func decodeKnown(_ bytes: [UInt8]) throws(CorruptionError) -> FormatFile {
         let object = try ChecksummedDocument.decode(bytes, path: path)
-        guard let version = object["format_version"]?.uint64, (oldestVersion...newestVersion).contains(version),
+        guard let version = object["format_version"]?.uint64, version >= LogContents.first.rawValue,
             object.members.count == (version == waitingVersion ? 5 : 4),
             let nodeID = object["node_id"]?.string,
             let instance = object["instance_id"]?.string.flatMap(RandomID.init(hex:)),
@@ -117,18 +115,6 @@ public struct FormatFile: Sendable, Equatable {
         return FormatFile(
             nodeID: nodeID, instance: instance, clusterID: clusterID,
             logContents: LogContents(rawValue: version) ?? .first)
-    }
-
-    /// The operations that write the current format into the `FORMAT` of an older directory, before anything of that format is in it.
-    static func upgrade(in image: some DirectoryImage) throws(DiskReadFailure) -> [DiskOperation] {
-        guard let bytes = try ReplacedFile.contents(of: path, in: image) else { return [] }
-        do throws(Failure) {
-            let format = try decode(bytes)
-            return format.encode() == bytes ? [] : format.operations()
-        } catch {
-            // The start fails before it performs this: it checks the file itself.
-            return []
-        }
     }
 
     /// Replaces the file, atomically.

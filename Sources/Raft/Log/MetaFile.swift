@@ -17,30 +17,24 @@ public enum MetaFile {
     static let size = 4096
 
     public static func encode(_ state: HardState) -> [UInt8] {
-        var bytes = encodeUnpadded(state)
-        precondition(bytes.count <= size, "a hard state of \(bytes.count) bytes: the node id is too long")
-        bytes.insert(contentsOf: [UInt8](repeating: UInt8(ascii: " "), count: size - bytes.count), at: bytes.count - 1)
-        return bytes
-    }
-
-    /// As format 1 has it.
-    private static func encodeUnpadded(_ state: HardState) -> [UInt8] {
-        ChecksummedDocument.encode([
+        var bytes = ChecksummedDocument.encode([
             JSONObject.Member(key: "current_term", value: JSONValue(state.currentTerm)),
             JSONObject.Member(key: "voted_for", value: state.votedFor.map { .string($0.nodeID) } ?? .null),
             JSONObject.Member(
                 key: "voted_for_instance", value: state.votedFor.map { .string($0.instance.description) } ?? .null),
         ])
+        precondition(bytes.count <= size, "a hard state of \(bytes.count) bytes: the node id is too long")
+        bytes.insert(contentsOf: [UInt8](repeating: UInt8(ascii: " "), count: size - bytes.count), at: bytes.count - 1)
+        return bytes
     }
 
-    /// - Throws: the damage in `bytes`, if `encode` has not written them in this format or the one before.
+    /// - Throws: the damage in `bytes`, if `encode` has not written them.
     public static func decode(_ bytes: [UInt8]) throws(CorruptionError) -> HardState {
-        var document = bytes
-        if bytes.count == size, bytes.last == UInt8(ascii: "\n") {
-            let end = bytes.dropLast().lastIndex { $0 != UInt8(ascii: " ") } ?? -1
-            document = bytes[...end] + [UInt8(ascii: "\n")]
+        guard bytes.count == size, bytes.last == UInt8(ascii: "\n") else {
+            throw corruption("it is not one line of \(size) bytes")
         }
-        let object = try ChecksummedDocument.decode(document, path: path)
+        let end = bytes.dropLast().lastIndex { $0 != UInt8(ascii: " ") } ?? -1
+        let object = try ChecksummedDocument.decode(bytes[...end] + [UInt8(ascii: "\n")], path: path)
         guard let term = object["current_term"]?.uint64, let name = object["voted_for"],
             let instance = object["voted_for_instance"], object.members.count == 3
         else { throw corruption("it does not hold current_term, voted_for and voted_for_instance") }
@@ -101,7 +95,6 @@ public enum MetaFile {
     /// first ``operationsInPlace(for:)`` of a run. They allocate space only at the first start, or after a crash during it.
     /// - Precondition: ``verify(_:against:)`` has accepted the hard state in this directory.
     public static func repairs(in image: some DirectoryImage) throws(RecoveryFailure) -> [DiskOperation] {
-        let state = try read(from: image)
         let contents = try RecoveryFailure.reading(try ReplacedFile.contents(of: path, in: image))
         let spare = try RecoveryFailure.reading(try ReplacedFile.contents(of: sparePath, in: image))
         let old = try RecoveryFailure.reading(try ReplacedFile.contents(of: oldPath, in: image))
@@ -119,7 +112,7 @@ public enum MetaFile {
             operations.append(.writeZeros(path: sparePath, offset: 0, count: UInt64(size)))
         }
         operations += [.sync(path: sparePath), .syncDirectory(path: "")]
-        if contents?.count != size { operations += self.operations(for: state ?? .initial) }
+        if contents == nil { operations += self.operations(for: .initial) }
         return operations
     }
 

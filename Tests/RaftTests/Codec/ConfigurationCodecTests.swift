@@ -18,10 +18,6 @@ import Testing
         + [2, 0, 0, 0, 11, 2, 0x6E, 0x32, 3, 0x62, 0x3A, 0x32]
         + [9, 0, 0, 0, 0, 3, 0x63, 0x3A, 0x33]
 
-    /// The same by version 1, which knew neither the next number nor who is to be promoted.
-    static let oldGolden: [UInt8] =
-        [1] + golden[1..<17] + [3] + golden[22..<54] + [3] + golden[55...]
-
     @Test func theBytesAreTheDocumentedOnes() {
         #expect(ConfigurationCodec.encode(Self.configuration) == Self.golden)
     }
@@ -29,23 +25,6 @@ import Testing
     @Test func configurationsSurviveTheRoundTrip() throws {
         for configuration in [Self.configuration, .none] {
             #expect(try ConfigurationCodec.decode(ConfigurationCodec.encode(configuration)) == configuration)
-        }
-    }
-
-    @Test func versionOneIsStillRead() throws {
-        var expected = Self.configuration
-        expected.members[1].isToBePromoted = false
-        expected.nextNumber = 10
-        #expect(try ConfigurationCodec.decode(Self.oldGolden) == expected)
-        var promoted = Self.oldGolden
-        promoted[50] = 11
-        #expect(throws: CodecFailure.malformed("member's flags: unknown bits in 11")) {
-            try ConfigurationCodec.decode(promoted)
-        }
-        var lastNumber = Self.oldGolden
-        lastNumber.replaceSubrange(58..<62, with: [0xFF, 0xFF, 0xFF, 0xFF])
-        #expect(throws: CodecFailure.malformed("next number: 0 is not above 4294967295, the last member's")) {
-            try ConfigurationCodec.decode(lastNumber)
         }
     }
 

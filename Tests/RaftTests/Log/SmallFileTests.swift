@@ -13,15 +13,13 @@ struct SmallFileTests {
     @Test("Golden: raft_meta")
     func goldenMeta() throws {
         let voted = HardState(currentTerm: 7, votedFor: Identity(nodeID: "n1", instance: instance))
-        #expect(text(MetaFile.encode(voted)) == padded(Self.oldMeta))
+        #expect(text(MetaFile.encode(voted)) == padded(Self.votedMeta))
         #expect(
             text(MetaFile.encode(.initial))
                 == padded(#"{"current_term":0,"voted_for":null,"voted_for_instance":null,"crc32c":"8c9c6641"}"#))
-        #expect(try MetaFile.decode(Array((Self.oldMeta + "\n").utf8)) == voted, "format 1 had no spaces behind it")
     }
 
-    /// As it stood in format 1.
-    private static let oldMeta =
+    private static let votedMeta =
         #"{"current_term":7,"voted_for":"n1","voted_for_instance":"0123456789abcdeffedcba9876543210","#
         + #""crc32c":"69771de4"}"#
 
@@ -130,10 +128,10 @@ struct SmallFileTests {
         #expect(directory.files.mapValues(\.count) == ["raft_meta": 4096, "raft_meta.spare": 4096])
     }
 
-    @Test("raft_meta of format 1, and one file with two names, are replaced by files of their own")
+    @Test("A spare raft_meta that is missing, or the same file by another name, is made anew")
     func metaRepairs() throws {
         var directory = MemoryDirectory()
-        directory.files["raft_meta"] = Array((Self.oldMeta + "\n").utf8)
+        directory.files["raft_meta"] = Array(padded(Self.votedMeta).utf8)
         let state = try MetaFile.read(from: directory)
         directory.perform(try MetaFile.repairs(in: directory))
         #expect(try MetaFile.read(from: directory) == state)
@@ -206,20 +204,6 @@ struct SmallFileTests {
         #expect(try FormatFile.decode(format.encode()) == format)
         var directory = MemoryDirectory()
         directory.perform(format.operations())
-        #expect(try ReplacedFile.repairs(in: directory) == [.syncDirectory(path: "")])
-    }
-
-    @Test("FORMAT of format 1 is read, and tells format 2 after the repairs")
-    func oldFormat() throws {
-        let old =
-            #"{"format_version":1,"node_id":"n1","instance_id":"0123456789abcdeffedcba9876543210","#
-            + #""cluster_id":"00000000000000010000000000000002","crc32c":"b4874004"}"# + "\n"
-        let format = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster)
-        #expect(try FormatFile.decode(Array(old.utf8)) == format)
-        var directory = MemoryDirectory()
-        directory.files["FORMAT"] = Array(old.utf8)
-        directory.perform(try ReplacedFile.repairs(in: directory))
-        #expect(directory.files == ["FORMAT": format.encode()])
         #expect(try ReplacedFile.repairs(in: directory) == [.syncDirectory(path: "")])
     }
 

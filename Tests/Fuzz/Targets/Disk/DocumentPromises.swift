@@ -5,6 +5,8 @@ enum DocumentPromises {
     static func check(_ bytes: [UInt8]) throws {
         for document in [bytes, Seals.document(bytes)] {
             try checkHardState(document)
+            // raft_meta fills a page, which chance alone would not find.
+            try checkHardState(document.dropLast() + repeatElement(0x20, count: max(0, 4096 - document.count)) + [0x0A])
             try checkFormat(document)
             do throws(CorruptionError) {
                 // discarded: the file is for people; that it was read at all is what matters
@@ -22,10 +24,7 @@ enum DocumentPromises {
         } catch {
             return try promise(error.path == MetaFile.path, "the damage is said to be in \(error.path)")
         }
-        // Format 1 had no spaces behind the document.
-        let spelled = MetaFile.encode(state)
-        let isOld = spelled.filter { $0 != 0x20 } == bytes.filter { $0 != 0x20 } && bytes.count < spelled.count
-        try promise(spelled == bytes || isOld, "a hard state that is spelled in two ways: \(state)")
+        try promise(MetaFile.encode(state) == bytes, "a hard state that is spelled in two ways: \(state)")
     }
 
     private static func checkFormat(_ bytes: [UInt8]) throws(BrokenPromise) {
