@@ -46,7 +46,7 @@ let package = Package(
         .target(name: "Bytes", dependencies: ["CCRC32C"], swiftSettings: pure),
         .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: pure),
         .target(name: "StateMachine", dependencies: ["Bytes", "Raft"], swiftSettings: pure),
-        .target(name: "Replica", dependencies: ["Raft", "StateMachine"], swiftSettings: pure),
+        .target(name: "Replica", dependencies: ["Bytes", "Raft", "StateMachine"], swiftSettings: pure),
         .target(name: "HTTP", dependencies: ["Bytes"], swiftSettings: pure),
         // The operator's page, as bytes.
         .target(name: "Page", exclude: ["page.html"]),
@@ -112,7 +112,7 @@ let package = Package(
             dependencies: ["MCP", "API", "HTTP", "Replica", "StateMachine", "Raft", "Bytes", "Requests"],
             swiftSettings: tests
         ),
-        .testTarget(name: "HTTPTests", dependencies: ["HTTP"], swiftSettings: tests),
+        .testTarget(name: "HTTPTests", dependencies: ["HTTP", "Bytes"], swiftSettings: tests),
         // Requests and their refusals, for the tests of the API and of who serves it.
         .target(
             name: "Requests", dependencies: ["API", "HTTP", "StateMachine", "Raft", "Bytes"],
@@ -121,10 +121,11 @@ let package = Package(
             name: "APITests", dependencies: ["API", "HTTP", "Replica", "StateMachine", "Raft", "Bytes", "Requests"],
             swiftSettings: tests),
         .testTarget(name: "ConsoleTests", dependencies: ["Console"], swiftSettings: tests),
-        .testTarget(name: "TLSTests", dependencies: ["TLS", "CLibSSL"], swiftSettings: tests),
-        .testTarget(name: "ReactorTests", dependencies: ["Reactor"], swiftSettings: tests),
+        .testTarget(name: "TLSTests", dependencies: ["TLS", "CLibSSL", "Bytes"], swiftSettings: tests),
+        .testTarget(name: "ReactorTests", dependencies: ["Reactor", "Bytes"], swiftSettings: tests),
         .testTarget(
-            name: "TransportTests", dependencies: ["Transport", "HTTP", "Reactor", "TLS"], swiftSettings: tests),
+            name: "TransportTests", dependencies: ["Transport", "HTTP", "Reactor", "TLS", "Bytes"], swiftSettings: tests
+        ),
         .testTarget(
             name: "NodeTests",
             dependencies: [

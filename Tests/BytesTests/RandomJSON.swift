@@ -1,20 +1,12 @@
 import Bytes
 
-/// Random JSON values, the same for the same seed (SplitMix64: Steele, Lea and Flood, 2014).
+/// Random JSON values, the same for the same seed.
 struct RandomJSON {
-    private var state: UInt64
+    private var random: SeededRandom
 
-    init(seed: UInt64) {
-        state = seed
-    }
+    init(seed: UInt64) { random = SeededRandom(seed: seed) }
 
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var mixed = state
-        mixed = (mixed ^ mixed >> 30) &* 0xBF58_476D_1CE4_E5B9
-        mixed = (mixed ^ mixed >> 27) &* 0x94D0_49BB_1331_11EB
-        return mixed ^ mixed >> 31
-    }
+    mutating func next() -> UInt64 { random.next() }
 
     /// Containers become rarer with `depth` and end at eight.
     mutating func value(depth: Int) -> JSONValue {

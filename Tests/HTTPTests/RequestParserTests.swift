@@ -1,3 +1,4 @@
+import Bytes
 import HTTP
 import Testing
 
@@ -181,7 +182,7 @@ struct RequestParserTests {
 
     @Test("makes the same of any bytes however they are cut", arguments: 0..<40)
     func cutsNeverMatter(seed: UInt64) {
-        var random = TestRandom(state: seed)
+        var random = SeededRandom(seed: seed)
         let corpus = Self.accepted.map(\.0) + Self.refused.map(\.0)
         for _ in 0..<200 {
             var bytes: [UInt8] = []

@@ -1,3 +1,4 @@
+import Bytes
 import Testing
 
 @testable import History
@@ -6,7 +7,7 @@ import Testing
 @Suite struct BruteForceTests {
     @Test(arguments: 1...20 as ClosedRange<UInt64>)
     func theSearchAgreesWithAllOrders(seed: UInt64) {
-        var random = Random(state: seed)
+        var random = SeededRandom(seed: seed)
         var (yes, no) = (0, 0)
         for _ in 0..<400 {
             let operations = randomOperations(&random)
@@ -34,7 +35,7 @@ import Testing
     }
 
     /// Few values and revisions, so that they meet by chance.
-    private func randomOperations(_ random: inout Random) -> [RegisterOperation] {
+    private func randomOperations(_ random: inout SeededRandom) -> [RegisterOperation] {
         (0..<3 + random.below(4)).map { line in
             let start = UInt64(random.below(12))
             let isUnknown = random.below(3) == 0
@@ -44,7 +45,7 @@ import Testing
         }
     }
 
-    private func randomStep(_ isUnknown: Bool, _ random: inout Random) -> Register.Step {
+    private func randomStep(_ isUnknown: Bool, _ random: inout SeededRandom) -> Register.Step {
         let value = Symbol(number: Int32(random.below(2)))
         let revision = UInt64(1 + random.below(2))
         let demands: [[Register.Demand]] = [

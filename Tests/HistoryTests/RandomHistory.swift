@@ -1,3 +1,4 @@
+import Bytes
 @testable import History
 
 /// Makes true histories: clients that overlap at random ask one store; some answers are lost, some requests come late or never, some are
@@ -24,7 +25,7 @@ struct RandomHistory {
     }
 
     private let settings: Settings
-    private var random: Random
+    private var random: SeededRandom
     private var history = History()
     private var store = RandomStore()
     private var keys: [Symbol] = []
@@ -33,7 +34,7 @@ struct RandomHistory {
 
     init(seed: UInt64, _ settings: Settings = Settings()) {
         self.settings = settings
-        random = Random(state: seed)
+        random = SeededRandom(seed: seed)
         keys = (0..<settings.keys).map { history.symbols.intern("k\($0)") }
     }
 
@@ -194,17 +195,6 @@ struct RandomHistory {
     }
 }
 
-/// SplitMix64 (Steele, Lea, Flood 2014).
-struct Random: RandomNumberGenerator {
-    var state: UInt64
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
-        return mixed ^ (mixed >> 31)
-    }
-
+extension SeededRandom {
     mutating func below(_ bound: Int) -> Int { Int(next() % UInt64(bound)) }
 }

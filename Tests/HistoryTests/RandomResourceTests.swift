@@ -1,3 +1,4 @@
+import Bytes
 import Testing
 
 @testable import History
@@ -51,7 +52,7 @@ private struct RandomResources {
         let point: UInt64?
     }
 
-    private var random: Random
+    private var random: SeededRandom
     private var history = History()
     private var logs: [Symbol: [HistoryLogged]] = [:]
     private var next: [Symbol: UInt64] = [:]
@@ -61,11 +62,11 @@ private struct RandomResources {
 
     /// - Parameter damage: of the reads at the end the first that it makes something of is recorded so.
     static func make(seed: UInt64, operations: Int, lost: Int, damage: Damage? = nil) -> History {
-        var maker = RandomResources(random: Random(state: seed))
+        var maker = RandomResources(random: SeededRandom(seed: seed))
         return maker.make(operations, lost, damage)
     }
 
-    private init(random: Random) { self.random = random }
+    private init(random: SeededRandom) { self.random = random }
 
     private mutating func make(_ operations: Int, _ lost: Int, _ damage: Damage?) -> History {
         var plans: [Plan] = []

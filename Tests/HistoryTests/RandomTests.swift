@@ -1,3 +1,4 @@
+import Bytes
 import Testing
 
 @testable import History
@@ -28,7 +29,7 @@ import Testing
         var (tried, found) = (0, 0)
         for seed in 1...60 as ClosedRange<UInt64> {
             let history = RandomHistory.make(seed: seed)
-            var random = Random(state: seed)
+            var random = SeededRandom(seed: seed)
             guard let falsified = kind.apply(to: history, &random) else { continue }
             tried += 1
             if case .violation = falsified.verdict() { found += 1 }
@@ -44,7 +45,7 @@ enum Falsification: CaseIterable {
     case refusedWrite, laterStart, otherBranch
 
     /// - Returns: `nil` if there is nothing to lie about.
-    func apply(to history: History, _ random: inout Random) -> History? {
+    func apply(to history: History, _ random: inout SeededRandom) -> History? {
         var operations = history.operations
         let choices = operations.indices.filter { falsify(operations[$0], history, &random) != nil }
         guard !choices.isEmpty else { return nil }
@@ -58,7 +59,7 @@ enum Falsification: CaseIterable {
     }
 
     private func falsify(
-        _ operation: HistoryOperation, _ history: History, _ random: inout Random
+        _ operation: HistoryOperation, _ history: History, _ random: inout SeededRandom
     ) -> HistoryOperation? {
         var changed = operation
         switch (self, operation.request, operation.result) {
@@ -104,7 +105,7 @@ enum Falsification: CaseIterable {
         return changed
     }
 
-    private func falsify(_ events: [HistoryEvent], _ random: inout Random) -> [HistoryEvent]? {
+    private func falsify(_ events: [HistoryEvent], _ random: inout SeededRandom) -> [HistoryEvent]? {
         guard events.count > 1 else { return nil }
         var changed = events
         let place = random.below(events.count - 1)

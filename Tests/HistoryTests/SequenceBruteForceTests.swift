@@ -1,3 +1,4 @@
+import Bytes
 import Testing
 
 @testable import History
@@ -18,9 +19,9 @@ import Testing
 
     /// Half of the histories are made of a true order, else hardly any would have one.
     private func expectAgreement<Model: SequentialModel>(
-        _ seed: UInt64, _ model: Model, _ step: (_ isUnknown: Bool, inout Random) -> Model.Step
+        _ seed: UInt64, _ model: Model, _ step: (_ isUnknown: Bool, inout SeededRandom) -> Model.Step
     ) {
-        var random = Random(state: seed)
+        var random = SeededRandom(seed: seed)
         var (yes, no) = (0, 0)
         for round in 0..<400 {
             let operations = round % 2 == 0 ? anyHistory(&random, step) : trueHistory(model, &random, step)
@@ -36,7 +37,7 @@ import Testing
     }
 
     private func anyHistory<Step>(
-        _ random: inout Random, _ step: (_ isUnknown: Bool, inout Random) -> Step
+        _ random: inout SeededRandom, _ step: (_ isUnknown: Bool, inout SeededRandom) -> Step
     ) -> [TimedStep<Step>] {
         (0..<3 + random.below(4)).map { line in
             let start = UInt64(random.below(12))
@@ -50,7 +51,7 @@ import Testing
 
     /// Steps that fit one after the other, with their ends moved apart; some of unknown outcome are among them, some never come.
     private func trueHistory<Model: SequentialModel>(
-        _ model: Model, _ random: inout Random, _ step: (_ isUnknown: Bool, inout Random) -> Model.Step
+        _ model: Model, _ random: inout SeededRandom, _ step: (_ isUnknown: Bool, inout SeededRandom) -> Model.Step
     ) -> [TimedStep<Model.Step>] {
         var (model, state) = (model, model.initial)
         var operations: [TimedStep<Model.Step>] = []
@@ -102,10 +103,10 @@ private struct AllOrders<Model: SequentialModel> {
 
 /// Few names, so that they meet by chance.
 private enum RandomSteps {
-    static func symbol(_ random: inout Random) -> Symbol { Symbol(number: Int32(random.below(2))) }
+    static func symbol(_ random: inout SeededRandom) -> Symbol { Symbol(number: Int32(random.below(2))) }
 
-    static func heap(_ isUnknown: Bool, _ random: inout Random) -> HeapModel.Step {
-        func tags(_ random: inout Random) -> HistoryTags {
+    static func heap(_ isUnknown: Bool, _ random: inout SeededRandom) -> HeapModel.Step {
+        func tags(_ random: inout SeededRandom) -> HistoryTags {
             var tags: HistoryTags = [:]
             for _ in 0..<random.below(3) { tags[symbol(&random)] = symbol(&random) }
             return tags
@@ -120,7 +121,7 @@ private enum RandomSteps {
         }
     }
 
-    static func session(_ isUnknown: Bool, _ random: inout Random) -> SessionModel.Step {
+    static func session(_ isUnknown: Bool, _ random: inout SeededRandom) -> SessionModel.Step {
         let log = random.below(2)
         let index: UInt64? = isUnknown && random.below(2) == 0 ? nil : UInt64(random.below(3))
         let heads: [HistoryHead] = [.anything, .anything, .empty, .heap(symbol(&random))]
@@ -150,7 +151,7 @@ private enum RandomSteps {
         }
     }
 
-    private static func entry(_ random: inout Random) -> HistoryEntry {
+    private static func entry(_ random: inout SeededRandom) -> HistoryEntry {
         HistoryEntry(heap: symbol(&random), code: Symbol(number: 0))
     }
 }

@@ -7,7 +7,7 @@ import Testing
         "Bytes": ["CCRC32C"],
         "Raft": ["Bytes"],
         "StateMachine": ["Bytes", "Raft"],
-        "Replica": ["Raft", "StateMachine"],
+        "Replica": ["Bytes", "Raft", "StateMachine"],
         "HTTP": ["Bytes"],
         "Page": [],
         "API": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Page"],

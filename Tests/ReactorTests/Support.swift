@@ -1,3 +1,4 @@
+import Bytes
 import Reactor
 import Testing
 
@@ -90,21 +91,8 @@ func connectPair(
     }
 }
 
-/// A small generator, so that a failure can be repeated by its seed.
-struct SplitMix64: RandomNumberGenerator {
-    var state: UInt64
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var z = state
-        z = (z ^ (z >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        z = (z ^ (z >> 27)) &* 0x94D0_49BB_1331_11EB
-        return z ^ (z >> 31)
-    }
-}
-
 func randomBytes(_ count: Int, seed: UInt64) -> [UInt8] {
-    var generator = SplitMix64(state: seed)
+    var generator = SeededRandom(seed: seed)
     return [UInt8](unsafeUninitializedCapacity: count + 7) { buffer, filled in
         for offset in stride(from: 0, to: count, by: 8) {
             UnsafeMutableRawBufferPointer(buffer).storeBytes(

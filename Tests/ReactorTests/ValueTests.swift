@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 import Testing
 
@@ -31,7 +32,7 @@ import Testing
     /// Against an array, with random sizes on both ends.
     @Test(arguments: UInt64(1)...20)
     func theWriteQueueKeepsEveryByteInOrder(seed: UInt64) {
-        var generator = SplitMix64(state: seed)
+        var generator = SeededRandom(seed: seed)
         var queue = WriteQueue()
         var expected: [UInt8] = []
         for _ in 0..<600 {

@@ -1,3 +1,4 @@
+import Bytes
 import CLibSSL
 import Glibc
 import Testing
@@ -15,7 +16,7 @@ import Testing
     @Test(arguments: [UInt64.random(in: 0 ... .max), 1, 2, 3])
     func bytesMayComeInAnyPieces(seed: UInt64) throws {
         print("TLS in pieces: seed \(seed)")
-        var random = Splitter(state: seed)
+        var random = Splitter(random: SeededRandom(seed: seed))
         let conversation = try Identities.conversation()
         conversation.pieceLength = { random.next() }
         try talk(conversation, count: 100_000)
@@ -118,15 +119,12 @@ import Testing
     }
 }
 
-/// The lengths of pieces, from a seed (SplitMix64): short ones and long ones.
+/// The lengths of pieces, from a seed: short ones and long ones.
 private struct Splitter {
-    var state: UInt64
+    var random: SeededRandom
 
     mutating func next() -> Int {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var bits = (state ^ (state >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        bits = (bits ^ (bits >> 27)) &* 0x94D0_49BB_1331_11EB
-        bits ^= bits >> 31
+        let bits = random.next()
         return 1 + Int(bits >> 8) % [4, 100, 2000, 40_000][Int(bits % 4)]
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import HTTP
 import Reactor
 import Testing
@@ -61,7 +62,7 @@ struct HTTPClientTests {
         resolver.remember("two.test", .success(["127.0.0.2", second].compactMap { SocketAddress(ip: $0, port: 0) }))
         let client = HTTPClient(
             on: bench.loop, resolver: resolver, host: "two.test", port: server.address.port,
-            random: TestRandom(state: 1)
+            random: SeededRandom(seed: 1)
         )
         var results: [String] = []
         client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 10_000) { result in

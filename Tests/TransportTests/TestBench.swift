@@ -1,3 +1,4 @@
+import Bytes
 import HTTP
 import Reactor
 import TLS
@@ -45,7 +46,7 @@ final class TestBench {
 
     func client(_ port: UInt16, options: HTTPClientOptions = HTTPClientOptions()) -> HTTPClient {
         HTTPClient(
-            on: loop, resolver: resolver, host: "127.0.0.1", port: port, options: options, random: TestRandom(state: 1)
+            on: loop, resolver: resolver, host: "127.0.0.1", port: port, options: options, random: SeededRandom(seed: 1)
         )
     }
 
@@ -110,19 +111,6 @@ final class RawServer: TCPConnectionDelegate {
     func receivedEnd(on connection: TCPConnection) { connection.close() }
     func drained(_: TCPConnection) {}
     func closed(_: TCPConnection, error _: ReactorError?) {}
-}
-
-/// SplitMix64.
-struct TestRandom: RandomNumberGenerator {
-    var state: UInt64
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
-        return mixed ^ (mixed >> 31)
-    }
 }
 
 /// A result as a word, to compare.

@@ -1,4 +1,5 @@
 import API
+import Bytes
 import Console
 import Glibc
 import HTTP

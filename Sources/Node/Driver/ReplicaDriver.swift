@@ -1,4 +1,5 @@
 import API
+import Bytes
 import HTTP
 import Logging
 import MCP

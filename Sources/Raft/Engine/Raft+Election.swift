@@ -1,3 +1,5 @@
+import Bytes
+
 // Leader election: thesis 3.4 and 3.6.1, pre-vote 9.6, refusing votes while a leader is heard 4.2.3 and 6.2.
 
 extension Raft {

@@ -1,3 +1,5 @@
+import Bytes
+
 /// One member's part in the Raft consensus algorithm (Ongaro, "Consensus: Bridging Theory and Practice", 2014; "thesis" below).
 ///
 /// A deterministic value: no clock, no I/O, no random numbers but from its seed, no iteration over hashed collections. Events go in by

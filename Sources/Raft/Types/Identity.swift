@@ -1,4 +1,4 @@
-import Bytes
+public import Bytes
 
 /// A random 128-bit id. Nodes make them; the state machine never does, since it is deterministic.
 public struct RandomID: Sendable, Hashable, Comparable, CustomStringConvertible {
@@ -47,4 +47,9 @@ public struct Identity: Sendable, Equatable, CustomStringConvertible {
     }
 
     public var description: String { nodeID }
+}
+
+extension SeededRandom {
+    /// A new identifier of 128 bits, never `.none`.
+    public mutating func nextID() -> RandomID { RandomID(high: next() | 1, low: next()) }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// The joining of an existing cluster by an empty node (`--join`): it asks again and again until it is a member. Before that it starts no

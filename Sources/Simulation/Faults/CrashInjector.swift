@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// Crashes nodes by chance, for the crash loop.

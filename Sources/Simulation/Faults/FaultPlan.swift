@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// The faults of a run, decided before it begins. Leaving one out does not change the others.

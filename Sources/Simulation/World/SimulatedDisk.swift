@@ -1,3 +1,4 @@
+public import Bytes
 public import Raft
 
 /// A data directory on a disk that may lose power: what is not synced may be lost, in part or as a whole.

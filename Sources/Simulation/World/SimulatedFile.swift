@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// A file's bytes as the processes of a machine see them, and as its platter has them.

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// Messages to try the codec on: one of each kind, fixed, and any number by chance.

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// A cluster that is handed one random event at a time, and what must hold all along.

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// A data directory in memory: performs operations as the node does, and can be damaged.

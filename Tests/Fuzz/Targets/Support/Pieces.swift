@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// Ways in which bytes may arrive.

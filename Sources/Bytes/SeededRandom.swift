@@ -11,7 +11,4 @@ public struct SeededRandom: RandomNumberGenerator, Sendable {
         mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
         return mixed ^ (mixed >> 31)
     }
-
-    /// A new identifier of 128 bits, never `.none`.
-    public mutating func nextID() -> RandomID { RandomID(high: next() | 1, low: next()) }
 }
