@@ -1,9 +1,9 @@
 /// The command line of `raftsim`.
 public enum SimulatorCommand {
     static let usage = """
-        usage: raftsim run --seed S [--runs K] [--nodes N[-M]] [--faults [--moves] [--skip LIST]] [--json] [--log]
-               raftsim plan --seed S [--nodes N[-M]]
-               raftsim crash-loop --crashes N --seed S [--nodes N] [--without-sync]
+        usage: raftsim run --seed S [--runs K] [--nodes N[-M]] [--faults [--only KIND] [--moves] [--skip LIST]]
+                           [--without-sync] [--json] [--log]
+               raftsim plan --seed S [--nodes N[-M]] [--only KIND]
                raftsim crash-points ...
                raftsim check-history FILE...
 
@@ -12,11 +12,11 @@ public enum SimulatorCommand {
                        seed plans; --skip leaves out faults of the plan, by number, as in 3,7-9
           --moves      machines that start again together have other addresses then, and lost disks are replaced by operators
           plan         prints what goes wrong in the run with this seed
-          crash-loop   crashes nodes until N crashes are done: disks lose what was not synced
+          --only       nothing but the kinds of faults whose names begin so, and many of them: crash, clock, ...
           --nodes      how many form the cluster: so many, or between N and M as the seed has it; default 3
           --json       the sums of all runs as one line of JSON, at the end
           --log        what the nodes and the faults of the run had to say
-          --without-sync   takes the sync out of every disk: the crash loop must fail then
+          --without-sync   takes the sync out of every disk: a run with crashes must fail then
         Exit status: 0 all promises held, 1 one was broken, 64 usage.
         """
 
@@ -32,8 +32,18 @@ public enum SimulatorCommand {
         switch arguments.first {
         case "crash-points": return CrashPointCommand.run(rest)
         case "check-history": return HistoryCommand.run(rest, reading: source)
+        case "crash-loop": return runTrials(crashLoop(rest), note: note)
         default: return runTrials(arguments, note: note)
         }
+    }
+
+    /// The arguments of `run` for `crash-loop --crashes N`, which releases 0.1 and 0.3 have. A run has some twenty crashes.
+    private static func crashLoop(_ arguments: [String]) -> [String] {
+        var rest = arguments
+        if let place = rest.dropLast().firstIndex(of: "--crashes"), let count = Int(rest[place + 1]) {
+            rest[place...place + 1] = ["--runs", "\(count / 20 + 1)"]
+        }
+        return ["run", "--faults", "--only", "crash"] + rest
     }
 
     private static func runTrials(_ arguments: [String], note: @escaping (String) -> Void) -> Int32 {
@@ -42,7 +52,7 @@ public enum SimulatorCommand {
             return 64
         }
         switch options.mode {
-        case .run, .crashLoop: return TrialCommand(options: options, note: note).run()
+        case .run: return TrialCommand(options: options, note: note).run()
         case .plan:
             for trial in options.trials { for item in trial.plan.items { print(item) } }
             return 0

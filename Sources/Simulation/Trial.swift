@@ -4,14 +4,19 @@ import Replica
 
 /// One cluster's life under load and faults, from a seed: empty disks, formation, faults, then peace and convergence.
 public struct Trial {
-    /// The faults of a trial.
-    public enum Faults: Sendable {
-        /// Crashes of one node or several, until there were so many.
-        case crashes(Int)
-        /// All kinds, as the seed plans, for so long.
-        case everything(milliseconds: UInt64)
-        /// Nothing, for so long.
-        case none(milliseconds: UInt64)
+    /// The faults of a trial, and the time for which they go on.
+    public struct Faults: Sendable {
+        /// The kinds that happen, in every seed and close to each other; `nil` for those that the seed chooses among all.
+        let kinds: [FaultKind]?
+        let milliseconds: UInt64
+
+        public static func everything(milliseconds: UInt64) -> Faults { Faults(kinds: nil, milliseconds: milliseconds) }
+        public static func none(milliseconds: UInt64) -> Faults { Faults(kinds: [], milliseconds: milliseconds) }
+
+        /// Crashes of one node, of all, and during a start.
+        public static func crashes(milliseconds: UInt64) -> Faults {
+            Faults(kinds: FaultKind.named("crash"), milliseconds: milliseconds)
+        }
     }
 
     public let seed: UInt64
@@ -41,11 +46,11 @@ public struct Trial {
         }
     }
 
-    /// The faults by time. Empty where there are none, or where chance decides on the way.
+    /// The faults by time.
     public var plan: FaultPlan {
-        guard case .everything(let milliseconds) = faults else { return FaultPlan([]) }
-        return FaultPlan(
-            seed: seed, nodes: settings.nodes, founders: settings.founders ?? settings.nodes, milliseconds: milliseconds
+        FaultPlan(
+            seed: seed, nodes: settings.nodes, founders: settings.founders ?? settings.nodes,
+            milliseconds: faults.milliseconds, only: faults.kinds
         ).skipping(skipped)
     }
 
@@ -64,14 +69,9 @@ public struct Trial {
         simulation.startAll()
         load.start()
         leases.start()
-        switch faults {
-        case .crashes(let count): crash(simulation, until: count)
-        case .everything(let milliseconds):
-            injector.schedule(plan)
-            operators.schedule()
-            simulation.run(forMilliseconds: milliseconds)
-        case .none(let milliseconds): simulation.run(forMilliseconds: milliseconds)
-        }
+        injector.schedule(plan)
+        if faults.kinds != [] { operators.schedule() }
+        simulation.run(forMilliseconds: faults.milliseconds)
         injector.stop()
         load.stop()
         leases.stop()
@@ -80,14 +80,6 @@ public struct Trial {
         try load.checkHistory()
         try leases.check()
         return summary(of: simulation, load, injector)
-    }
-
-    private func crash(_ simulation: Simulation, until count: Int) {
-        let injector = CrashInjector(simulation)
-        injector.scheduleCrash(until: count)
-        while simulation.violation == nil, injector.crashes < count { simulation.run(forMilliseconds: 100) }
-        simulation.onCrash = nil
-        injector.stop()
     }
 
     private func summary(of simulation: Simulation, _ load: ClientLoad, _ injector: FaultInjector) -> Summary {

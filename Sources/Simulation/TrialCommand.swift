@@ -15,9 +15,7 @@ struct TrialCommand {
             let simulation = Simulation(trial.settings, seed: trial.seed)
             do throws(Violation) {
                 let summary = try trial.run(simulation)
-                if options.mode == .run {
-                    print("seed \(trial.seed): \(trial.settings.founders ?? 0) nodes, \(summary)")
-                }
+                print("seed \(trial.seed): \(trial.settings.founders ?? 0) nodes, \(summary)")
                 total += summary
             } catch {
                 print(log(of: simulation) + "seed \(trial.seed): VIOLATION: \(error)")
@@ -61,10 +59,8 @@ struct TrialCommand {
 
 /// The arguments of `raftsim` for runs of clusters.
 struct TrialOptions {
-    enum Mode { case crashLoop, run, plan }
+    enum Mode { case run, plan }
 
-    /// The number of crashes of one cluster; then the next begins, with the next seed.
-    static let crashesPerTrial = 100
     static let runMilliseconds: UInt64 = 20_000
     /// Machines beside the cluster that join it and leave it in a run with faults.
     static let spares = 2
@@ -74,6 +70,8 @@ struct TrialOptions {
     private var count = 1
     private var nodes: ClosedRange<Int> = 3...3
     private var hasFaults = false
+    /// The beginning of the names of the only kinds of faults; empty for all.
+    private var only = ""
     private var skipped: Set<Int> = []
     private var isWithoutSync = false
     private var moves = false
@@ -83,7 +81,6 @@ struct TrialOptions {
     /// - Returns: `nil` when they make no sense.
     init?(_ arguments: [String]) {
         switch arguments.first {
-        case "crash-loop": mode = .crashLoop
         case "run": mode = .run
         case "plan":
             mode = .plan
@@ -99,7 +96,7 @@ struct TrialOptions {
     private mutating func take(_ flag: String, _ rest: inout ArraySlice<String>) -> Bool {
         switch (mode, flag) {
         case (_, "--seed"): return set(\.seed, rest.popFirst().flatMap { UInt64($0) })
-        case (.crashLoop, "--crashes"), (.run, "--runs"):
+        case (.run, "--runs"):
             return set(\.count, rest.popFirst().flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil })
         case (_, "--nodes"): return set(\.nodes, rest.popFirst().flatMap(TrialOptions.range))
         case (.run, "--faults"): hasFaults = true
@@ -107,7 +104,8 @@ struct TrialOptions {
         case (.run, "--skip"): return set(\.skipped, rest.popFirst().flatMap(TrialOptions.numbers))
         case (.run, "--json"): isJSON = true
         case (.run, "--log"): hasLog = true
-        case (.crashLoop, "--without-sync"): isWithoutSync = true
+        case (_, "--only"): return set(\.only, rest.popFirst()) && faults.kinds != []
+        case (.run, "--without-sync"): isWithoutSync = true
         default: return false
         }
         return true
@@ -141,12 +139,10 @@ struct TrialOptions {
     // MARK: What is to be run
 
     var trials: [Trial] {
-        let perTrial = mode == .crashLoop ? TrialOptions.crashesPerTrial : 1
-        return (0..<(count + perTrial - 1) / perTrial).map { place in
-            var trial = Trial(
-                seed: seed + UInt64(place), faults: faults(crashes: min(perTrial, count - place * perTrial)))
+        (0..<count).map { place in
+            var trial = Trial(seed: seed + UInt64(place), faults: faults)
             let founders = founders(seed: trial.seed)
-            trial.settings.nodes = founders + (hasFaults ? TrialOptions.spares : 0)
+            trial.settings.nodes = founders + (faults.kinds?.contains(.join) ?? true ? TrialOptions.spares : 0)
             trial.settings.founders = founders
             trial.settings.ignoresSync = isWithoutSync
             // Nothing of what a disk without syncs was given survives: no half of it that a checksum would tell.
@@ -163,26 +159,20 @@ struct TrialOptions {
         return min(Int.random(in: nodes, using: &random), Int.random(in: nodes, using: &random))
     }
 
-    private func faults(crashes: Int) -> Trial.Faults {
-        switch mode {
-        case .crashLoop: .crashes(crashes)
-        case .run where !hasFaults: .none(milliseconds: TrialOptions.runMilliseconds)
-        case .run, .plan: .everything(milliseconds: TrialOptions.runMilliseconds)
-        }
+    private var faults: Trial.Faults {
+        let all: [FaultKind]? = hasFaults ? nil : []
+        return Trial.Faults(kinds: only.isEmpty ? all : FaultKind.named(only), milliseconds: Self.runMilliseconds)
     }
 
     /// The command that does one trial again.
     func reproduction(of trial: Trial) -> String {
         let range = nodes.count == 1 ? "\(nodes.lowerBound)" : "\(nodes.lowerBound)-\(nodes.upperBound)"
-        let common = "--seed \(trial.seed) --nodes \(range)"
-        switch trial.faults {
-        case .crashes(let count):
-            return "raftsim crash-loop --crashes \(count) \(common)" + (isWithoutSync ? " --without-sync" : "")
-        case .everything:
-            let skipped = skipped.sorted().map { "\($0)" }.joined(separator: ",")
-            return "raftsim run \(common) --faults" + (moves ? " --moves" : "")
-                + (skipped.isEmpty ? "" : " --skip \(skipped)")
-        case .none: return "raftsim run \(common)"
-        }
+        var command = "raftsim run --seed \(trial.seed) --nodes \(range)"
+        if hasFaults { command += " --faults" }
+        if !only.isEmpty { command += " --only '\(only)'" }
+        if moves { command += " --moves" }
+        if isWithoutSync { command += " --without-sync" }
+        if !skipped.isEmpty { command += " --skip " + skipped.sorted().map { "\($0)" }.joined(separator: ",") }
+        return command
     }
 }

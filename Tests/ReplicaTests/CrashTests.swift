@@ -8,13 +8,13 @@ import Testing
 @Suite struct CrashTests {
     @Test(arguments: [1, 2, 3, 4] as [UInt64])
     func crashesLoseNothing(seed: UInt64) throws {
-        let summary = try Trial(seed: seed, faults: .crashes(50)).run()
+        let summary = try Trial(seed: seed, faults: .crashes(milliseconds: 40_000)).run()
         #expect(summary.crashes >= 50 && summary.acknowledgedWrites > 200, "seed \(seed): \(summary)")
     }
 
     @Test(arguments: [1, 2, 3, 4] as [UInt64])
     func crashesOfAGroupOfOneLoseNothing(seed: UInt64) throws {
-        var trial = Trial(seed: seed, faults: .crashes(50))
+        var trial = Trial(seed: seed, faults: .crashes(milliseconds: 70_000))
         trial.settings.nodes = 1
         let summary = try trial.run()
         #expect(summary.crashes >= 50 && summary.acknowledgedWrites > 20, "seed \(seed): \(summary)")
@@ -29,7 +29,7 @@ import Testing
     @Test func withoutSyncWritesAreLostAndItIsNoticed() {
         var violations: [String] = []
         for seed in 1...10 as ClosedRange<UInt64> {
-            var trial = Trial(seed: seed, faults: .crashes(50))
+            var trial = Trial(seed: seed, faults: .crashes(milliseconds: 40_000))
             trial.settings.ignoresSync = true
             // With snapshots much else is lost, too.
             trial.settings.replica.snapshotEntries = .max

@@ -45,7 +45,7 @@ import Testing
             options.reproduction(of: options.trials[1]) == "raftsim run --seed 8 --nodes 5-7 --faults --skip 3,7,8,9")
         for arguments in [
             [], ["fly"], ["run", "--nodes", "7-5"], ["run", "--runs", "0"], ["run", "--seed"], ["run", "--skip", "x"],
-            ["crash-loop", "--faults"],
+            ["run", "--faults", "--only", "flood"],
         ] {
             #expect(TrialOptions(arguments) == nil, "\(arguments)")
         }

@@ -10,6 +10,7 @@ import Testing
 
     /// A simulation that passes without syncs proves nothing.
     @Test func disksWithoutSyncAreFoundOut() {
+        #expect(raftsim("run --faults --only crash --seed 1 --runs 10 --without-sync") == 1)
         #expect(raftsim("crash-loop --crashes 200 --seed 1 --without-sync") == 1)
     }
 

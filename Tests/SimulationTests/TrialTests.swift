@@ -48,7 +48,7 @@ import Testing
     @Test func disksWithoutSyncAreNoticed() {
         #expect(throws: Violation.self) {
             for seed in 1...10 as ClosedRange<UInt64> {
-                var trial = Trial(seed: seed, faults: .crashes(20))
+                var trial = Trial(seed: seed, faults: .crashes(milliseconds: 20_000))
                 trial.settings.ignoresSync = true
                 trial.settings.tearsWrites = false
                 _ = try trial.run()

@@ -35,11 +35,7 @@ extension Simulation {
         noteVoters(of: replica.raft, node)
         if node.stopMessage != nil { return end(node) }
         if node.endsWhenQuiet, replica.isQuiet { return kill(node.place) }
-        if node.crashesAfterTurn {
-            crash(node.place)
-            onCrash?(node.place)
-            return
-        }
+        if node.crashesAfterTurn { return crash(node.place) }
         scheduleWake(node, at: replica.deadline)
         trace(UInt64(node.place) ^ replica.raft.currentTerm << 8 ^ replica.raft.commitIndex << 24)
     }

@@ -34,8 +34,6 @@ public final class Simulation {
     var onAnswer: ((ClientRequest.ID, Answer) -> Void)?
     /// Called when a process has ended: it answers nobody any more.
     var onEnd: ((_ node: Int) -> Void)?
-    /// Called when a node has crashed that was to crash after a turn.
-    var onCrash: ((_ node: Int) -> Void)?
     /// Called after a turn in which a leader has changed the voters, before that is committed.
     var onVotersChanged: (() -> Void)?
     /// True if a node may stop itself without that being a violation.

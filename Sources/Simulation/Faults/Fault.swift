@@ -182,6 +182,9 @@ public enum FaultKind: String, CaseIterable, Sendable {
     // At the end, since the place of a kind decides about its chances.
     case refusedChannel = "refused channel"
 
+    /// The kinds whose names begin with `prefix`.
+    static func named(_ prefix: String) -> [FaultKind] { allCases.filter { $0.rawValue.hasPrefix(prefix) } }
+
     /// The time between two of a kind, in milliseconds, in a run where they are frequent; in others they are rarer.
     var shortestGap: UInt64 {
         switch self {

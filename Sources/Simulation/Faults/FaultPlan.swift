@@ -42,14 +42,15 @@ extension FaultPlan {
     /// - Parameters:
     ///   - nodes: how many machines there are; the first `founders` of them form the cluster.
     ///   - milliseconds: how long the run is.
-    init(seed: UInt64, nodes: Int, founders: Int, milliseconds: UInt64) {
+    ///   - only: the kinds that happen whatever the seed is, and more often than among others.
+    init(seed: UInt64, nodes: Int, founders: Int, milliseconds: UInt64, only: [FaultKind]? = nil) {
         var faults: [(time: UInt64, duration: UInt64, fault: Fault)] = []
         for (place, kind) in FaultKind.allCases.enumerated() {
             var random = SeededRandom(seed: seed &* 1_000_003 &+ UInt64(place) &+ 1)
             // discarded: the first number of neighbouring seeds tells too much of the next
             _ = random.next()
-            guard Int.random(in: 0..<100, using: &random) < kind.percent else { continue }
-            let gap = kind.shortestGap * UInt64.random(in: 1...4, using: &random)
+            guard only?.contains(kind) ?? (Int.random(in: 0..<100, using: &random) < kind.percent) else { continue }
+            let gap = only == nil ? kind.shortestGap * UInt64.random(in: 1...4, using: &random) : kind.shortestGap / 2
             var time = UInt64.random(in: 100...gap + 100, using: &random)
             while time < milliseconds {
                 var next = RandomFaults(random: random, nodes: nodes, founders: founders)

@@ -79,7 +79,7 @@ import Testing
 
     @Test(arguments: 1...6 as ClosedRange<UInt64>)
     func crashesUnderLoadLoseNothing(seed: UInt64) throws {
-        var trial = Trial(seed: seed, faults: .crashes(20))
+        var trial = Trial(seed: seed, faults: .crashes(milliseconds: 20_000))
         trial.settings.replica.snapshotEntries = [10, 40, 160][Int(seed % 3)]
         trial.settings.replica.snapshotChunkBytes = [512, 4 << 10, 64 << 10][Int(seed / 3 % 3)]
         trial.settings.replica.log = SegmentedLog.Settings(segmentSize: 4 << 10, maxBatchSize: 2 << 10)
