@@ -42,8 +42,12 @@ extension ServerConnection {
     @discardableResult
     public mutating func respond(_ id: RequestID, _ response: HTTPResponse, now: UInt64) -> Bool {
         guard let index = slotIndex(of: id), !slots[index].isBegun else { return false }
-        slots[index].response = response
-        unencodedBytes += response.bodyByteCount
+        if index == 0, output.count < limits.outputBytes {
+            emit(response, of: slots[0])
+        } else {
+            slots[index].response = response
+            unencodedBytes += response.bodyByteCount
+        }
         if index == 0 { emit() }
         answered(now: now)
         return true
@@ -88,6 +92,7 @@ extension ServerConnection {
         guard !isFinished else { return }
         while output.count < limits.outputBytes, let slot = slots.first {
             if let response = slot.response {
+                unencodedBytes -= response.bodyByteCount
                 emit(response, of: slot)
             } else if !emitStream() {
                 return
@@ -105,7 +110,6 @@ extension ServerConnection {
     private mutating func emit(_ response: HTTPResponse, of slot: Slot) {
         let closes = closes(slot, response)
         removeFirstSlot()
-        unencodedBytes -= response.bodyByteCount
         let connection = closes ? .close : slot.goesOn
         ResponseEncoder.append(
             response, slot.headers, date, isHead: slot.isHead, connection: connection, to: &output)

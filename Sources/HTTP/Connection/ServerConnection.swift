@@ -91,6 +91,10 @@ public struct ServerConnection {
         return heldRequest == nil ? !heldInput.isEmpty && hasRoom : isAnswered
     }
 
+    /// ``canResume`` and ``wantsRead`` together. It changes nothing, but a class that holds the connection would copy it for a call that
+    /// does not mutate.
+    public mutating func demands() -> (canResume: Bool, wantsRead: Bool) { (canResume, wantsRead) }
+
     /// True if another request may run now: none with an unsafe method is running, and no response may be a stream.
     @inline(__always)
     var hasRoom: Bool {

@@ -8,6 +8,7 @@ public enum RequestTarget {
     public static func percentDecoded(_ bytes: ArraySlice<UInt8>) -> [UInt8]? { decoded(bytes, plusIsSpace: false) }
 
     static func decoded(_ bytes: ArraySlice<UInt8>, plusIsSpace: Bool) -> [UInt8]? {
+        guard bytes.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") }) else { return Array(bytes) }
         var result: [UInt8] = []
         result.reserveCapacity(bytes.count)
         var index = bytes.startIndex

@@ -255,7 +255,7 @@ final class APIServer {
         case .peer(let path):
             let message = try path.message(in: request.http)
             try authenticator.check(message.header.sender, against: handle.client)
-            handle.connectionTag = message.header.sender.instance
+            if handle.connectionTag == nil { handle.connectionTag = message.header.sender.instance }
             replica.submit(message, for: handle)
         }
     }

@@ -202,6 +202,7 @@ extension Replica {
     }
 
     var administrationDeadline: Instant {
+        guard !administration.requests.isEmpty else { return .never }
         let canRoute = raft.isLeader || raft.leader.map { raft.configuration.member(of: $0.instance) != nil } ?? false
         return administration.requests.reduce(.never) { earliest, request in
             guard request.state != .queued else { return earliest }

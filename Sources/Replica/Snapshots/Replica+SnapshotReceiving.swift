@@ -18,7 +18,7 @@ struct SnapshotReceiver {
         /// A worker verifies the file and builds the state.
         case loading(id: UInt64)
         /// The snapshot replaces this node's state as soon as no log job is under way.
-        case ready(LoadedSnapshot)
+        indirect case ready(LoadedSnapshot)
         /// The disk is making it durable; the state has been replaced.
         case installing
         /// The file of one that was given up is being removed.

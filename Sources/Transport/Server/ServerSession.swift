@@ -232,9 +232,10 @@ extension ServerSession {
         guard stage == .open else { return }
         let hasWritten = writeOutput()
         if connection.isFinished, connection.outputBytes == 0 { return hasWritten ? linger() : closeSilently() }
-        if connection.canResume, !tcp.isCongested { planResume() }
+        let (canResume, wantsRead) = connection.demands()
+        if canResume, !tcp.isCongested { planResume() }
         planStreamEvents()
-        let reads = connection.wantsRead && !tcp.isCongested && !hasPeerEnded
+        let reads = wantsRead && !tcp.isCongested && !hasPeerEnded
         guard reads != isReading else { return }
         isReading = reads
         if reads {
