@@ -43,6 +43,7 @@ public struct Trial {
         settings.publishesAttributes = true
         if random.pick([true, false]) {
             (settings.replica.maxLagBytes, settings.replica.smallWriteBytes) = (2 << 10, 0)
+            settings.replica.maxBacklogBytes = 1 << 10
         }
     }
 

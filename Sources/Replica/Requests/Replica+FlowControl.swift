@@ -2,14 +2,15 @@ import Raft
 
 // A majority confirms entries whatever the slowest member does. Under large writes that one would fall behind the entries in memory, then behind the log, and
 // be sent one snapshot after the other. So large writes wait a moment while a member that confirms entries lags. One that confirms none holds nobody up.
+// They also wait while much is uncommitted: the log is one queue, and every small write would stand behind them there.
 
-/// The bytes that this leader may append before a member lags too much.
+/// The bytes of large writes that this leader may append.
 struct FlowControl {
     /// The time after which a member that has confirmed nothing holds nobody up, in milliseconds.
     static let patienceMilliseconds: UInt64 = 1_000
 
-    /// Nil until it is asked for in this turn.
-    var room: Int?
+    /// The bytes until a member lags too much, and until too much is uncommitted; nil until they are asked for in this turn.
+    var room: (lag: Int, backlog: Int)?
     /// The time at which the first write that waits need not wait any longer.
     var deadline = Instant.never
     /// The time of the next look at who lags.
@@ -24,14 +25,18 @@ extension Replica {
     /// - Parameter since: the time at which it began to wait.
     func mayAppend(_ byteCount: Int, waitingSince since: Instant, now: Instant) -> Bool {
         guard byteCount > settings.smallWriteBytes else { return true }
-        let room = flowControl.room ?? appendRoom(now: now)
-        let end = since.advanced(byMilliseconds: settings.maxHoldMilliseconds)
-        guard room > 0 || now >= end else {
+        let room = flowControl.room ?? (lag: appendRoom(now: now), backlog: settings.maxBacklogBytes - backlog)
+        // Half of a write's time is left for its commitment.
+        let hold = max(
+            room.lag > 0 ? 0 : settings.maxHoldMilliseconds,
+            room.backlog > 0 ? 0 : settings.requestTimeoutMilliseconds / 2)
+        let end = since.advanced(byMilliseconds: hold)
+        guard now >= end else {
             flowControl.room = room
             flowControl.deadline = min(flowControl.deadline, end)
             return false
         }
-        flowControl.room = room - byteCount
+        flowControl.room = (room.lag - byteCount, room.backlog - byteCount)
         return true
     }
 

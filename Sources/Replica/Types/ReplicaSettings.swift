@@ -15,9 +15,11 @@ public struct ReplicaSettings: Sendable {
     public var maxPendingRequests = 65_536
     /// The bytes of the log that a member may lack before large writes wait for it, and twice as many before it counts as lagging.
     public var maxLagBytes: UInt64 = 16 << 20
+    /// The uncommitted bytes from which on large writes wait, so that small ones pass them.
+    public var maxBacklogBytes = 6 << 20
     /// The size up to which writes do not wait: they add little, and their clients expect an answer at once.
     public var smallWriteBytes = 16 << 10
-    /// The longest time for which a write waits for that.
+    /// The longest time for which a write waits for a member that lags.
     public var maxHoldMilliseconds: UInt64 = 400
     /// The number of forwarded batches under way at once, and the size of one.
     public var maxForwardsInFlight = 4

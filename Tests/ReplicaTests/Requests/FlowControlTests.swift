@@ -55,6 +55,21 @@ import Testing
         try simulation.converge()
     }
 
+    @Test func aSmallWritePassesLargeOnesThatWait() throws {
+        var settings = Self.settings
+        (settings.replica.maxLagBytes, settings.replica.maxBacklogBytes) = (1 << 20, 4 * Self.valueBytes)
+        settings.diskMicroseconds = 5_000...5_000
+        let simulation = try Simulation.formed(settings)
+        let (leader, _) = try simulation.roles()
+        let value = String(repeating: "v", count: Self.valueBytes)
+        let large = (0..<40).map { simulation.submit(.put("key-\($0)", value), to: leader) }
+        simulation.run(forMilliseconds: 1)
+        try simulation.put("small", "v", at: leader)
+        let written = { large.count { if case .outcome(.put)? = simulation.answers[$0] { true } else { false } } }
+        #expect(written() < 10)
+        #expect(simulation.run(withinMilliseconds: 1_000) { written() == large.count })
+    }
+
     /// It confirms nothing for seconds: whoever waited for it would wait for ever.
     @Test func nobodyWaitsForADiskThatHangs() throws {
         let simulation = try Simulation.formed(Self.settings)
