@@ -1,44 +1,42 @@
-"""The commands that the manual tells a reader to type."""
+"""The commands that README and guide tell a reader to type. scripts/prove/package types those for real machines."""
 
 import re
 
-import pytest
 from support.commands import output_of
+from testbed import manual
+from testbed.packages import install
 from testbed.ports import free_base
 from testbed.programs import REPOSITORY
 
-WALKS = [["README.md", "docs/GUIDE.md"]]
-"""Each is a list of pages whose commands are typed into one shell, in order."""
-NOT_TYPED = {
-    "scripts/test",  # runs this test
-    "swift build -c release",  # has been done
-    "scripts/cluster",  # stays until Ctrl-C: see test_cluster_script.py
-}
-PRELUDE = """set -emx; trap 'kill -9 $(jobs -p) || true' EXIT; curl() { command curl --fail "$@"; }"""
-"""Job control as in a terminal. The shell shows each command and stops at the first failure or HTTP error."""
+PORTS = [1, 2, 3, 4, 1001, 1002, 1003, 1004]
 
 
-def commands(pages):
-    """The lines of all `sh` blocks."""
-    text = "\n".join((REPOSITORY / page).read_text() for page in pages)
-    return "".join(re.findall(r"(?ms)^```sh\n(.*?)^```", text)).splitlines()
+def on_ports(base, text):
+    return re.sub(r"[78]00[1-4]", lambda port: str(base + int(port[0]) - 7000), text)
 
 
-def localised(script, folder):
-    """On free ports, on loopback and in `folder`."""
-    base = free_base([1, 2, 3, 4, 1001, 1002, 1003, 1004])
-    script = re.sub(r"[78]00[1-4]", lambda port: str(base + int(port[0]) - 7000), script)
-    script = re.sub(r"10\.0\.0\.([1-4])", r"127.0.0.\1", script)
-    script = script.replace("scripts/cluster", f"scripts/cluster --base-port {base}")
-    return script.replace("/var/lib/raftd", f"{folder}/machines")
+def type_in(folder, commands):
+    """With job control, as in a terminal."""
+    terminal = f"export TMPDIR={folder}; set -m; trap 'kill -9 $(jobs -p) || true' EXIT"
+    output_of("bash", "-c", f"{terminal}\n{manual.PRELUDE}\n{manual.checked(commands)}", cwd=folder, seconds=120)
 
 
-@pytest.mark.parametrize("pages", WALKS, ids=" ".join)
-def test_every_documented_command_runs(pages, programs, tmp_path):
-    assert NOT_TYPED.issubset(commands(page for walk in WALKS for page in walk))
+def test_the_readme_writes_and_reads(spawn, tmp_path):
+    start, commands, tests = manual.blocks("README.md")
+    (program,) = manual.blocks("README.md", "python")
+    assert tests == "scripts/test\n"
+    client = REPOSITORY / "clients/python"
+    python = install("python-client", client / "requirements.txt")
+    base = free_base(PORTS)
+    spawn(REPOSITORY / start.strip(), "--base-port", base, "--data", tmp_path).wait_for("Ctrl-C stops them.")
+    type_in(tmp_path, on_ports(base, commands))
+    assert "green" in output_of(python, "-Bc", on_ports(base, program), cwd=client / "src")
+
+
+def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
+    build, _, commands = "".join(manual.blocks("docs/GUIDE.md")).partition("\n")
+    assert build == "scripts/setup && swift build -c release"
     (tmp_path / ".build").mkdir()
     (tmp_path / ".build/release").symlink_to(programs.raftd.parent)
     (tmp_path / "scripts").symlink_to(REPOSITORY / "scripts")
-    script = "\n".join(line for line in commands(pages) if line not in NOT_TYPED)
-    assert script
-    output_of("bash", "-c", f"{PRELUDE}\n{localised(script, tmp_path)}", cwd=tmp_path, seconds=120)
+    type_in(tmp_path, on_ports(free_base(PORTS), commands))

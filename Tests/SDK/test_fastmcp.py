@@ -8,7 +8,7 @@ from pathlib import Path
 import fastmcp
 from clients import TOOLS, World, fresh
 
-GUIDE = Path(__file__).resolve().parents[2] / "docs" / "GUIDE.md"
+GUIDE = Path(__file__).resolve().parents[2] / "docs" / "MCP.md"
 
 
 async def test_fastmcp_speaks_with_it_too(world: World) -> None:

@@ -32,8 +32,8 @@ class Raftd:
     def __enter__(self) -> "Raftd":
         self._cluster.start()
         self.pids = [node.process.pid for node in self._cluster.nodes]
-        self._leader = self._cluster.wait_leader()
-        with Client(self._leader.client_port) as client:
+        self.leader = self._cluster.wait_leader()
+        with Client(self.leader.client_port) as client:
             client.put(f"/v1/kv/{KEY}", VALUE)
         return self
 
@@ -47,13 +47,13 @@ class Raftd:
         return [Shape(in_flight), *([Shape(16, 16)] if is_pipelined else [])]
 
     def request(self, operation: str) -> list[str]:
-        url = f"{self._leader.url}/v1/kv/{KEY}"
+        url = f"{self.leader.url}/v1/kv/{KEY}"
         if operation == "put":
             return ["--h1", "--header=:method: PUT", f"--data={self._body}", url]
         return ["--h1", f"{url}?consistency=stale" if operation == "stale read" else url]
 
     def revision(self) -> int:
-        return self._leader.get(f"/v1/kv/{KEY}").revision or 0
+        return self.leader.get(f"/v1/kv/{KEY}").revision or 0
 
 
 class Etcd:
