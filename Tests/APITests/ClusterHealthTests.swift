@@ -80,6 +80,12 @@ import Testing
         #expect(member?["role"] == "silent" && member?["silent_for"]?.double == 251 && member?["lag"] == .null)
     }
 
+    @Test func aMemberThatANewLeaderHasNotHeardIsNamedAtOnce() throws {
+        let document = try document(Seen(role: .leader, faultTolerance: 0), [Seen(), nil])
+        #expect(document["status"] == "degraded")
+        #expect(document["cure"] == "Start it; if its disk is lost: raftctl replace n3")
+    }
+
     @Test func whoseDiskWasReplacedIsToStartEmpty() throws {
         let own = Seen(role: .leader, silent: ["n3": 251], faultTolerance: 0, vacant: "n3")
         let document = try document(own, [Seen(), nil])

@@ -57,8 +57,17 @@ public struct ClusterHealth {
                 // An answer that is no report comes from a member of an older release.
                 (peer.name, peer.address, answer.1, answer.0 != nil)
             }
+        // A new leader calls nobody silent yet, but counts only on those that it has heard.
+        let surplus = configuration.voters.count - configuration.quorum
+        let isOneMissed =
+            leader.map { leader in
+                Int(clamping: leader.number("fault_tolerance")) < surplus
+                    && all.allSatisfy { name, _, report, _ in
+                        leader.hears(name, report) != false && leader.lagBytes(of: name) == nil
+                    }
+            } ?? false
         members = all.map { name, address, report, hasAnswered in
-            let isHeard = leader?.hears(name, report)
+            let isHeard = isOneMissed && !hasAnswered ? false : leader?.hears(name, report)
             let silence =
                 (isHeard == false ? leader : nil)?.silence(of: name)
                 ?? reports.compactMap { $0.silence(of: name) }.min()
