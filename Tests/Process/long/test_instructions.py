@@ -1,4 +1,4 @@
-"""The cost of a request, counted so that it does not depend on how busy the machine is."""
+"""The cost of a request. It runs alone: on a busy machine more heartbeats fall between two counts."""
 
 from support.commands import output_of
 from testbed.programs import REPOSITORY

@@ -24,6 +24,7 @@ class Part:
 
 PARTS = [
     Part("swift", Lane.ALONE, "lib/swift-tests run"),
+    Part("instructions", Lane.FIRST, "prove/processes long/test_instructions.py"),
     Part("page", Lane.ALONE, "prove/page"),
     Part("grow", Lane.ALONE, "prove/grow --seconds 1"),
     Part("bounded", Lane.ALONE, "prove/bounded --short"),
@@ -35,7 +36,6 @@ PARTS = [
     Part("verdict", Lane.WAITING, "prove/verdict --untimed", needs_root=True),
     Part("proxy", Lane.WAITING, "prove/proxy --clients 20 --period 1 --listeners 6 --seconds 30"),
     Part("alerts", Lane.WAITING, "prove/alerts"),
-    Part("instructions", Lane.WAITING, "prove/processes long/test_instructions.py"),
     Part("openapi", Lane.WAITING, "prove/openapi-check --short"),
     Part("sim", Lane.WAITING, "prove/sim --runs 2 --jobs 1"),
     Part("python-client", Lane.BUSY, "prove/python-client"),
