@@ -24,7 +24,7 @@ class Part:
 
 PARTS = [
     Part("swift", Lane.ALONE, "lib/swift-tests run"),
-    Part("instructions", Lane.FIRST, "prove/processes long/test_instructions.py"),
+    Part("instructions", Lane.ALONE, "prove/processes long/test_instructions.py"),
     Part("page", Lane.ALONE, "prove/page"),
     Part("grow", Lane.ALONE, "prove/grow --seconds 1"),
     Part("bounded", Lane.ALONE, "prove/bounded --short"),
