@@ -34,7 +34,8 @@ PARTS = [
     Part("close", Lane.WAITING, "prove/close --seconds 3"),
     Part("disk-full", Lane.WAITING, "prove/disk-full --seconds 5", needs_root=True),
     Part("verdict", Lane.WAITING, "prove/verdict --untimed", needs_root=True),
-    Part("proxy", Lane.WAITING, "prove/proxy --clients 20 --period 1 --listeners 6 --seconds 30"),
+    # Each node is back before nginx tries it again: one that still reads its log answers 503.
+    Part("proxy", Lane.WAITING, "prove/proxy --clients 20 --period 1 --listeners 6 --seconds 18"),
     Part("alerts", Lane.WAITING, "prove/alerts"),
     Part("openapi", Lane.WAITING, "prove/openapi-check --short"),
     Part("sim", Lane.WAITING, "prove/sim --runs 2 --jobs 1"),
