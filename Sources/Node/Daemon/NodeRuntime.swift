@@ -46,8 +46,7 @@ final class NodeRuntime {
         }
         driver.onExit = { [stdio] in stdio?.restoreModes() }
         driver.onFlushed = { [unowned self] in
-            server.streams.applied()
-            server.leaseWaits.applied()
+            server.applied()
             stdio?.applied()
             onFlushed?()
         }

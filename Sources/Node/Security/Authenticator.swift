@@ -16,12 +16,18 @@ final class Authenticator {
         case outdated
     }
 
+    private struct Inquiry {
+        let needsLeader: Bool
+        let completion: (APIError?) -> Void
+    }
+
     private let replica: any ReplicaAccess
     private let operatorToken: OperatorToken?
     /// True if every node must show its certificate on the cluster port.
     private let wantsCertificates: Bool
-    /// The requests with unknown tokens that wait for the next question to the leader. There is one question at a time for all of them.
-    private var waiting: [(APIError?) -> Void] = []
+    /// The requests that wait for the next question to the leader, and for the one under way. There is one question at a time for all of them.
+    private var waiting: [Inquiry] = []
+    private var asking: [Inquiry] = []
     private var isInquiring = false
 
     init(_ replica: any ReplicaAccess, operatorToken: OperatorToken?, wantsCertificates: Bool) {
@@ -147,21 +153,36 @@ final class Authenticator {
     }
 
     /// Learns of all tokens that were acknowledged before, to identify the sender of a request again.
-    /// - Parameter completion: called with an error if the leader cannot be asked.
-    func inquire(completion: @escaping (APIError?) -> Void) {
-        waiting.append(completion)
+    /// - Parameters:
+    ///   - needsLeader: false for a request that is served without one, too. It waits only until this node knows that there is none.
+    ///   - completion: called with an error if the leader cannot be asked.
+    func inquire(needsLeader: Bool = true, completion: @escaping (APIError?) -> Void) {
+        waiting.append(Inquiry(needsLeader: needsLeader, completion: completion))
         if !isInquiring { inquire() }
     }
 
+    /// True if requests that need no leader wait for one, though there has been none for a while.
+    var hasNeedlessWaits: Bool {
+        guard isInquiring, case .leaderless = replica.tokenStanding else { return false }
+        return asking.contains { !$0.needsLeader } || waiting.contains { !$0.needsLeader }
+    }
+
+    func endNeedlessWaits() {
+        let released = (asking + waiting).filter { !$0.needsLeader }
+        asking.removeAll { !$0.needsLeader }
+        waiting.removeAll { !$0.needsLeader }
+        for inquiry in released { inquiry.completion(APIError(Answer.unavailable(reason: "there is no leader"))) }
+    }
+
     private func inquire() {
-        let served = waiting
-        waiting = []
+        (asking, waiting) = (waiting, [])
         isInquiring = true
         replica.ask(.read(.revision, .linearizable)) { [self] answer in
-            isInquiring = false
+            let served = asking
+            (asking, isInquiring) = ([], false)
             var failure: APIError?
             if case .revision = answer {} else { failure = APIError(answer) }
-            for completion in served { completion(failure) }
+            for inquiry in served { inquiry.completion(failure) }
             if !waiting.isEmpty, !isInquiring { inquire() }
         }
     }

@@ -144,6 +144,14 @@ final class APIServer {
         }
     }
 
+    /// Serves what has waited for the replica. Must be called after each of its turns.
+    func applied() {
+        streams.applied()
+        leaseWaits.applied()
+        // Deferred, so that another turn of the replica follows for what they ask.
+        if authenticator.hasNeedlessWaits { loop.defer(authenticator.endNeedlessWaits) }
+    }
+
     // MARK: Requests
 
     /// - Parameters:
@@ -171,7 +179,7 @@ final class APIServer {
                 if needsNobody, case .leaderless = replica.tokenStanding {
                     return self.handle(request, handle, routes, isCurrent: true)
                 }
-                authenticator.inquire { [self] failure in
+                authenticator.inquire(needsLeader: !needsNobody) { [self] failure in
                     if let failure, !needsNobody { return refuse(request, failure, handle, routes) }
                     self.handle(request, handle, routes, mayInquire: failure != nil, isCurrent: true)
                 }

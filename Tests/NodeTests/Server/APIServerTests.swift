@@ -171,6 +171,23 @@ import Transport
         #expect(replies[2].head?.headers.first("content-type") == "application/octet-stream")
     }
 
+    @Test func whatNeedsNoLeaderWaitsOnlyUntilThereIsKnownToBeNone() throws {
+        let world = try PortWorld()
+        world.put("key")
+        (world.replica.tokenStanding, world.replica.holdsAnswers) = (.outdated, true)
+        let stale = world.get("/v1/kv/key?consistency=stale")
+        world.when({ world.replica.held.count == 1 }) {
+            world.replica.holdsAnswers = false
+            world.applied()
+            #expect(world.replica.asked.count == 1)
+            world.replica.tokenStanding = .leaderless
+            world.applied()
+        }
+        world.when({ stale.isWhole }) { world.replica.release() }
+        try world.run()
+        #expect(stale.status == 200 && world.replica.asked.count == 2)
+    }
+
     @Test func aBackupIsTheStateOfOneMoment() throws {
         let world = try PortWorld()
         for number in 0..<100 { world.put("\(number)", [UInt8](repeating: UInt8(number), count: 100_000)) }

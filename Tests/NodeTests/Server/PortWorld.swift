@@ -49,10 +49,7 @@ final class PortWorld {
         set { replica.stateMachine = newValue }
     }
 
-    func applied() {
-        server?.streams.applied()
-        server?.leaseWaits.applied()
-    }
+    func applied() { server?.applied() }
 
     func put(_ key: String, _ value: [UInt8] = [0x76]) {
         state.put(key, value)
