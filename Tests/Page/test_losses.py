@@ -38,7 +38,7 @@ def test_node_itself_is_lost(world: World) -> None:
     node.kill()
     expect(page.locator("h1")).to_contain_text(f"{node.node_id} does not answer", timeout=TOLD_MILLISECONDS)
     expect(page.get_by_role("link", name="node2").first).to_have_attribute("href", f"{world.cluster.nodes[1].url}/ui")
-    world.cluster.start([node])
+    world.restart([node])
     expect(page.locator("h1")).to_contain_text("Healthy.", timeout=10 * TOLD_MILLISECONDS)
 
 
@@ -50,5 +50,5 @@ def test_leader_comes_back(world: World) -> None:
     time.sleep(1)
     page = world.open("keys", survivor)
     expect(page.locator(".note")).to_contain_text("Nobody leads")
-    world.cluster.start(others)
+    world.restart(others)
     expect(page.locator(".note")).to_be_hidden(timeout=10 * TOLD_MILLISECONDS)
