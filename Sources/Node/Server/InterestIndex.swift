@@ -3,14 +3,16 @@ import StateMachine
 
 /// Finds those whom a change concerns, without asking all others.
 struct InterestIndex<Follower: AnyObject> {
+    // The nested types are not private: Swift 6.3.1 crashes on those when it optimises file by file.
+
     /// Those who follow the same thing.
-    private final class Group {
+    final class Group {
         var followers: [Follower] = []
         /// The last search that has found it.
         var search: UInt64 = 0
     }
 
-    private enum Subject: Hashable {
+    enum Subject: Hashable {
         case name(AccessRules.Resource, ArraySlice<UInt8>)
         case prefix(AccessRules.Resource, ArraySlice<UInt8>)
         case session(MCPSessionID)
