@@ -59,6 +59,25 @@ def test_nor_with_asyncio(dripping_url: str) -> None:
         asyncio.run(ask())
 
 
+def test_a_request_that_is_taken_slowly_is_given_up_before_its_end() -> None:
+    value, taken, is_over = bytes(40_000_000), [], Event()
+    with socket.create_server(("127.0.0.1", 0)) as server:
+
+        def sip() -> None:
+            with server.accept()[0] as connection:
+                while piece := connection.recv(200_000):
+                    taken.append(len(piece))
+                    is_over.wait(0.02)
+
+        thread = Thread(target=sip, daemon=True)
+        thread.start()
+        with Client(f"http://127.0.0.1:{server.getsockname()[1]}", timeout=1) as client, pytest.raises(Unavailable):
+            client.put("key", value)
+        is_over.set()
+        thread.join(60)
+    assert sum(taken) < len(value)
+
+
 SLEEPER = """
 import os, signal, sys, time
 # A clock that stands still while the machine sleeps, as time.monotonic() does.

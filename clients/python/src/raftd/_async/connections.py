@@ -8,6 +8,9 @@ import httpcore
 
 from .._deadlines import time_left
 
+PIECE_SIZE = 64 * 1024
+"""The bytes written between two looks at the time. A blocking socket begins its time-out anew whenever it gets on."""
+
 
 class TimedStream(httpcore.AsyncNetworkStream):
     """A connection."""
@@ -19,7 +22,8 @@ class TimedStream(httpcore.AsyncNetworkStream):
         return await self._stream.read(max_bytes, time_left(timeout, httpcore.ReadTimeout))
 
     async def write(self, buffer: bytes, timeout: float | None = None) -> None:
-        await self._stream.write(buffer, time_left(timeout, httpcore.WriteTimeout))
+        for start in range(0, len(buffer), PIECE_SIZE):
+            await self._stream.write(buffer[start : start + PIECE_SIZE], time_left(timeout, httpcore.WriteTimeout))
 
     async def aclose(self) -> None:
         await self._stream.aclose()

@@ -10,6 +10,9 @@ import httpcore
 
 from .._deadlines import time_left
 
+PIECE_SIZE = 64 * 1024
+"""The bytes written between two looks at the time. A blocking socket begins its time-out anew whenever it gets on."""
+
 
 class TimedStream(httpcore.NetworkStream):
     """A connection."""
@@ -21,7 +24,8 @@ class TimedStream(httpcore.NetworkStream):
         return self._stream.read(max_bytes, time_left(timeout, httpcore.ReadTimeout))
 
     def write(self, buffer: bytes, timeout: float | None = None) -> None:
-        self._stream.write(buffer, time_left(timeout, httpcore.WriteTimeout))
+        for start in range(0, len(buffer), PIECE_SIZE):
+            self._stream.write(buffer[start : start + PIECE_SIZE], time_left(timeout, httpcore.WriteTimeout))
 
     def close(self) -> None:
         self._stream.close()
