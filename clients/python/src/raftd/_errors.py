@@ -9,6 +9,10 @@ class RaftdError(Exception):
         self.outcome_unknown = outcome_unknown
         """True if a write may have happened, and nobody has said so. Read before you write again."""
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """Pools of processes pickle errors. The default would call `__init__` without the named arguments."""
+        return _blank, (type(self), *self.args), vars(self)
+
 
 class Conflict(RaftdError):
     """A condition of the write was not met. Nothing was changed."""
@@ -53,3 +57,7 @@ class Compacted(RaftdError):
 
 class Unavailable(RaftdError):
     """No node has carried out the request in time."""
+
+
+def _blank(kind: type[RaftdError], *arguments: object) -> RaftdError:
+    return kind.__new__(kind, *arguments)
