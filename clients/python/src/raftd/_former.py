@@ -19,11 +19,12 @@ _TWINS = {
     "raftd.async_transport": "raftd._async.transport",
     "raftd.async_watch": "raftd._async.watch",
     "raftd.async_holding": "raftd._async.holding",
+    "raftd.langgraph.async_saver": "raftd.langgraph._saver",
 }
 _OTHERS = {
     "raftd": "access attempts changes cluster errors events heaps keys lease leases messages nodes refusals sessions "
     "transactions waits wire",
-    "raftd.langgraph": "async_saver base_saver keys pruning records saver search steps writes",
+    "raftd.langgraph": "keys pruning records saver search steps writes",
 }
 _MODULES = _TWINS | {
     f"{package}.{name}": f"{package}._{name}" for package in _OTHERS for name in _OTHERS[package].split()
@@ -33,10 +34,10 @@ _MODULES = _TWINS | {
 def former(name: str, present: str) -> Callable[..., Any]:
     """A method under the name that it had. `present` is the one that takes its place."""
 
-    def call(self: object, *arguments: object) -> Any:
+    def call(self: object, *arguments: object, **named: object) -> Any:
         _warn(name, stacklevel=2)
         found = getattr(self, present)
-        return found(*arguments) if callable(found) else found
+        return found(*arguments, **named) if callable(found) else found
 
     call.__doc__ = f"The same as `{present}`, which is not meant for programs."
     return call

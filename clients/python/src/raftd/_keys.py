@@ -62,5 +62,17 @@ def page(prefix: str, limit: int, start_after: str | None = None) -> Call[Page[K
     return Call(Request(f"list {prefix}*", "GET", path), read)
 
 
+def revisions(prefix: str, limit: int, start_after: str | None = None) -> Call[Page[tuple[str, int]]]:
+    """Keys with their revisions, and without their values."""
+
+    def read(answer: Answer) -> Page[tuple[str, int]]:
+        document = answer.json()
+        items = [(entry["key"], entry["revision"]) for entry in document["entries"]]
+        return Page(items, None if document["next"] is None else revisions(prefix, limit, document["next"]))
+
+    path = "/v1/kv" + query(prefix=prefix, limit=limit, start_after=start_after, values="false")
+    return Call(Request(f"list {prefix}*", "GET", path), read)
+
+
 def _if_match(revision: int | None) -> dict[str, str]:
     return {} if revision is None else {"If-Match": f'"{revision}"'}

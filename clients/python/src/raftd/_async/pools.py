@@ -19,11 +19,11 @@ class Pools:
         self._certificates = certificates
         self._pools: dict[asyncio.AbstractEventLoop, httpcore.AsyncConnectionPool] = {}
         self._process = getpid()
-        self._is_closed = False
+        self.is_closed = False
 
     def get(self) -> httpcore.AsyncConnectionPool:
         """The pool of the running loop."""
-        if self._is_closed:
+        if self.is_closed:
             raise RuntimeError("the client is closed: make a new one")
         if self._process != getpid():
             self._process, self._pools = getpid(), {}
@@ -42,7 +42,7 @@ class Pools:
 
     async def aclose(self) -> None:
         """Closes the pool of the running loop. Those of others end with their loops."""
-        self._is_closed = True
+        self.is_closed = True
         pool = self._pools.pop(asyncio.get_running_loop(), None)
         self._pools.clear()
         if pool is not None and self._process == getpid():

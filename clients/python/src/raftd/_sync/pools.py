@@ -21,11 +21,11 @@ class Pools:
     def __init__(self, certificates: ssl.SSLContext):
         self._certificates = certificates
         self._own = (getpid(), self._new())
-        self._is_closed = False
+        self.is_closed = False
 
     def get(self) -> httpcore.ConnectionPool:
         """The pool of this process."""
-        if self._is_closed:
+        if self.is_closed:
             raise RuntimeError("the client is closed: make a new one")
         process, pool = self._own
         if process != getpid():
@@ -34,7 +34,7 @@ class Pools:
         return pool
 
     def close(self) -> None:
-        self._is_closed = True
+        self.is_closed = True
         process, pool = self._own
         if process == getpid():
             pool.close()

@@ -1,14 +1,14 @@
-"""A LangGraph checkpointer that keeps its checkpoints in raftd.
+"""LangGraph on raftd: RaftdSaver keeps the checkpoints of threads, and RaftdStore long-term memory.
 
-RaftdSaver is for `invoke` and `stream`, AsyncRaftdSaver for `ainvoke` and `astream`. Both keep the same data.
+Each takes a Client or an AsyncClient, and serves both `invoke` and `ainvoke`.
 """
 
 try:
     import langgraph.checkpoint.base  # noqa: F401
 except ImportError as error:
-    raise ImportError("the checkpointer needs LangGraph: pip install 'raftd[langgraph]'") from error
+    raise ImportError("raftd.langgraph needs LangGraph: pip install 'raftd[langgraph]'") from error
 
-from ._async_saver import AsyncRaftdSaver
-from ._saver import RaftdSaver
+from ._saver import AsyncRaftdSaver, RaftdSaver
+from ._store.store import RaftdStore
 
-__all__ = ["AsyncRaftdSaver", "RaftdSaver"]
+__all__ = ["AsyncRaftdSaver", "RaftdSaver", "RaftdStore"]

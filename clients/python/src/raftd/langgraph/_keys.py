@@ -1,11 +1,19 @@
-"""Where everything is stored:
+"""Where threads are stored, below `langgraph/`. ADDRESS is {thread}/{namespace}/{checkpoint}.
 
-    langgraph/checkpoints/{thread}/{namespace}/{checkpoint}                           one checkpoint
-    langgraph/attachments/{thread}/{namespace}/{checkpoint}/writes/{task}             the writes of one task to it
-    langgraph/attachments/{thread}/{namespace}/{checkpoint}/parts/{upload}/{number}   a part of a large value
-    langgraph/runs/{run}/{thread}/{namespace}/{checkpoint}                            empty: the run made the checkpoint
+    checkpoints/{thread}/{namespace}/0b704040~   the head: it names the newest checkpoint, and is listed first
+    checkpoints/ADDRESS                          a Summary. Its revision is the checkpoint's place in the order
+    attachments/ADDRESS/state                    the checkpoint with its small values
+    attachments/ADDRESS/writes/{task}            the writes of one task to it
+    attachments/ADDRESS/parts/{name}/{number}    a part of a large state, or of large writes
+    threads/{thread}/values/{name}/{number}      a part of a channel's value, which checkpoints share
+    threads/{thread}/uploads/{upload}            empty: parts named {upload}-… still wait for their checkpoint
+    threads/{thread}/writer                      the exclusive run that wrote last; empty after any other
+    threads/{thread}/turn                        empty: somebody deletes from the thread, or copies into it
+    expiries/{thread}                            when the thread may be swept, in seconds since 1970
+    runs/{run}/ADDRESS                           empty: the run made the checkpoint
 
-Threads, namespaces, tasks and runs are percent-encoded. Checkpoints are encoded so that the newest comes first.
+Release 0.3 stored a whole checkpoint in the place of its summary, and beside it only writes, parts and runs.
+Threads, namespaces, tasks and runs are percent-encoded. Checkpoints are encoded so that the greatest id comes first.
 """
 
 from dataclasses import dataclass
@@ -15,6 +23,11 @@ from langchain_core.runnables import RunnableConfig
 
 LONGEST_KEY = 1024
 """The bytes that raftd allows."""
+
+HEAD = "\U0010ffff"
+"""What a head has in the place of a checkpoint's id: greater than any."""
+
+EXPIRIES_PREFIX = "langgraph/expiries/"
 
 
 @dataclass(frozen=True)
@@ -27,9 +40,20 @@ class Address:
 
     @classmethod
     def of_key(cls, key: str) -> "Address":
-        """The address at the end of the key of a checkpoint, or of a run."""
-        thread, namespace, checkpoint = key.split("/")[-3:]
-        return cls(_decoded(thread), _decoded(namespace), _decoded_newest_first(checkpoint))
+        """The address in the key of a checkpoint, an attachment or a run."""
+        _, kind, *segments = key.split("/")
+        thread, namespace, checkpoint = segments[1:] if kind == "runs" else segments[:3]
+        return cls(_decoded(thread), _decoded(namespace), _decoded_greatest_first(checkpoint))
+
+    @classmethod
+    def of_config(cls, config: RunnableConfig) -> "Address":
+        """The address that LangGraph asks for: that of the head, if it names no checkpoint."""
+        place = config["configurable"]
+        return cls(str(place["thread_id"]), place.get("checkpoint_ns") or "", str(place.get("checkpoint_id") or HEAD))
+
+    def at(self, checkpoint: str) -> "Address":
+        """The address of another checkpoint in the same namespace."""
+        return Address(self.thread, self.namespace, checkpoint)
 
     @property
     def config(self) -> RunnableConfig:
@@ -44,6 +68,10 @@ class Address:
 
 def checkpoint_key(address: Address) -> str:
     return _key("checkpoints", *_segments(address))
+
+
+def head_key(address: Address) -> str:
+    return checkpoint_key(address.at(HEAD))
 
 
 def checkpoints_prefix(thread: str | None = None, namespace: str | None = None) -> str:
@@ -68,12 +96,49 @@ def writes_prefix(address: Address) -> str:
     return _key("attachments", *_segments(address), "writes", "")
 
 
-def part_key(address: Address, upload: str, number: int) -> str:
-    return _key("attachments", *_segments(address), "parts", upload, f"{number:06}")
+def state_key(address: Address) -> str:
+    return _key("attachments", *_segments(address), "state")
 
 
-def parts_prefix(address: Address, upload: str) -> str:
-    return _key("attachments", *_segments(address), "parts", upload, "")
+def part_key(address: Address, name: str, number: int) -> str:
+    return _key("attachments", *_segments(address), "parts", name, f"{number:06}")
+
+
+def value_key(thread: str, name: str, number: int) -> str:
+    return _key("threads", _encoded(thread), "values", name, f"{number:06}")
+
+
+def values_prefix(thread: str) -> str:
+    return _key("threads", _encoded(thread), "values", "")
+
+
+def upload_key(thread: str, upload: str) -> str:
+    return _key("threads", _encoded(thread), "uploads", upload)
+
+
+def uploads_prefix(thread: str) -> str:
+    return upload_key(thread, "")
+
+
+def upload_of_part(key: str) -> str:
+    """The upload that has stored this part of a value or of an attachment."""
+    return key.split("/")[-2].split("-")[0]
+
+
+def writer_key(thread: str) -> str:
+    return _key("threads", _encoded(thread), "writer")
+
+
+def turn_key(thread: str) -> str:
+    return _key("threads", _encoded(thread), "turn")
+
+
+def expiry_key(thread: str) -> str:
+    return _key("expiries", _encoded(thread))
+
+
+def thread_of_expiry(key: str) -> str:
+    return _decoded(key.removeprefix(EXPIRIES_PREFIX))
 
 
 def run_key(run: str, address: Address) -> str:
@@ -85,9 +150,9 @@ def run_prefix(run: str) -> str:
 
 
 def moved_key(key: str, thread: str) -> str:
-    """The key of the same checkpoint or attachment in another thread."""
-    root, kind, _, rest = key.split("/", 3)
-    return "/".join([root, kind, _encoded(thread), rest])
+    """The key of the same checkpoint, attachment or value in another thread."""
+    _, kind, _, rest = key.split("/", 3)
+    return _key(kind, _encoded(thread), rest)
 
 
 def _key(*segments: str) -> str:
@@ -101,7 +166,7 @@ def _key(*segments: str) -> str:
 
 
 def _segments(address: Address) -> tuple[str, str, str]:
-    return _encoded(address.thread), _encoded(address.namespace), _newest_first(address.checkpoint)
+    return _encoded(address.thread), _encoded(address.namespace), _greatest_first(address.checkpoint)
 
 
 def _encoded(text: str) -> str:
@@ -113,11 +178,11 @@ def _decoded(segment: str) -> str:
     return unquote(segment, errors="surrogatepass")
 
 
-def _newest_first(checkpoint: str) -> str:
-    """Later checkpoints have greater ids, and raftd lists keys in rising order: so each byte is turned round. The tilde
-    sorts after every digit, for ids of different lengths."""
+def _greatest_first(checkpoint: str) -> str:
+    """raftd lists keys in rising order, so each byte is turned round. The tilde sorts after every digit, for ids of
+    different lengths."""
     return bytes(255 - byte for byte in checkpoint.encode()).hex() + "~"
 
 
-def _decoded_newest_first(segment: str) -> str:
+def _decoded_greatest_first(segment: str) -> str:
     return bytes(255 - byte for byte in bytes.fromhex(segment.rstrip("~"))).decode()

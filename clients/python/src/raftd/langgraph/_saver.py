@@ -1,32 +1,89 @@
-"""The checkpointer for programs without asyncio. It only carries out the steps of `base_saver`."""
+"""The checkpointer as LangGraph calls it. Each method carries out steps that another file describes."""
 
-from collections.abc import Iterator, Sequence
-from typing import Any, TypeVar
+import time
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Any
 
 from langchain_core.runnables import RunnableConfig
-from langgraph.checkpoint.base import ChannelVersions, Checkpoint, CheckpointMetadata, CheckpointTuple
+from langgraph.checkpoint.base import (
+    BaseCheckpointSaver,
+    ChannelVersions,
+    Checkpoint,
+    CheckpointMetadata,
+    CheckpointTuple,
+    get_checkpoint_metadata,
+)
 from langgraph.checkpoint.serde.base import SerializerProtocol
+from langgraph.store.base import TTLConfig
 
-from .. import Client
-from ._base_saver import BaseRaftdSaver
-from ._records import PART_SIZE
+from .. import AsyncClient, Client, Lease, LeaseLost
+from ._copying import copy_thread
+from ._deleting import checkpoints_of_run, delete_run, delete_thread, prune
+from ._exclusive import Run, begin
+from ._expiry import renew, sweep
+from ._keys import Address
+from ._reading import Reader
+from ._records import Summary
+from ._runner import Runner
 from ._search import Search
-from ._steps import ForEach, ReadAll, ReadFirst, ReadKey, Request, Steps, Transaction
+from ._steps import PART_SIZE, Steps
+from ._sweeper import Sweeper, seconds
+from ._turns import Turn, in_turn
+from ._versions import next_version
+from ._writing import Writer
 
-T = TypeVar("T")
+if TYPE_CHECKING:
+    from langgraph.checkpoint.base import DeltaChannelHistory
 
 
-class RaftdSaver(BaseRaftdSaver):
-    """Keeps the checkpoints of LangGraph in a raftd cluster.
+class RaftdSaver(BaseCheckpointSaver[str]):
+    """A checkpointer that keeps threads in raftd, for `invoke` and `ainvoke` alike.
 
-    `part_size` is at most the --max-value-size of the nodes. Larger checkpoints are stored in parts."""
+    `lease` is a Lease, its `claim`, or a function that returns either for the id of a thread. Each write and deletion
+    depends on it, and raises LeaseLost once it is lost or the function returns None. Reads and expiry need no lease.
 
-    def __init__(self, client: Client, *, serde: SerializerProtocol | None = None, part_size: int = PART_SIZE):
-        super().__init__(serde, part_size)
-        self._client = client
+    With `exclusive` a write raises Conflict if another run has written to the thread since this one read it.
+    Outside of a graph, `put` raises it unless the parent is the newest checkpoint or the `source` is "fork".
+
+    With `ttl` a thread expires `default_ttl` minutes after its last write, with `refresh_on_read` also read. It is
+    deleted by `sweep_ttl`, which runs by itself every `sweep_interval_minutes`.
+
+    `part_size` is the bytes of one write: at most the `--max-value-size` of the nodes. A state may be larger."""
+
+    def __init__(
+        self,
+        client: Client | AsyncClient,
+        *,
+        lease: Lease | str | Callable[[str], Lease | str | None] | None = None,
+        exclusive: bool = False,
+        ttl: TTLConfig | None = None,
+        serde: SerializerProtocol | None = None,
+        part_size: int = PART_SIZE,
+    ):
+        super().__init__(serde=serde)
+        if part_size < 1:
+            raise ValueError(f"part_size is {part_size}: give a number of bytes above 0")
+        ttl = ttl or {}
+        self._runner = Runner(client)
+        self._lease = lease
+        self._is_exclusive = exclusive
+        self._lifetime = seconds("default_ttl", ttl.get("default_ttl"))
+        self._reads_renew = ttl.get("refresh_on_read", False)
+        self._sweeper = Sweeper(self._runner, ttl, partial(sweep, part_size))
+        self._part_size = part_size
+        self._recent: dict[Address, Summary] = {}
+
+    def get_next_version(self, current: str | None, channel: None = None) -> str:
+        return next_version(current)
+
+    # Read
 
     def get_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
-        return self._run(self._get_tuple(config))
+        return self._runner.run(self._get_tuple(config))
+
+    async def aget_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
+        return await self._runner.arun(self._get_tuple(config))
 
     def list(
         self,
@@ -36,15 +93,36 @@ class RaftdSaver(BaseRaftdSaver):
         before: RunnableConfig | None = None,
         limit: int | None = None,
     ) -> Iterator[CheckpointTuple]:
-        """The newest first in each namespace. `filter` compares metadata."""
-        search = Search(config, filter, before, limit)
-        entries = self._client.list(search.prefix, limit_per_page=search.page_size)
-        count = 0
-        while count != limit and (entry := next(entries, None)):
-            found = self._run(self._match(entry, search))
-            if found:
-                count += 1
-                yield found
+        """The checkpoints whose metadata match `filter`, the one written last first. It reads the metadata of the
+        whole thread, or without a config of all threads, and the state only of what it returns."""
+        search = Search(self.serde, config, filter, before, limit)
+        while found := self._runner.run(search.next()):
+            yield found
+
+    async def alist(
+        self,
+        config: RunnableConfig | None,
+        *,
+        filter: dict[str, Any] | None = None,
+        before: RunnableConfig | None = None,
+        limit: int | None = None,
+    ) -> AsyncIterator[CheckpointTuple]:
+        """The same as `list`, awaited."""
+        search = Search(self.serde, config, filter, before, limit)
+        while found := await self._runner.arun(search.next()):
+            yield found
+
+    def get_delta_channel_history(
+        self, *, config: RunnableConfig, channels: Sequence[str]
+    ) -> Mapping[str, "DeltaChannelHistory"]:
+        return self._runner.run(Reader(self.serde).history(Address.of_config(config), channels))
+
+    async def aget_delta_channel_history(
+        self, *, config: RunnableConfig, channels: Sequence[str]
+    ) -> Mapping[str, "DeltaChannelHistory"]:
+        return await self._runner.arun(Reader(self.serde).history(Address.of_config(config), channels))
+
+    # Write
 
     def put(
         self,
@@ -53,51 +131,122 @@ class RaftdSaver(BaseRaftdSaver):
         metadata: CheckpointMetadata,
         new_versions: ChannelVersions,
     ) -> RunnableConfig:
-        return self._run(self._put(config, checkpoint, metadata))
+        writer, lease = self._writer(config)
+        return self._runner.run(writer.put(checkpoint, get_checkpoint_metadata(config, metadata), new_versions), lease)
+
+    async def aput(
+        self,
+        config: RunnableConfig,
+        checkpoint: Checkpoint,
+        metadata: CheckpointMetadata,
+        new_versions: ChannelVersions,
+    ) -> RunnableConfig:
+        writer, lease = self._writer(config)
+        steps = writer.put(checkpoint, get_checkpoint_metadata(config, metadata), new_versions)
+        return await self._runner.arun(steps, lease)
 
     def put_writes(
         self, config: RunnableConfig, writes: Sequence[tuple[str, Any]], task_id: str, task_path: str = ""
     ) -> None:
-        self._run(self._put_writes(config, writes, task_id, task_path))
+        writer, lease = self._writer(config)
+        self._runner.run(writer.put_writes(writes, task_id, task_path), lease)
 
-    def delete_thread(self, thread_id: str) -> None:
-        self._run(self._delete_thread(thread_id))
-
-    def delete_for_runs(self, run_ids: Sequence[str]) -> None:
-        for run in run_ids:
-            self._run(self._delete_run(run))
+    async def aput_writes(
+        self, config: RunnableConfig, writes: Sequence[tuple[str, Any]], task_id: str, task_path: str = ""
+    ) -> None:
+        writer, lease = self._writer(config)
+        await self._runner.arun(writer.put_writes(writes, task_id, task_path), lease)
 
     def copy_thread(self, source_thread_id: str, target_thread_id: str) -> None:
-        self._run(self._copy_thread(source_thread_id, target_thread_id))
+        self._change(target_thread_id, partial(copy_thread, str(source_thread_id), self._expiry))
+
+    async def acopy_thread(self, source_thread_id: str, target_thread_id: str) -> None:
+        await self._achange(target_thread_id, partial(copy_thread, str(source_thread_id), self._expiry))
+
+    # Delete
+
+    def delete_thread(self, thread_id: str) -> None:
+        self._change(thread_id, delete_thread)
+
+    async def adelete_thread(self, thread_id: str) -> None:
+        await self._achange(thread_id, delete_thread)
+
+    def delete_for_runs(self, run_ids: Sequence[str]) -> None:
+        for run in _names(run_ids):
+            for thread, addresses in self._runner.run(checkpoints_of_run(run)).items():
+                self._runner.run(delete_run(run, thread, addresses, self._part_size), self._lease_of(thread))
+
+    async def adelete_for_runs(self, run_ids: Sequence[str]) -> None:
+        for run in _names(run_ids):
+            for thread, addresses in (await self._runner.arun(checkpoints_of_run(run))).items():
+                await self._runner.arun(delete_run(run, thread, addresses, self._part_size), self._lease_of(thread))
 
     def prune(self, thread_ids: Sequence[str], *, strategy: str = "keep_latest") -> None:
-        for thread in thread_ids:
-            self._run(self._prune(thread, strategy))
+        for thread in _names(thread_ids):
+            self._change(thread, self._pruning(strategy))
 
-    async def aget_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
-        raise NotImplementedError("RaftdSaver is for invoke and stream: for ainvoke and astream take AsyncRaftdSaver")
+    async def aprune(self, thread_ids: Sequence[str], *, strategy: str = "keep_latest") -> None:
+        for thread in _names(thread_ids):
+            await self._achange(thread, self._pruning(strategy))
 
-    def _run(self, steps: Steps[T]) -> T:
-        answer: object = None
-        while True:
-            try:
-                request = steps.send(answer)
-            except StopIteration as end:
-                result: T = end.value
-                return result
-            answer = self._answer(request)
+    def sweep_ttl(self) -> int:
+        """Deletes the threads that have expired by this machine's clock, and returns how many."""
+        return self._sweeper.sweep()
 
-    def _answer(self, request: Request) -> object:
-        match request:
-            case ReadKey(key):
-                return self._client.get(key)
-            case ReadFirst(prefix):
-                return next(self._client.list(prefix, limit_per_page=1), None)
-            case ReadAll(prefix):
-                return list(self._client.list(prefix))
-            case ForEach(prefix, operation):
-                for entry in self._client.list(prefix):
-                    self._run(operation(entry))
-                return None
-            case Transaction(operations, conditions):
-                return self._client.transaction(conditions, operations).succeeded
+    async def asweep_ttl(self) -> int:
+        """The same as `sweep_ttl`, awaited."""
+        return await self._sweeper.asweep()
+
+    # What the methods share
+
+    def _get_tuple(self, config: RunnableConfig) -> Steps[CheckpointTuple | None]:
+        self._sweeper.start()
+        address = Address.of_config(config)
+        if self._is_exclusive:
+            yield from begin(config)
+        if self._reads_renew and (expiry := self._expiry):
+            yield from renew(address.thread, expiry)
+        return (yield from Reader(self.serde).checkpoint(address))
+
+    def _writer(self, config: RunnableConfig) -> tuple[Writer, Lease | str | None]:
+        self._sweeper.start()
+        place = Address.of_config(config)
+        run = Run.of(config) if self._is_exclusive else None
+        writer = Writer(place, self.serde, self._part_size, self._is_exclusive, run, self._expiry, self._recent)
+        return writer, self._lease_of(place.thread)
+
+    def _change(self, thread: object, operation: Callable[[Turn], Steps[None]]) -> None:
+        self._runner.run(in_turn(str(thread), self._part_size, operation), self._lease_of(str(thread)))
+
+    async def _achange(self, thread: object, operation: Callable[[Turn], Steps[None]]) -> None:
+        await self._runner.arun(in_turn(str(thread), self._part_size, operation), self._lease_of(str(thread)))
+
+    def _pruning(self, strategy: str) -> Callable[[Turn], Steps[None]]:
+        if strategy not in ("keep_latest", "delete"):
+            raise ValueError(f"there is no strategy {strategy!r} to prune a thread: give keep_latest or delete")
+        return delete_thread if strategy == "delete" else partial(prune, self.serde)
+
+    def _lease_of(self, thread: str) -> Lease | str | None:
+        if self._lease is None:
+            return None
+        lease = self._lease(thread) if callable(self._lease) else self._lease
+        if lease is None:
+            raise LeaseLost(f"thread {thread}: the function given as lease= has no lease for it. Take one first.")
+        if not isinstance(lease, Lease | str):
+            raise TypeError(f"lease= takes what `with client.lease(…) as lease` gives, not {type(lease).__name__}")
+        return lease
+
+    @property
+    def _expiry(self) -> float | None:
+        return None if self._lifetime is None else time.time() + self._lifetime
+
+
+class AsyncRaftdSaver(RaftdSaver):
+    """RaftdSaver under a second name."""
+
+
+def _names(ids: Sequence[str]) -> Iterator[str]:
+    """Raises TypeError for a single id, each letter of which would name something to delete."""
+    if isinstance(ids, str):
+        raise TypeError(f"give a list of ids, such as [{ids!r}]")
+    return map(str, ids)

@@ -1,53 +1,144 @@
-"""What the checkpointer asks of a client, as data: one description for the blocking and the asynchronous client.
+"""Operations as steps, written once for programs with and without asyncio. Nothing here sends or waits.
 
-An operation is a generator. It yields a request, is sent the answer, and returns its result.
+An operation is a generator. It yields a call or a pause, is sent the answer, and returns its result.
 """
 
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from random import SystemRandom
 from typing import Any, TypeVar
 
-from .. import Condition, KeyValue, Operation
+from .. import Condition, KeyValue, Operation, Put, RaftdError, TransactionResult
+from .. import _keys as kv
+from .._attempts import Wait
+from .._messages import Call, Page
+from .._transactions import transaction
 
 T = TypeVar("T")
+U = TypeVar("U")
+Steps = Generator[Call[Any] | Wait, Any, T]
+
+LARGEST_TRANSACTION = 128
+"""The operations that raftd allows, and the conditions."""
+LARGEST_PAGE = 1000
+PART_SIZE = 512 * 1024
+"""The bytes in one write. Half of what raftd allows unless told otherwise."""
+ATTEMPTS = 12
+"""How often an operation begins before it gives way to others."""
+
+
+class Overtaken(Exception):
+    """Somebody has changed what an operation has read. It begins again."""
+
+
+def repeated(operation: Callable[[], Steps[T]], failure: RaftdError) -> Steps[T]:
+    """The operation, again while it is overtaken: first at once, then after growing pauses. Raises `failure` after
+    ATTEMPTS, which take about five seconds."""
+    for attempt in range(ATTEMPTS):
+        if attempt > 1:
+            yield Wait(SystemRandom().uniform(0, 0.0025 * 2**attempt))
+        try:
+            return (yield from operation())
+        except Overtaken:
+            continue
+    raise failure
+
+
+# Read
+
+
+def read(key: str) -> Steps[KeyValue | None]:
+    return _answer(kv.get(key))
+
+
+def read_first(prefix: str) -> Steps[KeyValue | None]:
+    page = yield from _answer(kv.page(prefix, 1))
+    return page.items[0] if page.items else None
+
+
+def read_all(prefix: str) -> Steps[dict[str, KeyValue]]:
+    return dict((yield from scan(prefix, lambda entry: (entry.key, entry))))
+
+
+def read_revisions(prefix: str) -> Steps[dict[str, int]]:
+    """The keys with this prefix. Their values do not travel."""
+    return dict((yield from _pages(kv.revisions(prefix, LARGEST_PAGE), lambda pair: pair)))
+
+
+def scan(prefix: str, pick: Callable[[KeyValue], T | None]) -> Steps[list[T]]:
+    """What `pick` makes of the keys with this prefix, without None. Others may write between two pages."""
+    return _pages(kv.page(prefix, LARGEST_PAGE), pick)
+
+
+def _pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Steps[list[T]]:
+    picked: list[T] = []
+    while call is not None:
+        page = yield from _answer(call)
+        picked += [item for item in map(pick, page.items) if item is not None]
+        call = page.next
+    return picked
+
+
+def _answer(call: Call[T]) -> Steps[T]:
+    answer: T = yield call
+    return answer
+
+
+# Write
 
 
 @dataclass(frozen=True)
-class ReadKey:
-    """Answered with a KeyValue or None."""
+class Change:
+    """Operations that are done together, and only if the conditions are met."""
 
-    key: str
-
-
-@dataclass(frozen=True)
-class ReadFirst:
-    """The first key with this prefix. Answered with a KeyValue or None."""
-
-    prefix: str
-
-
-@dataclass(frozen=True)
-class ReadAll:
-    """All keys with this prefix. Answered with a list of KeyValue."""
-
-    prefix: str
-
-
-@dataclass(frozen=True)
-class ForEach:
-    """An operation for each key with this prefix, page by page. Answered with None."""
-
-    prefix: str
-    operation: "Callable[[KeyValue], Steps[None]]"
-
-
-@dataclass(frozen=True)
-class Transaction:
-    """All operations or none. Answered with whether the conditions were met."""
-
-    operations: Sequence[Operation]
+    operations: Sequence[Operation] = ()
     conditions: Sequence[Condition] = ()
 
+    def __add__(self, other: "Change") -> "Change":
+        return Change([*self.operations, *other.operations], [*self.conditions, *other.conditions])
 
-Request = ReadKey | ReadFirst | ReadAll | ForEach | Transaction
-Steps = Generator[Request, Any, T]
+    @property
+    def size(self) -> int:
+        """The bytes of its keys, and of the values that it puts."""
+        keys = sum(len(each.key) for each in self.operations) + sum(len(each.key) for each in self.conditions)
+        return keys + sum(len(each.value) for each in self.operations if isinstance(each, Put))
+
+    def fits(self, size: int) -> bool:
+        """Whether it is one transaction of `size` bytes, with room for one more condition."""
+        return max(len(self.operations), len(self.conditions)) < LARGEST_TRANSACTION and self.size <= size
+
+
+def attempt(change: Change, otherwise: Sequence[Operation] = (), ttl: float | None = None) -> Steps[TransactionResult]:
+    return _answer(transaction(change.conditions, change.operations, otherwise, kv.lifetime(ttl, None)))
+
+
+def apply(change: Change) -> Steps[int]:
+    """Returns the revision. Raises Overtaken unless the conditions are met."""
+    result = yield from attempt(change)
+    if not result.succeeded:
+        raise Overtaken
+    return result.revision
+
+
+def batches(changes: Iterable[Change], size: int) -> Iterator[list[Change]]:
+    """The changes in order, as many at a time as fit into a transaction of `size` bytes, and one at least.
+    A transaction changes a key only once. No change may have more conditions than operations."""
+    batch: list[Change] = []
+    keys: set[str] = set()
+    taken = 0
+    for change in changes:
+        own = {operation.key for operation in change.operations}
+        if batch and (keys & own or len(keys) + len(own) >= LARGEST_TRANSACTION or taken + change.size > size):
+            yield batch
+            batch, keys, taken = [], set(), 0
+        batch.append(change)
+        keys |= own
+        taken += change.size
+    if batch:
+        yield batch
+
+
+def apply_all(changes: Iterable[Change], size: int, conditions: Sequence[Condition] = ()) -> Steps[None]:
+    """Applies them in order, in few transactions, each of which also has these conditions."""
+    for batch in batches(changes, size):
+        yield from apply(sum(batch, Change(conditions=conditions)))

@@ -1,0 +1,53 @@
+"""Threads that end some time after their last write. Times are seconds since 1970, by the clients' clocks."""
+
+from contextlib import suppress
+from functools import partial
+from random import SystemRandom
+
+from .. import Conflict, Delete, KeyValue, Put, RevisionIs
+from . import _keys as keys
+from ._deleting import delete_thread, read_marks
+from ._steps import Change, Steps, attempt, scan
+from ._turns import Turn, in_turn
+
+
+def written(thread: str, expiry: float | None, run: str = "") -> Change:
+    """What goes with each write to a thread: who wrote, and until when it is kept. None: for ever."""
+    expiries = [] if expiry is None else [Put(keys.expiry_key(thread), repr(expiry))]
+    return Change([Put(keys.writer_key(thread), run), *expiries])
+
+
+def renew(thread: str, time: float) -> Steps[None]:
+    """Keeps a thread that expires until this time at least."""
+    writer, expiry = yield from read_marks(thread)
+    if writer and expiry and _holds(expiry, writer) and float(expiry.value) < time:
+        unchanged = [RevisionIs(mark.key, mark.revision) for mark in (writer, expiry)]
+        yield from attempt(Change([Put(expiry.key, repr(time))], unchanged))
+
+
+def sweep(part_size: int, now: float) -> Steps[int]:
+    """Deletes the threads that have expired, and returns how many. One that others keep changing is left to them."""
+    due = yield from scan(keys.EXPIRIES_PREFIX, lambda entry: entry.key if float(entry.value) <= now else None)
+    # Workers that were started together sweep together, and would meet at each thread.
+    SystemRandom().shuffle(due)
+    count = 0
+    for key in due:
+        with suppress(Conflict):
+            count += yield from in_turn(keys.thread_of_expiry(key), part_size, partial(_delete_if_expired, now))
+    return count
+
+
+def _delete_if_expired(now: float, turn: Turn) -> Steps[bool]:
+    writer, expiry = yield from read_marks(turn.thread)
+    if expiry is None or float(expiry.value) > now:
+        return False
+    if writer and _holds(expiry, writer):
+        yield from delete_thread(turn, [writer, expiry])
+        return True
+    yield from turn.apply([Change([Delete(expiry.key)], [RevisionIs(expiry.key, expiry.revision)])])
+    return False
+
+
+def _holds(expiry: KeyValue, writer: KeyValue) -> bool:
+    """False if a saver without a ttl has written since."""
+    return expiry.revision >= writer.revision

@@ -1,0 +1,169 @@
+"""Reads checkpoints whole, whatever others write and delete meanwhile."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from langgraph.checkpoint.base import CheckpointTuple, PendingWrite
+from langgraph.checkpoint.serde.base import SerializerProtocol
+
+from .. import KeyValue, NotFound
+from . import _keys as keys
+from ._keys import Address
+from ._records import Head, Record, SavedCheckpoint, SharedValue, Summary, head_or_summary
+from ._steps import Overtaken, Steps, read, read_all, read_first, repeated, scan
+from ._versions import convert_numbers
+from ._writes import Write, pending
+
+if TYPE_CHECKING:
+    from langgraph.checkpoint.base import DeltaChannelHistory
+
+
+@dataclass(frozen=True)
+class Stored:
+    """The keys of one checkpoint, without the values that it shares."""
+
+    summary: Summary
+    state: KeyValue
+    attachments: Mapping[str, KeyValue]
+
+    def saved(self, serde: SerializerProtocol) -> SavedCheckpoint:
+        saved: SavedCheckpoint = unpacked(serde, self.state, self.attachments)
+        if self.summary.metadata is not None:
+            saved["metadata"] = serde.loads_typed(self.summary.metadata)
+        if self.summary.is_whole:
+            convert_numbers(saved["checkpoint"])
+        return saved
+
+    def writes(self, serde: SerializerProtocol) -> list[PendingWrite]:
+        prefix = keys.writes_prefix(self.summary.address)
+        tasks = [entry for key, entry in self.attachments.items() if key.startswith(prefix)]
+        return pending(Write(*write) for task in tasks for write in unpacked(serde, task, self.attachments))
+
+
+def read_stored(address: Address) -> Steps[Stored | None]:
+    """Reads the summary last. It is deleted first: so if it is there, the attachments were complete."""
+    attachments = yield from read_all(keys.attachments_prefix(address))
+    entry = yield from read(keys.checkpoint_key(address))
+    if entry is None:
+        return None
+    summary = Summary.read(entry)
+    state = entry if summary.is_whole else attachments.get(keys.state_key(address))
+    if state is None or state.revision != summary.revision:
+        raise Overtaken
+    return Stored(summary, state, attachments)
+
+
+def read_index(prefix: str) -> Steps[tuple[list[Head], list[Summary]]]:
+    """The heads with this prefix, and the summaries, the newest first."""
+    found = yield from scan(prefix, head_or_summary)
+    summaries = sorted((each for each in found if isinstance(each, Summary)), key=lambda each: each.order, reverse=True)
+    return [each for each in found if isinstance(each, Head)], summaries
+
+
+def read_part(key: str) -> Steps[bytes]:
+    """Raises Overtaken if the part is gone."""
+    part = yield from read(key)
+    if part is None:
+        raise Overtaken
+    return part.value
+
+
+def unpacked(serde: SerializerProtocol, entry: KeyValue, attachments: Mapping[str, KeyValue]) -> Any:
+    """What a Record holds. Raises Overtaken if one of its parts is not among the attachments."""
+    record = Record.read(entry.value)
+    if record.upload is None:
+        return serde.loads_typed((record.format, record.content))
+    parts = [keys.part_key(Address.of_key(entry.key), record.upload, number) for number in range(record.part_count)]
+    if not attachments.keys() >= set(parts):
+        raise Overtaken
+    return serde.loads_typed((record.format, b"".join(attachments[key].value for key in parts)))
+
+
+class Reader:
+    """Reads the checkpoints of one call. A value that neighbours share travels once."""
+
+    def __init__(self, serde: SerializerProtocol):
+        self._serde = serde
+        self._last: dict[str, tuple[SharedValue, bytes]] = {}
+        """What was read last of each channel."""
+
+    def checkpoint(self, address: Address) -> Steps[CheckpointTuple | None]:
+        """The checkpoint, or the newest one for the address of a head. Raises NotFound if a piece of it is missing."""
+        operation = self._newest if address.checkpoint == keys.HEAD else self._checkpoint
+        return repeated(lambda: operation(address), _incomplete(address))
+
+    def history(self, address: Address, channels: Sequence[str]) -> Steps[dict[str, "DeltaChannelHistory"]]:
+        """What delta channels are rebuilt from. Raises NotFound if the checkpoint is deleted: they would seem empty."""
+        return repeated(lambda: self._history(address, channels), _incomplete(address))
+
+    def _newest(self, place: Address) -> Steps[CheckpointTuple | None]:
+        address = yield from _newest_address(place)
+        if address is None:
+            return None
+        found = yield from self._checkpoint(address)
+        if found is None:
+            raise Overtaken
+        return found
+
+    def _checkpoint(self, address: Address) -> Steps[CheckpointTuple | None]:
+        stored = yield from read_stored(address)
+        if stored is None:
+            return None
+        saved = stored.saved(self._serde)
+        for channel in stored.summary.values:
+            saved["checkpoint"]["channel_values"][channel] = yield from self._value(stored.summary, channel)
+        return CheckpointTuple(
+            config=address.config,
+            checkpoint=saved["checkpoint"],
+            metadata=saved["metadata"],
+            parent_config=address.at(saved["parent"]).config if saved["parent"] else None,
+            pending_writes=stored.writes(self._serde),
+        )
+
+    def _value(self, summary: Summary, channel: str) -> Steps[Any]:
+        value = summary.values[channel]
+        if channel not in self._last or self._last[channel][0] != value:
+            parts = []
+            for key in value.keys(summary.address.thread):
+                parts.append((yield from read_part(key)))
+            self._last[channel] = value, b"".join(parts)
+        return self._serde.loads_typed((value.format, self._last[channel][1]))
+
+    def _history(self, place: Address, channels: Sequence[str]) -> Steps[dict[str, "DeltaChannelHistory"]]:
+        histories: dict[str, DeltaChannelHistory] = {channel: {"writes": []} for channel in channels}
+        address = (yield from _newest_address(place)) if place.checkpoint == keys.HEAD else place
+        if address is None or not channels:
+            return histories
+        stored = yield from read_stored(address)
+        parent = stored.saved(self._serde)["parent"] if stored else None
+        wanted, visited = set(channels), {address.checkpoint}
+        while wanted and parent and parent not in visited and (stored := (yield from read_stored(address.at(parent)))):
+            visited.add(parent)
+            saved, writes = stored.saved(self._serde), stored.writes(self._serde)
+            for channel in wanted:
+                histories[channel]["writes"][:0] = [write for write in writes if write[1] == channel]
+                if channel in stored.summary.values:
+                    histories[channel]["seed"] = yield from self._value(stored.summary, channel)
+                elif channel in saved["checkpoint"]["channel_values"]:
+                    histories[channel]["seed"] = saved["checkpoint"]["channel_values"][channel]
+            wanted = {channel for channel in wanted if "seed" not in histories[channel]}
+            parent = saved["parent"]
+        # Children are pruned before their parents.
+        if wanted and not (yield from read(keys.checkpoint_key(address))):
+            raise NotFound(f"thread {address.thread} no longer has checkpoint {address.checkpoint}: read it again")
+        return histories
+
+
+def _newest_address(place: Address) -> Steps[Address | None]:
+    """A namespace of release 0.3 has no head, and begins with its newest checkpoint."""
+    first = yield from read_first(keys.checkpoints_prefix(place.thread, place.namespace))
+    address = head_or_summary(first).address if first else None
+    return address if address and address.checkpoint else None
+
+
+def _incomplete(address: Address) -> NotFound:
+    return NotFound(
+        f"thread {address.thread} is incomplete: a copy into it is under way or was cut, or keys of it were deleted. "
+        "Read it later, repeat the copy, or delete the thread."
+    )

@@ -1,0 +1,94 @@
+"""Carries out steps, blocking or awaited, whichever kind the client is of."""
+
+import asyncio
+import time
+import weakref
+from concurrent.futures import ThreadPoolExecutor
+from contextvars import copy_context
+from functools import cache
+from os import getpid
+from typing import Any, TypeVar
+
+from .. import AsyncClient, Client, Lease
+from .._attempts import Wait
+from .._messages import Call
+from .._sync.transport import Transport
+from ._steps import Steps
+
+T = TypeVar("T")
+
+MOST_REQUESTS = 16
+"""Those that are awaited at a time. A graph may end hundreds of tasks at once, and the work of httpcore's pool for each
+request grows with its connections."""
+
+
+class Runner:
+    """The way to the cluster. Blocking calls never use an event loop, so they also work inside of one."""
+
+    def __init__(self, client: Client | AsyncClient):
+        self._client = client
+        self._gates: dict[asyncio.AbstractEventLoop, asyncio.Semaphore] = {}
+        if isinstance(client, AsyncClient):
+            self._blocking = Transport(client._transport.cluster)
+            weakref.finalize(self, self._blocking.close)
+        elif isinstance(client, Client):
+            self._blocking = client._transport
+        else:
+            raise TypeError(f"the first argument is a raftd.Client or a raftd.AsyncClient, not {type(client).__name__}")
+
+    @property
+    def is_closed(self) -> bool:
+        return self._client._transport.pools.is_closed
+
+    def run(self, steps: Steps[T], lease: Lease | str | None = None) -> T:
+        """The result of the steps. Each of their writes depends on the lease."""
+        if self.is_closed:
+            self._blocking.close()
+        answer: object = None
+        while True:
+            try:
+                step = steps.send(answer)
+            except StopIteration as end:
+                result: T = end.value
+                return result
+            if isinstance(step, Wait):
+                time.sleep(step.seconds)
+            else:
+                answer = self._blocking.call(step, lease if step.request.is_write else None)
+
+    async def arun(self, steps: Steps[T], lease: Lease | str | None = None) -> T:
+        """The same, awaited."""
+        answer: object = None
+        while True:
+            try:
+                step = steps.send(answer)
+            except StopIteration as end:
+                result: T = end.value
+                return result
+            if isinstance(step, Wait):
+                await asyncio.sleep(step.seconds)
+            else:
+                answer = await self._call(step, lease if step.request.is_write else None)
+
+    async def _call(self, call: Call[Any], lease: Lease | str | None) -> object:
+        if isinstance(self._client, AsyncClient):
+            async with self._gate():
+                return await self._client._transport.call(call, lease)
+        sent = _threads(getpid()).submit(copy_context().run, self._blocking.call, call, lease)
+        return await asyncio.wrap_future(sent)
+
+    def _gate(self) -> asyncio.Semaphore:
+        """What limits the requests of the running loop."""
+        loop = asyncio.get_running_loop()
+        if loop not in self._gates:
+            for other in list(self._gates):
+                if other.is_closed():
+                    self._gates.pop(other, None)
+            self._gates[loop] = asyncio.Semaphore(MOST_REQUESTS)
+        return self._gates[loop]
+
+
+@cache
+def _threads(process: int) -> ThreadPoolExecutor:
+    """The threads of a process. Those of the event loop may all be busy with nodes that wait for a checkpoint."""
+    return ThreadPoolExecutor(MOST_REQUESTS, thread_name_prefix="raftd")

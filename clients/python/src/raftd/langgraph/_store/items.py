@@ -1,0 +1,122 @@
+"""How an item is stored: under `langgraph/store/{label}/…/!{key}`, with labels and key percent-encoded.
+
+The value is a line of JSON with the fields of Header, then the vectors, then what the serializer has made.
+"""
+
+import json
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from typing import Any
+from urllib.parse import quote, unquote
+
+from langgraph.checkpoint.serde.base import SerializerProtocol
+
+from ... import KeyValue
+from .._keys import LONGEST_KEY
+
+ROOT = "langgraph/store/"
+Namespace = tuple[str, ...]
+
+
+def namespace_prefix(namespace: Namespace) -> str:
+    return ROOT + "".join(_encoded(label) + "/" for label in namespace)
+
+
+def item_key(namespace: Namespace, name: str) -> str:
+    """Raises ValueError if it is too long."""
+    key = f"{namespace_prefix(namespace)}!{_encoded(name)}"
+    if len(key) > LONGEST_KEY:
+        raise ValueError(
+            f"the key {key[:100]}… has {len(key)} bytes and raftd allows {LONGEST_KEY}: "
+            "choose a shorter namespace or key"
+        )
+    return key
+
+
+def place_of(key: str) -> tuple[Namespace, str]:
+    """The namespace and the name in the key of an item."""
+    *labels, name = (unquote(segment, errors="surrogatepass") for segment in key.removeprefix(ROOT).split("/"))
+    return tuple(labels), name[1:]
+
+
+def _encoded(text: str) -> str:
+    return quote(text, safe="", errors="surrogatepass")
+
+
+@dataclass(frozen=True)
+class Header:
+    """What is known of an item without its serializer. Times are seconds since 1970, by the writer's clock."""
+
+    format: str
+    created: float
+    updated: float
+    first_revision: int
+    """The write that created the item. That write itself stores 0."""
+    position: int
+    """Among the items of that write."""
+    ttl: float | None
+    """In seconds."""
+    expiry: float | None
+    vector_sizes: list[int]
+    """In bytes."""
+
+
+@dataclass(frozen=True)
+class StoredItem:
+    """An item with its key in raftd."""
+
+    key: str
+    header: Header
+    vectors: list[bytes]
+    content: bytes
+    revision: int = 0
+
+    @classmethod
+    def read(cls, entry: KeyValue) -> "StoredItem":
+        text, rest = entry.value.split(b"\n", 1)
+        line = json.loads(text)
+        header = Header(**line | {"first_revision": line["first_revision"] or entry.revision})
+        vectors, start = [], 0
+        for size in header.vector_sizes:
+            vectors.append(rest[start : start + size])
+            start += size
+        return cls(entry.key, header, vectors, rest[start:], entry.revision)
+
+    def __bytes__(self) -> bytes:
+        line = json.dumps(vars(self.header), separators=(",", ":")).encode()
+        return b"".join([line, b"\n", *self.vectors, self.content])
+
+    @property
+    def order(self) -> tuple[int, int]:
+        """Greater for an item that was created later."""
+        return self.header.first_revision, self.header.position
+
+    def has_expired(self, now: float) -> bool:
+        return self.header.expiry is not None and self.header.expiry <= now
+
+    def renewed(self, now: float) -> "StoredItem | None":
+        """The item with its whole ttl ahead. None if that would not keep it any longer."""
+        ttl, expiry = self.header.ttl, self.header.expiry
+        if ttl is None or expiry is None or now + ttl <= expiry:
+            return None
+        return replace(self, header=replace(self.header, expiry=now + ttl))
+
+    def succeeding(self, old: "StoredItem") -> "StoredItem":
+        """The item as an update of another: it keeps the time and the order of that one's creation."""
+        revision, position = old.order
+        header = replace(self.header, created=old.header.created, first_revision=revision, position=position)
+        return replace(self, header=header)
+
+    def value(self, serde: SerializerProtocol) -> Any:
+        return serde.loads_typed((self.header.format, self.content))
+
+    def fields(self, serde: SerializerProtocol) -> dict[str, Any]:
+        """The arguments of LangGraph's Item."""
+        namespace, name = place_of(self.key)
+        return {
+            "namespace": namespace,
+            "key": name,
+            "value": self.value(serde),
+            "created_at": datetime.fromtimestamp(self.header.created, UTC),
+            "updated_at": datetime.fromtimestamp(self.header.updated, UTC),
+        }

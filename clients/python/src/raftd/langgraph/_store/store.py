@@ -1,0 +1,77 @@
+"""The store as LangGraph calls it: it embeds texts, and carries out the steps of `batch`."""
+
+import asyncio
+import time
+from collections.abc import Iterable
+from functools import partial
+
+from langgraph.checkpoint.serde.base import SerializerProtocol
+from langgraph.checkpoint.serde.jsonplus import JsonPlusSerializer
+from langgraph.store.base import BaseStore, IndexConfig, Op, Result, TTLConfig, ensure_embeddings
+
+from ... import AsyncClient, Client
+from .._runner import Runner
+from .._steps import PART_SIZE
+from .._sweeper import Sweeper, seconds
+from .batch import Batch, sweep
+
+
+class RaftdStore(BaseStore):
+    """Long-term memory in raftd, blocking and awaited alike.
+
+    With `index`, `search` ranks items by the cosine of their vectors and the query's. Filters and vectors are compared
+    here: a search reads all items below its prefix, so keep those to a few thousand.
+
+    A ttl has any number of minutes, by the clients' clocks. Reads renew it unless told otherwise, and omit what has
+    expired unless `omit_expired` is False. `sweep_ttl` deletes that, and runs by itself every `sweep_interval_minutes`.
+
+    An item with its vectors is one value of raftd: a larger one raises InvalidRequest. `part_size` is the bytes that a
+    batch writes at a time: at most the `--max-value-size` of the nodes."""
+
+    supports_ttl = True
+
+    def __init__(
+        self,
+        client: Client | AsyncClient,
+        *,
+        index: IndexConfig | None = None,
+        ttl: TTLConfig | None = None,
+        serde: SerializerProtocol | None = None,
+        part_size: int = PART_SIZE,
+    ):
+        self.index_config = index
+        self.embeddings = ensure_embeddings(index.get("embed")) if index else None
+        self.ttl_config = ttl
+        ttl = ttl or {}
+        seconds("default_ttl", ttl.get("default_ttl"))
+        self._omits_expired = ttl.get("omit_expired", True)
+        self._serde = serde or JsonPlusSerializer()
+        self._part_size = part_size
+        self._runner = Runner(client)
+        self._sweeper = Sweeper(self._runner, ttl, partial(sweep, part_size))
+
+    def batch(self, ops: Iterable[Op]) -> list[Result]:
+        batch = self._batch(ops)
+        if self.embeddings:
+            documents = self.embeddings.embed_documents(texts) if (texts := batch.documents) else []
+            batch.embedded(documents, map(self.embeddings.embed_query, batch.queries))
+        return self._runner.run(batch.steps(time.time()))
+
+    async def abatch(self, ops: Iterable[Op]) -> list[Result]:
+        batch = self._batch(ops)
+        if self.embeddings:
+            documents = await self.embeddings.aembed_documents(texts) if (texts := batch.documents) else []
+            batch.embedded(documents, await asyncio.gather(*map(self.embeddings.aembed_query, batch.queries)))
+        return await self._runner.arun(batch.steps(time.time()))
+
+    def sweep_ttl(self) -> int:
+        """Deletes the items that have expired by this machine's clock, and returns how many. It reads all items."""
+        return self._sweeper.sweep()
+
+    async def asweep_ttl(self) -> int:
+        """The same as `sweep_ttl`, awaited."""
+        return await self._sweeper.asweep()
+
+    def _batch(self, operations: Iterable[Op]) -> Batch:
+        self._sweeper.start()
+        return Batch(list(operations), self._serde, self.index_config, self._omits_expired, self._part_size)

@@ -1,0 +1,157 @@
+"""Stores a checkpoint, or the writes of a task. One transaction makes either visible."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from langchain_core.runnables import RunnableConfig
+from langgraph.checkpoint.base import ChannelVersions, Checkpoint, CheckpointMetadata
+from langgraph.checkpoint.serde.base import SerializerProtocol
+
+from .. import Conflict, Delete, Missing, Put, RevisionIs, ValueIs
+from . import _keys as keys
+from ._exclusive import Run, conflict
+from ._expiry import written
+from ._keys import Address
+from ._pruning import rebuilt_channels
+from ._reading import unpacked
+from ._records import Head, SavedCheckpoint, Summary
+from ._steps import Change, Overtaken, Steps, apply, read, read_all, repeated
+from ._uploads import Upload
+from ._writes import Write, merged, numbered
+
+SMALLEST_SHARED = 256
+"""The bytes from which a value is stored once. A smaller one costs little more than a reference to it."""
+LARGEST_METADATA = 4096
+"""The bytes of metadata in a summary. More go into the state."""
+MOST_RECENT = 4096
+"""The summaries that a saver keeps."""
+
+
+@dataclass(frozen=True)
+class Writer:
+    """One write with a config of LangGraph."""
+
+    place: Address
+    serde: SerializerProtocol
+    part_size: int
+    is_exclusive: bool
+    run: Run | None
+    expiry: float | None
+    recent: dict[Address, Summary]
+    """What the saver has stored last, which spares the next step a read. Transactions check that it still holds."""
+
+    def put(
+        self, checkpoint: Checkpoint, metadata: CheckpointMetadata, changed: ChannelVersions
+    ) -> Steps[RunnableConfig]:
+        """Stores a child of the checkpoint at `place`."""
+        parent = None if self.place.checkpoint == keys.HEAD else self.place.checkpoint
+        saved = SavedCheckpoint(checkpoint=checkpoint, metadata=metadata, parent=parent)
+        summary = yield from repeated(lambda: self._put(saved, changed), self._busy)
+        if len(self.recent) >= MOST_RECENT:
+            self.recent.clear()
+        self.recent[summary.address] = replace(summary, metadata=None)
+        return summary.address.config
+
+    def put_writes(self, writes: Sequence[tuple[str, Any]], task: str, task_path: str) -> Steps[None]:
+        """Stores the writes of a task as one value. They may arrive before their checkpoint."""
+        key, new = keys.writes_key(self.place, task), numbered(writes, task, task_path)
+
+        def merge() -> Steps[None]:
+            attachments = yield from read_all(keys.attachments_prefix(self.place))
+            found = attachments.get(key)
+            stored = [Write(*write) for write in unpacked(self.serde, found, attachments)] if found else []
+            yield from self._put_writes(key, merged(stored, new), found.revision if found else None)
+
+        try:
+            yield from self._put_writes(key, new, None)
+        except Overtaken:
+            yield from repeated(merge, self._busy)
+
+    def _put_writes(self, key: str, writes: list[Write], revision: int | None) -> Steps[None]:
+        upload = Upload(self.place, self.part_size)
+        record = upload.record(*self.serde.dumps_typed([list(write) for write in writes]))
+        change = self._written + Change([Put(key, record)], [RevisionIs(key, revision) if revision else Missing(key)])
+        yield from self._apply(change + (yield from upload.send(change)))
+
+    def _put(self, saved: SavedCheckpoint, changed: ChannelVersions) -> Steps[Summary]:
+        address = self.place.at(saved["checkpoint"]["id"])
+        parent = yield from self._parent(saved)
+        upload = Upload(address, self.part_size)
+        summary, state = self._packed(saved, changed, parent, upload)
+        key, head = keys.checkpoint_key(address), keys.head_key(address)
+        entries = {key: bytes(summary), keys.state_key(address): state, head: bytes(Head(address))}
+        change = self._written + Change(
+            [Put(*entry) for entry in (entries | dict.fromkeys(summary.run_keys, b"")).items()],
+            # While the parent is there, so are the values that are taken from it.
+            [RevisionIs(keys.checkpoint_key(self.place), parent.revision)] if parent else [],
+        )
+        follows_head = ValueIs(head, bytes(Head(self.place))) if saved["parent"] else Missing(head)
+        in_line = Change(conditions=[follows_head, Missing(key)])
+        # Pruning counts on new checkpoints to follow the newest one. A branch makes it look again.
+        branch = Change([Delete(keys.turn_key(address.thread))])
+        change += yield from upload.send(change + in_line + branch)
+        try:
+            revision = yield from self._apply(change + in_line)
+        except Overtaken:
+            branch += yield from self._permit_branch(saved)
+            revision = yield from self._apply(change + branch)
+        return replace(summary, revision=revision)
+
+    def _parent(self, saved: SavedCheckpoint) -> Steps[Summary | None]:
+        """Raises Conflict if it is gone, and the checkpoint is not whole without it."""
+        if saved["parent"] is None:
+            return None
+        if recent := self.recent.pop(self.place, None):
+            return recent
+        entry = yield from read(keys.checkpoint_key(self.place))
+        if entry is None and (channels := rebuilt_channels(saved)):
+            raise Conflict(
+                f"thread {self.place.thread}: checkpoint {self.place.checkpoint} was deleted under this run, and "
+                f"{', '.join(sorted(channels))} cannot be rebuilt without it. Run again from the newest checkpoint."
+            )
+        return Summary.read(entry) if entry else None
+
+    def _packed(
+        self, saved: SavedCheckpoint, changed: ChannelVersions, parent: Summary | None, upload: Upload
+    ) -> tuple[Summary, bytes]:
+        """The summary and the state. A value that the parent shares in the same version is not even serialized."""
+        checkpoint = saved["checkpoint"]
+        small, shared = {}, {}
+        for channel, value in checkpoint["channel_values"].items():
+            version = checkpoint["channel_versions"].get(channel)
+            known = parent.values.get(channel) if parent else None
+            if known and version is not None and known.version == version and channel not in changed:
+                shared[channel] = known
+            elif len((typed := self.serde.dumps_typed(value))[1]) >= SMALLEST_SHARED:
+                shared[channel] = upload.share(version, *typed)
+            else:
+                small[channel] = value
+        state: SavedCheckpoint = {**saved, "checkpoint": {**checkpoint, "channel_values": small}}
+        run = saved["metadata"].get("run_id")
+        summary = Summary(self.place.at(checkpoint["id"]), None if run is None else str(run), shared)
+        metadata = self.serde.dumps_typed(saved["metadata"])
+        if len(metadata[1]) <= min(LARGEST_METADATA, self.part_size // 8):
+            summary, state["metadata"] = replace(summary, metadata=metadata), {}
+        return summary, upload.record(*self.serde.dumps_typed(state))
+
+    def _permit_branch(self, saved: SavedCheckpoint) -> Steps[Change]:
+        """An exclusive write of no known run is judged by its parent: Conflict unless that is the newest checkpoint."""
+        if not self.is_exclusive or self.run or not saved["parent"] or saved["metadata"].get("source") == "fork":
+            return Change()
+        key = keys.head_key(self.place)
+        head = yield from read(key)
+        if head and Head.read(head).address.checkpoint not in (saved["parent"], saved["checkpoint"]["id"]):
+            raise conflict(self.place.thread)
+        return Change(conditions=[RevisionIs(key, head.revision) if head else Missing(key)])
+
+    def _apply(self, change: Change) -> Steps[int]:
+        return self.run.apply(change) if self.run else apply(change)
+
+    @property
+    def _written(self) -> Change:
+        return written(self.place.thread, self.expiry, self.run.name if self.run else "")
+
+    @property
+    def _busy(self) -> Conflict:
+        return Conflict(f"thread {self.place.thread}: others keep changing what this write depends on. Run again.")
