@@ -18,12 +18,18 @@ def programs(document: Path) -> list[str]:
     return re.findall(r"```python\n(.*?)```", document.read_text(), re.DOTALL)
 
 
-def output(program: str, urls: list[str]) -> str:
-    """What it prints on its own, with the nodes of a test in place of those that a reader has."""
+def pointed_at(urls: list[str], program: str) -> str:
+    """The program with the nodes of a test in place of those that a reader has."""
     for number, url in enumerate(urls, start=1):
         assert f"http://127.0.0.1:800{number}" in program
         program = program.replace(f"http://127.0.0.1:800{number}", url)
-    return subprocess.run([sys.executable, "-c", program], check=True, stdout=subprocess.PIPE, text=True).stdout
+    return program
+
+
+def output(program: str, urls: list[str]) -> str:
+    """What it prints on its own."""
+    command = [sys.executable, "-c", pointed_at(urls, program)]
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
 def check_pieces(pieces: Iterable[str], client: Client, **names: object) -> None:

@@ -6,7 +6,9 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from langgraph_saver.threads import config, put
 from raftd import Client, Forbidden, RaftdError, Unauthorized, Unavailable
+from raftd.langgraph import RaftdSaver, RaftdStore
 from testbed.cluster import Cluster
 from testbed.operator import Operator
 from testbed.programs import Programs
@@ -61,6 +63,16 @@ def test_a_token_is_rotated_under_a_running_client(closed: Closed, tmp_path: Pat
     for error in (forbidden, unauthorized):
         assert old not in str(error.value)
         assert file.read_text() not in str(error.value)
+
+
+def test_langgraph_needs_only_its_own_keys(closed: Closed) -> None:
+    token = closed.token("create", "graphs", "--write=kv/langgraph/*")
+    with Client(*closed.urls, token=token, authority=closed.authority) as client:
+        saver, store = RaftdSaver(client, part_size=1000), RaftdStore(client)
+        put(saver, config(), "1", "in parts" * 1000)
+        saver.delete_thread("thread")
+        store.put(("notes",), "a", {})
+        assert store.list_namespaces() == [("notes",)]
 
 
 def test_a_watch_ends_with_its_token(closed: Closed) -> None:

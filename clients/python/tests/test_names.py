@@ -41,7 +41,9 @@ def test_what_is_read_can_be_kept() -> None:
     assert KeyValue.__module__ == "raftd"
 
 
-@pytest.mark.parametrize("name", ["errors", "keys", "client", "async_watch", "langgraph.saver"])
+@pytest.mark.parametrize(
+    "name", ["errors", "keys", "client", "async_watch", "langgraph.saver", "langgraph.async_saver"]
+)
 def test_former_modules_can_still_be_imported(name: str) -> None:
     sys.modules.pop(f"raftd.{name}", None)
     with pytest.warns(DeprecationWarning, match=f"raftd.{name} is not meant"):
@@ -50,9 +52,24 @@ def test_former_modules_can_still_be_imported(name: str) -> None:
     assert any(value is offered.get(name) for name, value in vars(module).items() if inspect.isclass(value))
 
 
+@pytest.mark.parametrize(
+    "error",
+    [
+        raftd.LeaseHeld("held", owner="w3"),
+        raftd.Compacted("gone", revision=7),
+        raftd.Unavailable("", outcome_unknown=True),
+    ],
+)
+def test_an_error_can_leave_its_process(error: raftd.RaftdError) -> None:
+    copy = pickle.loads(pickle.dumps(error))
+    assert (type(copy), copy.args, vars(copy)) == (type(error), error.args, vars(error))
+
+
 def test_former_methods_still_work() -> None:
     with pytest.warns(DeprecationWarning, match="Condition.members"):
         assert Missing("key").members() == {"exists": False}
+    with pytest.warns(DeprecationWarning, match="Operation.result"):
+        assert raftd.Get("key").result(document={"get": None}) is None
 
 
 def test_the_checkpointer_says_what_it_needs(tmp_path: Path) -> None:

@@ -1,1 +1,1 @@
-"""The checkpointer for LangGraph."""
+"""The checkpointer and the store for LangGraph."""

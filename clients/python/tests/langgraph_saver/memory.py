@@ -1,19 +1,13 @@
-"""A cluster that is a dictionary, and fails when it is told to."""
+"""A cluster that is a dictionary. It fails, or lets others go first, when it is told to."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+import asyncio
+import json
+from threading import RLock
+from types import SimpleNamespace
+from urllib.parse import parse_qsl, unquote
 
-from raftd import (
-    Client,
-    Condition,
-    Delete,
-    Exists,
-    KeyValue,
-    Missing,
-    Operation,
-    Put,
-    RevisionIs,
-    TransactionResult,
-)
+from raftd import AsyncClient, Client, KeyValue
+from raftd._messages import Answer, value_members, value_of
 
 
 class Cut(Exception):
@@ -21,54 +15,116 @@ class Cut(Exception):
 
 
 class MemoryClient(Client):
-    """Only what a checkpointer uses. It has no connection, so the client's own `__init__` is left out."""
+    """Only what the checkpointer and the store use. It has no connection, so the client's `__init__` is left out."""
 
-    def __init__(self, entries: Mapping[str, KeyValue] | None = None) -> None:
+    def __init__(self, entries=None, page_size=1000):
         self.entries = dict(entries or {})
-        self.revision = 0
-        self.changes_left: int | None = None
+        self.revision = max((entry.revision for entry in self.entries.values()), default=0)
+        self.changes_left = None
         """The transactions until Cut is raised."""
-        self.before_change: Callable[[], None] = lambda: None
+        self.before_change = self.before_call = lambda: None
+        self.calls = self.bytes_read = self.bytes_written = 0
+        self._page_size = page_size
+        self._expiring = set()
+        self._lock = RLock()
+        self._transport = SimpleNamespace(call=self._call, pools=SimpleNamespace(is_closed=False))
 
-    def get(self, key: str) -> KeyValue | None:
-        return self.entries.get(key)
+    @property
+    def size(self):
+        return sum(len(entry.value) for entry in self.entries.values())
 
-    def list(self, prefix: str = "", *, limit_per_page: int = 100) -> Iterator[KeyValue]:
-        return iter([self.entries[key] for key in sorted(self.entries) if key.startswith(prefix)])
+    def expire(self):
+        """The time of all keys with a ttl is over."""
+        self.entries = {key: entry for key, entry in self.entries.items() if key not in self._expiring}
 
-    def transaction(
-        self,
-        conditions: Sequence[Condition],
-        then: Sequence[Operation],
-        otherwise: Sequence[Operation] = (),
-        **_: object,
-    ) -> TransactionResult:
+    def interpose(self, calls, action):
+        """Runs `action` once, after so many more calls. Returns a list that then has its result."""
+        due, results = self.calls + calls, []
+
+        def before_call():
+            if self.calls == due:
+                self.before_call = lambda: None
+                results.append(action())
+
+        self.before_call = before_call
+        return results
+
+    def _call(self, call, lease=None):
+        with self._lock:
+            self.before_call()
+            self.calls += 1
+            path, _, query = call.request.path.partition("?")
+            if path == "/v1/txn":
+                answer = _json(self._transaction(json.loads(call.request.body), "ttl" in query))
+            elif path == "/v1/kv":
+                answer = _json(self._page(**dict(parse_qsl(query))))
+            else:
+                found = self.entries.get(unquote(path.removeprefix("/v1/kv/")))
+                answer = Answer(200, {"etag": str(found.revision)}, found.value) if found else Answer(404)
+            self.bytes_read += len(answer.body)
+            return call.read(answer)
+
+    def _page(self, prefix, limit, start_after="", values="true"):
+        keys = sorted(key for key in self.entries if key.startswith(prefix) and key > start_after)
+        page = keys[: min(int(limit), self._page_size)]
+        entries = [self._document(key, values == "true") for key in page]
+        return {"entries": entries, "next": page[-1] if page != keys else None}
+
+    def _document(self, key, has_value=True):
+        entry = self.entries.get(key)
+        return entry and {"key": key, "revision": entry.revision, **(value_members(entry.value) if has_value else {})}
+
+    def _transaction(self, document, has_ttl):
         self.before_change()
         if self.changes_left is not None:
             if self.changes_left == 0:
                 raise Cut
             self.changes_left -= 1
-        assert len(then) <= 128
-        succeeded = all(map(self._is_met, conditions))
-        if succeeded:
-            self.revision += 1
-            for operation in then:
-                match operation:
-                    case Put(key, value):
-                        self.entries[key] = KeyValue(
-                            key, value.encode() if isinstance(value, str) else value, self.revision
-                        )
-                    case Delete(key):
-                        self.entries.pop(key, None)
-        return TransactionResult(succeeded, self.revision, [])
+        assert all(len(part) <= 128 for part in document.values())
+        succeeded = all(map(self._is_met, document["compare"]))
+        operations = [pair for each in document["then" if succeeded else "else"] for pair in each.items()]
+        assert len({operand["key"] for _, operand in operations}) == len(operations)
+        self.revision += 1
+        if has_ttl:
+            self._expiring |= {operand["key"] for _, operand in operations}
+        results = [{kind: self._apply(kind, operand)} for kind, operand in operations]
+        return {"succeeded": succeeded, "revision": self.revision, "results": results}
 
-    def _is_met(self, condition: Condition) -> bool:
-        found = self.entries.get(condition.key)
-        match condition:
-            case Missing():
-                return found is None
-            case Exists():
-                return found is not None
-            case RevisionIs(_, revision):
-                return found is not None and found.revision == revision
-        raise NotImplementedError(condition)
+    def _apply(self, kind, operand):
+        key = operand["key"]
+        if kind == "get":
+            return self._document(key)
+        old = self.entries.pop(key, None)
+        if kind == "put":
+            self.entries[key] = KeyValue(key, value_of(operand), self.revision)
+            self.bytes_written += len(self.entries[key].value)
+        return {"created": old is None, "deleted": old is not None}
+
+    def _is_met(self, condition):
+        found = self.entries.get(condition["key"])
+        if "exists" in condition:
+            return condition["exists"] == (found is not None)
+        if "revision" in condition:
+            return found is not None and found.revision == condition["revision"]
+        return found is not None and found.value == value_of(condition)
+
+
+class DawdlingClient(AsyncClient):
+    """A MemoryClient for tasks, whose calls overtake each other at random."""
+
+    def __init__(self, memory, random):
+        self._begun, self.most_at_a_time = memory.calls, 0
+
+        async def call(call, lease):
+            self._begun += 1
+            self.most_at_a_time = max(self.most_at_a_time, self._begun - memory.calls)
+            for _ in range(random.choice([1, 1, 1, 2, 5, 40])):
+                await asyncio.sleep(0)
+            return memory._call(call)
+
+        nowhere = SimpleNamespace(access=SimpleNamespace(certificates=None))
+        self._transport = SimpleNamespace(call=call, cluster=nowhere)
+
+
+def _json(document):
+    return Answer(200, body=json.dumps(document).encode())

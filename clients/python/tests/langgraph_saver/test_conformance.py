@@ -1,73 +1,54 @@
-"""LangGraph's own suite for checkpointers, whole and unchanged, on three nodes."""
+"""LangGraph's own suite for checkpointers, whole and unchanged, on three nodes whose leader is killed meanwhile."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
 from threading import Timer
 
 import pytest
-from langgraph.checkpoint.base import BaseCheckpointSaver
 from langgraph.checkpoint.conformance import checkpointer_test, validate
-from langgraph.checkpoint.conformance.report import CapabilityReport, ProgressCallbacks
+from langgraph.checkpoint.conformance.report import ProgressCallbacks
 from raftd import AsyncClient, Client
-from raftd.langgraph import AsyncRaftdSaver
-from testbed.cluster import Cluster
+from raftd.langgraph import AsyncRaftdSaver, RaftdSaver
 
 from .in_thread import InThread
 
-Savers = AsyncIterator[BaseCheckpointSaver[int]]
-MIDDLE = "test_list_all"
+WAYS = {
+    "Client": lambda blocking, awaited, lease: InThread(blocking),
+    "AsyncClient": lambda blocking, awaited, lease: AsyncRaftdSaver(awaited),
+    "Client, awaited, lease": lambda blocking, awaited, lease: RaftdSaver(blocking, lease=lease),
+    "AsyncClient, blocking, claim": lambda blocking, awaited, lease: InThread(awaited, lease=lease.claim),
+    "exclusive": lambda blocking, awaited, lease: InThread(blocking, exclusive=True),
+    "function, exclusive, ttl, parts": lambda blocking, awaited, lease: RaftdSaver(
+        awaited, lease=lambda thread: lease, exclusive=True, ttl={"default_ttl": 60}, part_size=400
+    ),
+}
 
 
-def test_async(urls: list[str], capsys: pytest.CaptureFixture[str]) -> None:
-    async def saver() -> Savers:
-        async with AsyncClient(*urls) as client:
-            yield AsyncRaftdSaver(client)
-
-    check("AsyncRaftdSaver", saver, capsys)
-
-
-def test_blocking(urls: list[str], capsys: pytest.CaptureFixture[str]) -> None:
-    async def saver() -> Savers:
-        with Client(*urls) as client:
-            yield InThread(client)
-
-    check("RaftdSaver", saver, capsys)
-
-
-def test_leader_is_killed(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+@pytest.mark.parametrize("way", WAYS)
+def test_all_capabilities_pass(way, cluster, urls, random):
     leader = cluster.wait_leader()
-    urls = [leader.url, *(node.url for node in cluster.nodes if node is not leader)]
     kill = Timer(0.01, leader.kill)
-
-    async def saver() -> Savers:
-        async with AsyncClient(*urls) as client:
-            yield AsyncRaftdSaver(client)
-
-    def kill_in_the_middle(test: str) -> None:
-        if test == MIDDLE:
-            kill.start()
-
-    check("AsyncRaftdSaver, the leader killed", saver, capsys, kill_in_the_middle)
-    assert not leader.is_running
-
-
-def check(
-    name: str,
-    saver: Callable[[], Savers],
-    capsys: pytest.CaptureFixture[str],
-    after_test: Callable[[str], None] = lambda test: None,
-) -> None:
-    """Passes if no capability is missing either. `after_test` is called with the name of each test."""
+    tests_before_the_kill = random.sample(range(1, 70), len(WAYS))[list(WAYS).index(way)]
     errors = []
 
-    def on_test_result(capability: str, test: str, passed: bool, error: str | None) -> None:
-        if error is not None:
-            errors.append(error)
-        after_test(test)
+    def on_test_result(capability, test, passed, error):
+        errors.append(error)
+        if len(errors) == tests_before_the_kill:
+            kill.start()
 
-    progress = ProgressCallbacks(on_test_result=on_test_result)
-    report: CapabilityReport = asyncio.run(validate(checkpointer_test(name)(saver), progress=progress))
-    with capsys.disabled():
-        report.print_report()
-    assert not errors, "\n".join(errors)
+    async def validated(blocking, lease):
+        async with AsyncClient(*urls, timeout=50) as awaited:
+
+            @checkpointer_test(way)
+            async def saver():
+                yield WAYS[way](blocking, awaited, lease)
+
+            return await validate(saver, progress=ProgressCallbacks(on_test_result=on_test_result))
+
+    with Client(*urls, timeout=50) as blocking, blocking.lease(way, ttl=600) as lease:
+        report = asyncio.run(validated(blocking, lease))
+    kill.join()
+    assert not leader.is_running
+    cluster.start([leader])
+    report.print_report()
+    assert not any(errors), "\n".join(filter(None, errors))
     assert all(result.passed for result in report.results.values())

@@ -1,14 +1,17 @@
 """A program may end between any two transactions."""
 
 from collections.abc import Callable
+from contextlib import suppress
 from itertools import count
 
 import pytest
-from raftd import KeyValue
+from raftd import KeyValue, NotFound
 from raftd.langgraph import RaftdSaver
 
 from .memory import Cut, MemoryClient
 from .threads import config, latest, put
+
+pytestmark = pytest.mark.usefixtures("no_pauses")
 
 LARGE = "x" * 1000
 PART_SIZE = 300
@@ -23,7 +26,7 @@ def entries() -> dict[str, KeyValue]:
         place = put(saver, place, id, LARGE + id)
         for task in range(tasks):
             saver.put_writes(place, [("value", task)], f"task{task}")
-    return client.entries
+    return dict(client.entries)
 
 
 def test_a_checkpoint_is_stored_whole_or_not_at_all() -> None:
@@ -52,16 +55,24 @@ def test_a_checkpoint_is_stored_whole_or_not_at_all() -> None:
         lambda saver: saver.copy_thread("thread", "copy"),
     ],
 )
-def test_what_was_cut_can_be_repeated(entries: dict[str, KeyValue], operation: Callable[[RaftdSaver], None]) -> None:
+@pytest.mark.parametrize("part_size", [PART_SIZE, 1 << 19])
+def test_what_was_cut_can_be_repeated(
+    entries: dict[str, KeyValue], part_size: int, operation: Callable[[RaftdSaver], None]
+) -> None:
     operation(RaftdSaver(whole := MemoryClient(entries)))
+    before = list(RaftdSaver(MemoryClient(entries)).list(config()))
     for changes in count():
         client = MemoryClient(entries)
         client.changes_left = changes
         try:
-            operation(RaftdSaver(client))
+            operation(RaftdSaver(client, part_size=part_size))
             break
         except Cut:
             client.changes_left = None
+            assert all(saved in before for saved in RaftdSaver(client).list(config())), "what is left is whole"
+            assert latest(RaftdSaver(client), config()) in (None, LARGE + "3")
+            with suppress(NotFound):
+                assert latest(RaftdSaver(client), config("copy")) in (None, LARGE + "3")
             operation(RaftdSaver(client))
             assert values(client) == values(whole)
     assert changes >= 3
@@ -78,3 +89,24 @@ def test_writes_of_a_task_are_one_value() -> None:
     saver.put_writes(place, [("value", number) for number in range(1000)], "task")
     saved = saver.get_tuple(place)
     assert saved is not None and saved.pending_writes == [("task", "value", number) for number in range(1000)]
+
+
+def test_pruning_takes_what_a_dead_writer_has_left():
+    saver = RaftdSaver(client := MemoryClient(), part_size=PART_SIZE)
+    first = put(saver, config(), "1", "old")
+    before = values(client)
+    client.changes_left = 3
+    with pytest.raises(Cut):
+        put(saver, first, "2", LARGE)
+    client.changes_left = None
+    client.expire()
+    assert values(client) != before
+    saver.prune(["thread"])
+    assert values(client) == before
+
+
+def test_a_deleted_thread_leaves_no_key(entries):
+    RaftdSaver(client := MemoryClient(entries)).delete_thread("thread")
+    assert not client.entries
+    RaftdSaver(client := MemoryClient(entries)).delete_for_runs(["run"])
+    assert not client.entries

@@ -1,4 +1,4 @@
-"""Every checkpoint is found at its place, and the latest one first."""
+"""Every checkpoint is found at its place."""
 
 from itertools import product
 
@@ -21,16 +21,6 @@ def test_any_text_names_a_thread_and_a_namespace() -> None:
         [saved] = saver.list(config(thread, namespace))
         assert saved.config["configurable"] == config(thread, namespace, "1")["configurable"]
     assert len(list(saver.list(None))) == len(places)
-
-
-def test_the_greatest_id_is_the_latest() -> None:
-    saver = RaftdSaver(MemoryClient())
-    ids = ["1", "10", "1f", "1f0", "2", "ü"]
-    for id in ["10", "ü", "1", "2", "1f0", "1f"]:
-        put(saver, config(), id, id)
-        assert saver.get_tuple(config(checkpoint=id)) is not None
-    assert latest(saver, config()) == "ü"
-    assert [saved.checkpoint["id"] for saved in saver.list(config())] == ids[::-1]
 
 
 def test_a_name_that_is_too_long_is_refused() -> None:

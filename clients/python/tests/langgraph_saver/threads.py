@@ -1,10 +1,58 @@
 """Threads to test with."""
 
-from typing import Any
+from operator import add
+from typing import Annotated, Any, TypedDict
 
 from langchain_core.runnables import RunnableConfig
+from langgraph.channels import DeltaChannel
 from langgraph.checkpoint.base import empty_checkpoint
+from langgraph.graph import START, StateGraph
+from langgraph.types import interrupt
 from raftd.langgraph import RaftdSaver
+
+
+def concatenated(log, writes):
+    return log + [line for lines in writes for line in lines]
+
+
+class Log(TypedDict, total=False):
+    log: Annotated[list[str], add]
+    document: str
+
+
+class DeltaLog(TypedDict, total=False):
+    log: Annotated[list[str], DeltaChannel(concatenated, snapshot_frequency=4)]
+    document: str
+
+
+def chain(saver, *nodes, state=Log):
+    """A graph of nodes in a row. A text stands for a node that logs it."""
+    actions = [(lambda _, line=node: {"log": [line]}) if isinstance(node, str) else node for node in nodes]
+    graph = StateGraph(state).add_sequence([(f"node{number}", action) for number, action in enumerate(actions)])
+    return graph.add_edge(START, "node0").compile(checkpointer=saver)
+
+
+def ask(state):
+    return {"log": [interrupt("Go on?")]}
+
+
+def on(thread="thread"):
+    """The config of a run."""
+    return {"configurable": {"thread_id": thread}}
+
+
+def ids(checkpoints):
+    return [saved.checkpoint["id"] for saved in checkpoints]
+
+
+def versioned(id, **values):
+    """A checkpoint whose channels are given as version and value."""
+    return {
+        **empty_checkpoint(),
+        "id": id,
+        "channel_versions": {channel: version for channel, (version, _) in values.items()},
+        "channel_values": {channel: value for channel, (_, value) in values.items()},
+    }
 
 
 def config(thread: str = "thread", namespace: str = "", checkpoint: str | None = None) -> RunnableConfig:

@@ -1,0 +1,115 @@
+"""Threads and items that end with time."""
+
+import asyncio
+from functools import partial
+from threading import Event
+
+import pytest
+from raftd.langgraph import RaftdSaver, RaftdStore
+
+from .memory import Cut, MemoryClient
+from .threads import config, latest, put
+
+YEAR = 365 * 24 * 60
+NOTES = ("notes",)
+
+
+def test_a_thread_ends_after_its_last_write(clock):
+    saver = RaftdSaver(client := MemoryClient(), ttl={"default_ttl": 2 * YEAR})
+    put(saver, config("idle"), "1", "idle")
+    busy = put(saver, config("busy"), "1")
+    clock.minutes = YEAR
+    put(saver, busy, "2", "busy")
+    assert (latest(saver, config("idle")), saver.sweep_ttl()) == ("idle", 0)
+    clock.minutes = 2.5 * YEAR
+    assert (saver.sweep_ttl(), latest(saver, config("idle")), latest(saver, config("busy"))) == (1, None, "busy")
+    clock.minutes = 4 * YEAR
+    assert (asyncio.run(saver.asweep_ttl()), client.entries) == (1, {})
+
+
+def test_a_read_keeps_a_thread_if_asked_and_a_write_without_ttl_for_ever(clock):
+    saver = RaftdSaver(client := MemoryClient(), ttl={"default_ttl": 10, "refresh_on_read": True})
+    put(saver, config("read"), "1", "read")
+    put(RaftdSaver(client), put(saver, config("kept"), "1"), "2", "kept")
+    clock.minutes = 9
+    assert [latest(saver, config(name)) for name in ("read", "kept")] == ["read", "kept"]
+    clock.minutes = 11
+    assert saver.sweep_ttl() == 0
+    clock.minutes = 20
+    assert (saver.sweep_ttl(), latest(saver, config("kept"))) == (1, "kept")
+
+
+@pytest.mark.parametrize("use", ["write", "read"])
+def test_a_sweep_spares_a_thread_that_is_used_meanwhile(use, clock):
+    def used(saver, first):
+        if use == "write":
+            put(saver, first, "2", "new")
+        return latest(saver, config())
+
+    for calls in range(100):
+        saver = RaftdSaver(client := MemoryClient(), ttl={"default_ttl": 1, "refresh_on_read": use == "read"})
+        first = put(saver, config(), "1", "old")
+        clock.minutes += 2
+        ran = client.interpose(calls, partial(used, saver, first))
+        saver.sweep_ttl()
+        if not ran:
+            break
+        assert latest(saver, config()) == ("new" if use == "write" else ran[0])
+    assert 5 < calls < 99
+
+
+def test_an_item_ends_unless_it_is_read(clock):
+    store = RaftdStore(client := MemoryClient(), ttl={"default_ttl": 2 * YEAR})
+    for name in ("got", "searched", "peeked"):
+        store.put((name,), "key", {})
+    store.put(("lasting",), "key", {}, ttl=None)
+    clock.minutes = YEAR
+    got = store.get(("got",), "key")
+    assert store.search(("searched",)) and store.get(("peeked",), "key", refresh_ttl=False)
+    assert store.search(("peeked",), refresh_ttl=False)
+    clock.minutes = 2.5 * YEAR
+    assert (store.get(("got",), "key"), store.get(("peeked",), "key")) == (got, None)
+    assert [item.namespace for item in store.search(())] == [("got",), ("searched",), ("lasting",)]
+    assert store.list_namespaces() == [("got",), ("lasting",), ("searched",)]
+    assert RaftdStore(client, ttl={"omit_expired": False}).get(("peeked",), "key", refresh_ttl=False)
+    assert (store.sweep_ttl(), len(client.entries)) == (1, 3)
+
+
+def test_neither_a_renewal_nor_a_sweep_undoes_a_write(clock):
+    store = RaftdStore(client := MemoryClient(), ttl={"default_ttl": 10})
+    for key in "abc":
+        store.put(NOTES, key, {})
+    clock.minutes = 5
+    client.interpose(1, lambda: store.delete(NOTES, "a"))
+    store.search(NOTES)
+    clock.minutes = 12
+    assert [item.key for item in store.search(NOTES, refresh_ttl=False)] == ["b", "c"]
+    clock.minutes = 20
+    client.interpose(1, lambda: store.put(NOTES, "b", {"is": "new"}))
+    assert store.sweep_ttl() == 1
+    assert [item.value for item in store.search(NOTES)] == [{"is": "new"}]
+
+
+@pytest.mark.parametrize("kind", [RaftdSaver, RaftdStore])
+def test_sweeps_run_by_themselves_outlast_a_failure_and_end_with_the_client(kind, clock, caplog):
+    kept = kind(client := MemoryClient(), ttl={"default_ttl": 1, "sweep_interval_minutes": 0.0001})
+    put(kept, config(), "1") if kind is RaftdSaver else kept.put(NOTES, "a", {})
+    is_empty = Event()
+
+    def fail_once():
+        client.before_call = lambda: client.entries or is_empty.set()
+        raise Cut
+
+    client.before_call = fail_once
+    clock.minutes = 2
+    assert is_empty.wait(60) and "a sweep has failed" in caplog.text
+    client._transport.pools.is_closed = True
+    [thread] = kept._sweeper._threads.values()
+    thread.join(60)
+    assert not thread.is_alive()
+
+
+@pytest.mark.parametrize("minutes", [0, -1, float("nan"), float("inf")])
+def test_a_ttl_that_is_no_time_is_refused(minutes):
+    with pytest.raises(ValueError, match="minutes above 0"):
+        RaftdStore(MemoryClient()).put(NOTES, "a", {}, ttl=minutes)

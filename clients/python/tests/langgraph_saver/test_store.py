@@ -1,0 +1,127 @@
+"""The store, beside LangGraph's own."""
+
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+from random import Random
+
+import pytest
+from langgraph.store.base import GetOp, Item, ListNamespacesOp, MatchCondition, PutOp, SearchOp
+from langgraph.store.memory import InMemoryStore
+from raftd import AsyncClient, Client, InvalidRequest
+from raftd.langgraph import RaftdStore
+
+from .memory import MemoryClient
+
+LABELS = ["a", "a/b", "!ü"]
+NOTES = ("notes",)
+
+
+def embed(texts):
+    return [[source.gauss() for _ in range(8)] for source in map(Random, texts)]
+
+
+INDEX = {"dims": 8, "embed": embed, "fields": ["text", "lines[*]"]}
+
+
+def random_operation(random):
+    def path(shortest, labels=LABELS):
+        return tuple(random.choices(labels, k=random.randint(shortest, 2)))
+
+    number, key = random.randrange(4), random.choice(["", "a", "!a", "a/b%"])
+    page = {"limit": random.choice([0, 1, 3, 100]), "offset": random.choice([0, 0, 2])}
+    comparison = {random.choice(["$eq", "$ne", "$gt", "$gte", "$lt", "$lte"]): number}
+    filters = [None, {"n": number}, {"n": comparison}, {"in": {"n": comparison}}, {"list": [number]}, {"none": None}]
+    text, *lines = (str(random.random()) for _ in range(3))
+    value = {"n": number, "in": {"n": random.randrange(4)}, "list": [number], "text": text, "lines": lines}
+    kinds = random.sample(["prefix", "suffix"], random.randint(0, 2))
+    conditions = tuple(MatchCondition(kind, path(0, [*LABELS, "*"])) for kind in kinds)
+    return random.choice(
+        [
+            *[PutOp(path(1), key, value, random.choice([None, None, False, ["text"], ["lines[0]"]]))] * 2,
+            PutOp(path(1), key, None),
+            GetOp(path(1), key),
+            SearchOp(path(0), random.choice(filters), **page),
+            SearchOp(path(0), random.choice(filters), page["limit"], query=text),
+            ListNamespacesOp(conditions, random.choice([None, 1, 2]), **page),
+        ]
+    )
+
+
+def plain(result, score):
+    if isinstance(result, list):
+        return [plain(each, score) for each in result]
+    if isinstance(result, Item):
+        return result.namespace, result.key, result.value, score(getattr(result, "score", None))
+    return result
+
+
+@pytest.mark.parametrize("kind", [Client, AsyncClient])
+def test_random_operations_are_answered_as_by_the_store_in_memory(kind, urls, random):
+    """That store is filled anew each time: it never forgets a namespace, nor the vectors of a replaced value."""
+    with Client(*urls, timeout=50) as cleaner:
+        cleaner.delete_prefix("langgraph/")
+
+    async def compare():
+        store, present = RaftdStore(client := kind(*urls, timeout=50), index=INDEX), {}
+        for _ in range(200):
+            operations = [random_operation(random) for _ in range(random.randint(1, 4))]
+            model = InMemoryStore(index=INDEX)
+            model.batch(present.values())
+            reads = sorted(enumerate(operations), key=lambda pair: not isinstance(pair[1], ListNamespacesOp))
+            expected = dict(zip(dict(reads), model.batch(dict(reads).values()), strict=True))
+            answers = store.batch(operations) if kind is Client else await store.abatch(operations)
+            for number, operation in enumerate(operations):
+                roughly = plain(expected[number], lambda score: pytest.approx(score, abs=1e-5))
+                assert plain(answers[number], lambda score: score) == roughly, operation
+            present |= {(each.namespace, each.key): each for each in operations if isinstance(each, PutOp)}
+            present = {place: put for place, put in present.items() if put.value is not None}
+        if closing := client.close():
+            await closing
+
+    asyncio.run(compare())
+
+
+def test_large_batches_and_busy_items(urls):
+    with Client(*urls, timeout=50) as client, ThreadPoolExecutor(8) as threads:
+        store = RaftdStore(client)
+        store.batch(PutOp(NOTES, str(number), {"text": "x" * 10_000 * (number < 120)}) for number in range(300))
+        assert [item.key for item in store.search(NOTES, limit=1000)] == [str(number) for number in range(300)]
+        with pytest.raises(InvalidRequest, match="max-value-size"):
+            store.put(NOTES, "large", {"text": "x" * 1_100_000})
+        list(threads.map(lambda number: store.put(NOTES, "busy", {"n": number}), range(40)))
+        assert store.get(NOTES, "busy").value["n"] in range(40)
+
+
+def test_an_update_keeps_the_time_of_creation_and_drops_old_vectors(clock):
+    store = RaftdStore(MemoryClient(), index=INDEX)
+    store.put(NOTES, "a", {"text": "tea"})
+    clock.minutes = 1
+    store.put(NOTES, "a", {"text": "coffee"}, index=False)
+    [item] = store.search(NOTES, query="tea")
+    assert (round((item.updated_at - item.created_at).total_seconds()), item.score) == (60, None)
+
+
+def test_pages_of_a_query_have_each_item_once():
+    store = RaftdStore(MemoryClient(), index=INDEX)
+    store.batch(PutOp(NOTES, key, {"text": "tea"} if key in "cd" else {}) for key in "abcd")
+    pages = [store.search(NOTES, query="tea", limit=1, offset=offset) for offset in range(5)]
+    assert [item.key for page in pages for item in page] == list("cdab")
+
+
+def test_an_order_passes_over_what_it_cannot_compare():
+    store = RaftdStore(MemoryClient())
+    store.batch(PutOp(NOTES, str(day), {"day": day}) for day in [None, 7, "2026-01-01", "2026-03-01"])
+    assert [item.key for item in store.search(NOTES, filter={"day": {"$gt": "2026-02-01"}})] == ["2026-03-01"]
+
+
+def test_mistakes_are_named():
+    store = RaftdStore(client := MemoryClient(), index=INDEX)
+    store.put(NOTES, "a", {"text": "tea"})
+    with pytest.raises(ValueError, match="no operator"):
+        store.search(NOTES, filter={"text": {"$like": "t"}})
+    with pytest.raises(ValueError, match="shorter namespace or key"):
+        store.put(NOTES, "x" * 1024, {})
+    with pytest.raises(ValueError, match="correct its dims"):
+        RaftdStore(client, index=INDEX | {"dims": 3}).put(NOTES, "b", {"text": "tea"})
+    with pytest.raises(ValueError, match="put it again"):
+        RaftdStore(client, index={"dims": 1, "embed": lambda texts: [[1.0]]}).search(NOTES, query="tea")
