@@ -1,18 +1,5 @@
-public import Raft
+import Raft
 import StateMachine
-
-/// The release of a node, as `GET /raft/status` tells it.
-public struct ToldRelease: Sendable {
-    /// Such as `0.4.0`.
-    public let version: String
-    /// The contents of the log that its `FORMAT` permits; `nil` before release 0.4.
-    public let logContents: FormatFile.LogContents?
-
-    public init(version: String, logContents: FormatFile.LogContents?) {
-        self.version = version
-        self.logContents = logContents
-    }
-}
 
 /// The end of an upgrade. What a release from 0.4 on adds to the log enters it only behind an entry that says so (`Operation.upgrade`), and a leader appends
 /// that when it knows that every member's `FORMAT` refuses older programs.
