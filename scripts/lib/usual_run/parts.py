@@ -44,6 +44,7 @@ PARTS = [
     Part("langgraph", Lane.BUSY, "prove/langgraph"),
     Part("mcp-sdk", Lane.BUSY, "prove/mcp-sdk"),
     Part("fleet", Lane.BUSY, "prove/fleet"),
+    Part("langgraph-fleet", Lane.BUSY, "prove/langgraph-fleet --seconds 15"),
     Part("torture", Lane.BUSY, "prove/processes long/test_torture.py"),
     Part("mutants", Lane.BACKGROUND, "prove/processes long/test_mutants.py"),
 ]
