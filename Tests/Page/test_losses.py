@@ -22,8 +22,7 @@ def test_keys_can_be_read_while_nobody_leads(world: World) -> None:
     survivor, *others = world.cluster.nodes
     page = world.open("keys", survivor)
     expect(page.locator("h1")).to_contain_text("Healthy.")
-    for node in others:
-        node.kill()
+    world.kill(*others)
     expect(page.locator("h1")).to_contain_text("hears no leader", timeout=TOLD_MILLISECONDS)
     expect(page.locator("main")).to_contain_text(f"Nobody leads. This is what {survivor.node_id} has")
     page.get_by_role("link", name="config/").click()
@@ -35,20 +34,19 @@ def test_node_itself_is_lost(world: World) -> None:
     node = world.cluster.nodes[0]
     page = world.open(node=node)
     expect(page.locator("h1")).to_contain_text("Healthy.")
-    node.kill()
+    world.kill(node)
     expect(page.locator("h1")).to_contain_text(f"{node.node_id} does not answer", timeout=TOLD_MILLISECONDS)
     expect(page.get_by_role("link", name="node2").first).to_have_attribute("href", f"{world.cluster.nodes[1].url}/ui")
-    world.restart([node])
+    world.cluster.start([node])
     expect(page.locator("h1")).to_contain_text("Healthy.", timeout=10 * TOLD_MILLISECONDS)
 
 
 def test_leader_comes_back(world: World) -> None:
     """What is shown becomes the latest by itself."""
     survivor, *others = world.cluster.nodes
-    for node in others:
-        node.kill()
+    world.kill(*others)
     time.sleep(1)
     page = world.open("keys", survivor)
     expect(page.locator(".note")).to_contain_text("Nobody leads")
-    world.restart(others)
+    world.cluster.start(others)
     expect(page.locator(".note")).to_be_hidden(timeout=10 * TOLD_MILLISECONDS)

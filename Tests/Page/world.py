@@ -27,8 +27,8 @@ class World:
     browser: Browser
     complaints: list[str] = field(default_factory=list)
     """What no page may do: errors, dialogs, and requests to elsewhere."""
-    is_recovering: bool = False
-    """True once a test has started nodes again. They answer 503 until they have read their logs and agreed."""
+    expects_refusals: bool = False
+    """True after `kill`: 503 is the right answer without a majority, and of a node that reads its log."""
 
     def open(self, view: str = "cluster", node: Node | None = None, **options: object) -> Page:
         """The page of a node in a window of its own."""
@@ -42,13 +42,14 @@ class World:
         page.goto(f"{node.url}/ui#{view}")
         return page
 
-    def restart(self, nodes: list[Node]) -> None:
-        self.is_recovering = True
-        self.cluster.start(nodes)
+    def kill(self, *nodes: Node) -> None:
+        self.expects_refusals = True
+        for node in nodes:
+            node.kill()
 
     def _judge(self, complaint: str) -> None:
         # The browser itself reports each request that a lost node does not answer.
-        if "net::ERR_" not in complaint and not (self.is_recovering and "status of 503" in complaint):
+        if "net::ERR_" not in complaint and not (self.expects_refusals and "status of 503" in complaint):
             self.complaints.append(complaint)
 
     def _judge_address(self, address: str, node: Node) -> None:
