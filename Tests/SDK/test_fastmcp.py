@@ -1,14 +1,11 @@
 """Another client."""
 
 import json
-import re
 import tempfile
-from pathlib import Path
 
 import fastmcp
 from clients import TOOLS, World, fresh
-
-GUIDE = Path(__file__).resolve().parents[2] / "docs" / "MCP.md"
+from testbed import manual
 
 
 async def test_fastmcp_speaks_with_it_too(world: World) -> None:
@@ -24,7 +21,7 @@ async def test_fastmcp_speaks_with_it_too(world: World) -> None:
 
 
 async def test_the_configurations_of_the_guide_work(world: World) -> None:
-    over_http, over_stdio = re.findall(r"```json\n(.*?)```", GUIDE.read_text(), re.DOTALL)
+    over_http, over_stdio = manual.blocks("docs/MCP.md", "json")
     with tempfile.TemporaryDirectory(prefix="raftd-guide-") as folder:
         for text in [
             over_http.replace("8001", str(world.http[2])),

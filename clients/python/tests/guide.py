@@ -9,13 +9,14 @@ from contextlib import redirect_stdout
 from pathlib import Path
 
 from raftd import Client
+from testbed import manual
 
 CLIENT = Path(__file__).resolve().parents[1]
 REPOSITORY = CLIENT.parents[1]
 
 
 def programs(document: Path) -> list[str]:
-    return re.findall(r"```python\n(.*?)```", document.read_text(), re.DOTALL)
+    return manual.blocks(document, "python")
 
 
 def pointed_at(urls: list[str], program: str) -> str:

@@ -2,6 +2,7 @@
 
 import re
 import shlex
+from pathlib import Path
 
 from .programs import REPOSITORY
 
@@ -9,7 +10,7 @@ PRELUDE = 'set -ex; printed=$(mktemp); curl() { command curl --fail "$@"; }'
 """The shell shows each command, and ends at the first failure or HTTP error."""
 
 
-def blocks(page: str, language: str = "sh") -> list[str]:
+def blocks(page: str | Path, language: str = "sh") -> list[str]:
     """The page's fenced blocks of that language, in order."""
     return re.findall(rf"(?ms)^```{language}\n(.*?)^```", (REPOSITORY / page).read_text())
 
