@@ -13,12 +13,14 @@ public enum Administration {
     }
 
     static func leave(_ request: APIRequest) throws(APIError) -> AdminRequest {
-        try read(request) { (fields) throws(APIError) in .leave(nodeID: try fields.member("node_id")) }
+        try read(request) { (fields) throws(APIError) in
+            .leave(nodeID: try fields.member("node_id"), losesCopies: try fields.flag("lose_copies"))
+        }
     }
 
     static func replace(_ request: APIRequest) throws(APIError) -> AdminRequest {
         try read(request) { (fields) throws(APIError) in
-            .replace(nodeID: try fields.member("node_id"), instance: .none)
+            .replace(nodeID: try fields.member("node_id"), instance: .none, losesCopies: try fields.flag("lose_copies"))
         }
     }
 

@@ -3,7 +3,7 @@ import HTTP
 import Replica
 import StateMachine
 
-/// `/v1/heaps`: the tags of heap snapshots.
+/// `/v1/heaps`: the tags of heaps, and lists of them.
 enum Heaps {
     /// The most tags that a query may name.
     static let maxQueryTags = 32
@@ -33,10 +33,10 @@ enum Heaps {
                 throw .badRequest("invalid_query", "a query names at most \(maxQueryTags) tags")
             }
         }
-        let query = HeapQuery.heaps(
-            with: tags, prefix: request.parameters.first("prefix") ?? [],
-            startAfter: request.parameters.first("start_after"), limit: try request.limit(),
-            maxBytes: PageLimit.maxBytes)
+        let list = try request.flag("contents") == true ? HeapQuery.withContents : HeapQuery.heaps
+        let query = list(
+            tags, request.parameters.first("prefix") ?? [], request.parameters.first("start_after"),
+            try request.limit(), PageLimit.maxBytes)
         return APICall(.read(.heap(query), try request.consistency())) { answer in
             guard case .heap(.heaps(let heaps, let next)) = answer else { return answer.refusal }
             return .object(reserving: heaps.count * 128 + 64) { json in

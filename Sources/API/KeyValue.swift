@@ -23,13 +23,7 @@ enum KeyValue {
     static func put(_ request: APIRequest) throws(APIError) -> APICall {
         let (key, value) = (try key(request), request.http.body)
         try request.checkSize(value.count, of: "the value")
-        var condition = try ifMatch(request)
-        if let tags = try EntityTags(request.http.headers.all("if-none-match"), header: "If-None-Match") {
-            guard case .any = tags, case .none = condition else {
-                throw .badRequest("invalid_precondition", "PUT takes either If-Match or `If-None-Match: *`")
-            }
-            condition = .absent
-        }
+        let condition = try request.putCondition()
         let retryKey = try request.idempotencyKey(path: path + key)
         let operation = try request.expiring(.put(key: key, value: value, condition: condition))
         return APICall(.write(operation, key: retryKey), written)
@@ -37,11 +31,9 @@ enum KeyValue {
 
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
         let key = try key(request)
-        guard !request.http.headers.contains("if-none-match") else {
-            throw .badRequest("invalid_precondition", "DELETE takes If-Match only")
-        }
+        let condition = try request.deleteCondition()
         let retryKey = try request.idempotencyKey(path: path + key)
-        return APICall(.write(.delete(key: key, condition: try ifMatch(request)), key: retryKey), written)
+        return APICall(.write(.delete(key: key, condition: condition), key: retryKey), written)
     }
 
     static func deleteAll(_ request: APIRequest) throws(APIError) -> APICall {
@@ -92,14 +84,6 @@ enum KeyValue {
         }
         try APIError.unlessRead("invalid_key") { try Key.validate(key) }
         return key
-    }
-
-    private static func ifMatch(_ request: APIRequest) throws(APIError) -> Condition {
-        switch try EntityTags(request.http.headers.all("if-match"), header: "If-Match") {
-        case .none: return .none
-        case .any: return .exists
-        case .list(let tags): return .matchesAny(revisions: tags.filter { !$0.isWeak }.compactMap(\.revision))
-        }
     }
 
     // MARK: Responses

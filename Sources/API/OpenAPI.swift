@@ -44,12 +44,15 @@ struct OpenAPIHeader {
     static let endLease = OpenAPIHeader(
         "End-Lease", lease, "A lease as NAME;TOKEN, which ends with the write: nothing is done if it has ended before.")
     static let ifMatch = OpenAPIHeader(
-        "If-Match", tag, "The ETag that the key must have, else nothing is done; `*` for any.")
+        "If-Match", tag, "The ETag that it must have, else nothing is done; `*` for any.")
     static let ifAbsent = OpenAPIHeader(
-        "If-None-Match", ["const": "*"], "Only if the key does not exist. Not with If-Match.")
+        "If-None-Match", ["const": "*"], "Only if it does not exist. Not with If-Match.")
     static let ifChanged = OpenAPIHeader(
         "If-None-Match", tag,
-        "The ETag that the client knows: if the key still has it, the answer is 304 without a value.")
+        "The ETag that the client knows: if it is still the same, the answer is 304 without a value.")
+
+    static let range = OpenAPIHeader(
+        "Range", ["type": "string"], "One range, such as `bytes=0-1023`; anything else is ignored.")
 
     private static let lease: JSONValue = ["type": "string", "pattern": "^[!#-:<-~]+;[0-9]{1,19}$"]
     private static let tag: JSONValue = ["type": "string", "pattern": #"^("[0-9]{1,19}"|\*)$"#]
@@ -61,6 +64,8 @@ enum OpenAPIContent: Sendable, ExpressibleByStringLiteral {
     case schema(String)
     /// Any bytes.
     case bytes
+    /// Bytes of the media type that their writer gave, whole or a range.
+    case contents
     /// Server-sent events.
     case events
 
@@ -70,6 +75,7 @@ enum OpenAPIContent: Sendable, ExpressibleByStringLiteral {
         switch self {
         case .schema(let name): ["application/json": ["schema": OpenAPISchemas.reference(name)]]
         case .bytes: ["application/octet-stream": [:]]
+        case .contents: ["*/*": [:]]
         case .events: ["text/event-stream": ["schema": OpenAPISchemas.reference("Event")]]
         }
     }
@@ -84,7 +90,7 @@ enum OpenAPI {
         "info": [
             "title": "raftd", "version": .string(Version.current),
             "description":
-                "Keys, session logs, tags of heap snapshots and leases, replicated. Any node takes any request.",
+                "Keys, session logs, heaps with their tags, and leases, replicated. Any node takes any request.",
             "license": ["name": "Apache 2.0", "identifier": "Apache-2.0"],
         ],
         "paths": .object(paths), "components": ["schemas": OpenAPISchemas.all, "responses": OpenAPIResponses.all],
@@ -122,8 +128,12 @@ enum OpenAPI {
         var responses = JSONObject()
         responses[operation.status] = success("Done.", operation)
         if operation.created { responses["201"] = success("Done: it is new.", operation) }
+        if case .contents = operation.answer {
+            responses["206"] = success("The range.", operation)
+            responses["416"] = OpenAPIResponses.json("The heap has no byte in that range.", "Error")
+        }
         if operation.isTagged, operation.body == nil {
-            responses["304"] = ["description": "The key still has the ETag of If-None-Match."]
+            responses["304"] = ["description": "It still has the ETag of If-None-Match."]
         }
         responses["412"] = OpenAPIResponses.json(
             "Nothing was changed: the condition does not hold, or the lease has ended.", operation.condition ?? "Error")
@@ -140,7 +150,7 @@ enum OpenAPI {
         var response = JSONObject()
         response["description"] = .string(description)
         if operation.isTagged {
-            let description = "The revision of the key's last change, quoted."
+            let description = "The revision of the last change, quoted."
             response["headers"] = ["ETag": ["description": .string(description), "schema": ["type": "string"]]]
         }
         response["content"] = operation.answer.document

@@ -30,7 +30,9 @@ enum OpenAPISchemas {
                     "version": nullable("string"), "started": nullable("string"), "last_applied": nullable("integer"),
                     "sync_p99": nullable("number"), "request_p99": nullable("number"), "requests": nullable("integer"),
                     "disk_free": nullable("integer"), "state_size": nullable("integer"),
-                    "state_limit": nullable("integer"),
+                    "state_limit": nullable("integer"), "contents_size": nullable("integer"),
+                    "contents_limit": nullable("integer"), "contents_missing": nullable("integer"),
+                    "contents_garbage": nullable("integer"),
                 ])),
             "events": list(
                 object(["time": time, "node_id": text, "level": status(["info", "warning", "error"]), "message": text])),
@@ -125,7 +127,7 @@ enum OpenAPISchemas {
                 "event": [
                     "enum": [
                         "put", "delete", "session_append", "session_fork", "session_trim", "session_delete",
-                        "heap_tags",
+                        "heap_tags", "heap_write", "heap_delete",
                         "progress", "error",
                     ]
                 ],
@@ -135,8 +137,20 @@ enum OpenAPISchemas {
         "Tags": tags(text),
         "TagChanges": tags(nullable("string")),
         "Tagged": object(["tags": reference("Tags")]),
+        "Stored": object(["revision": count, "size": count, "digest": nullable("string")]),
+        "Compose": object([
+            "parts": [
+                "type": "array", "items": reference("Name"), "minItems": 1,
+                "maxItems": .integer(Int64(ContentsCommand.maximumParts)),
+            ]
+        ]),
         "Heaps": object([
-            "results": list(object(["heap": text, "tags": reference("Tags")])), "next": nullable("string"),
+            "results": list(
+                object(
+                    [
+                        "heap": text, "size": count, "digest": nullable("string"), "type": text, "revision": count,
+                        "tags": reference("Tags"),
+                    ], required: ["heap", "tags"])), "next": nullable("string"),
         ]),
     ]
 

@@ -50,7 +50,8 @@ public struct OriginValidator: Sendable {
     private static let shared = [
         HTTPHeader("Vary", "Origin"),
         HTTPHeader(
-            "Access-Control-Expose-Headers", "Allow, Content-Disposition, Date, ETag, Mcp-Session-Id, Retry-After"),
+            "Access-Control-Expose-Headers",
+            "Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Repr-Digest, Retry-After"),
     ]
 
     /// - Parameter methods: the methods of the path, in the format of the `Allow` header.
@@ -62,8 +63,8 @@ public struct OriginValidator: Sendable {
                 HTTPHeader(
                     "Access-Control-Allow-Headers",
                     """
-                    Accept, Authorization, Content-Type, End-Lease, Idempotency-Key, If-Lease, If-Match, If-None-Match, Last-Event-ID, \
-                    Mcp-Method, Mcp-Name, MCP-Protocol-Version, Mcp-Session-Id, X-MCP-Session-Id
+                    Accept, Authorization, Content-Type, End-Lease, Idempotency-Key, If-Lease, If-Match, If-None-Match, If-Range, Last-Event-ID, \
+                    Mcp-Method, Mcp-Name, MCP-Protocol-Version, Mcp-Session-Id, Range, Repr-Digest, X-MCP-Session-Id
                     """),
                 // The longest time that Chromium caches it, in seconds.
                 HTTPHeader("Access-Control-Max-Age", "7200"),

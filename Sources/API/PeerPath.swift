@@ -9,6 +9,7 @@ public enum PeerPath: String, CaseIterable, Sendable {
     case propose = "/raft/propose"
     case installSnapshot = "/raft/install-snapshot"
     case hello = "/raft/hello"
+    case chunks = "/raft/chunks"
 
     public static let contentType = "application/vnd.raftd.peer"
 
@@ -21,6 +22,7 @@ public enum PeerPath: String, CaseIterable, Sendable {
         case .readIndex, .renewLeases: self = .readIndex
         case .propose, .administer: self = .propose
         case .installSnapshot: self = .installSnapshot
+        case .chunks: self = .chunks
         }
     }
 

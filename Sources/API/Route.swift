@@ -40,6 +40,8 @@ public final class Route: Sendable {
         case value
         /// JSON whose content is limited like a value; see ``Transactions``.
         case document
+        /// The contents of a heap, limited by `--max-heap-size`. Large ones come in parts.
+        case contents
         /// An operator's request.
         case administration
         /// A message between nodes.
@@ -61,6 +63,8 @@ public final class Route: Sendable {
     /// The handlers in `Node`.
     public enum Handler: Sendable, Equatable {
         case watch, backup, metrics
+        /// The contents of a heap.
+        case upload, download
         /// See ``OperatorPage``.
         case page
         /// The health of the cluster, for which all members are asked.
@@ -109,7 +113,7 @@ public final class Route: Sendable {
     /// True if the response may be a stream.
     public var mayStream: Bool {
         guard case .handler(let handler) = action else { return false }
-        return handler == .watch || handler == .backup || handler == .mcp || handler == .sse
+        return handler == .watch || handler == .backup || handler == .download || handler == .mcp || handler == .sse
     }
 }
 
@@ -240,6 +244,7 @@ public struct QueryParameter: Sendable {
             "description": "Shows one level of the tree that this character makes of the keys, without their values.",
         ])
     static let values = QueryParameter(name: "values", schema: ["type": "boolean"])
+    static let contents = QueryParameter(name: "contents", schema: ["type": "boolean", "default": false])
     static let detail = QueryParameter(name: "detail", schema: ["type": "boolean", "default": false])
     static let tag = QueryParameter(
         name: "tag",

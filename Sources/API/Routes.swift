@@ -1,5 +1,4 @@
-public import HTTP
-import Raft
+import HTTP
 
 /// The HTTP API of a node, one route per row. The first matching row handles a request.
 ///
@@ -91,10 +90,33 @@ extension Routes {
                 id: "forkSession", summary: "Copies a session log to a new name, wholly or through one entry.",
                 body: "Fork", answer: "Forked")),
 
-        // Tags of heap snapshots
+        // Contents of heaps
+        Route(
+            read, "/v1/heaps/{name}", .permitted, .handler(.download), parameters: [.consistency],
+            OpenAPIOperation(
+                id: "getHeap", summary: "The contents of a heap, or a range of them.", answer: .contents,
+                headers: [.range, .ifMatch, .ifChanged], isTagged: true)),
+        Route(
+            [.put], "/v1/heaps/{name}", .permitted, .handler(.upload), body: .contents,
+            OpenAPIOperation(
+                id: "putHeap", summary: "Gives a heap these contents, once a majority has them on disk.", body: .bytes,
+                answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], isTagged: true)),
+        Route(
+            [.delete], "/v1/heaps/{name}", .permitted, .ask(ContentsWrites.delete),
+            OpenAPIOperation(
+                id: "deleteHeap", summary: "Deletes the contents and the tags of a heap.", answer: "Deleted",
+                headers: [.ifMatch])),
+        Route(
+            [.post], "/v1/heaps/{name}/compose", .permitted, .ask(ContentsWrites.compose),
+            OpenAPIOperation(
+                id: "composeHeap", summary: "Copies or joins the contents of heaps without moving a byte.",
+                body: "Compose", answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], isTagged: true)),
+        Route(read, "/v1/chunks/{name}", .administrator, .ask(ChunkReads.get)),
+
+        // Tags of heaps
         Route(
             read, "/v1/heaps", .permitted, .ask(Heaps.query),
-            parameters: [.tag, .prefix, .startAfter, .limit, .consistency],
+            parameters: [.tag, .contents, .prefix, .startAfter, .limit, .consistency],
             OpenAPIOperation(
                 id: "queryHeaps",
                 summary: "The heaps that have all of these tags. A page may be short, or empty, before the end.",
@@ -185,176 +207,4 @@ extension Routes {
         Route(read, "/readyz", .everybody, .tell(Health.ready), on: .both, parameters: nil),
         Route(read, "/metrics", .metrics, .handler(.metrics), on: .both, parameters: nil),
     ]
-}
-
-/// The routes of one port.
-public struct Routes: Sendable {
-    /// The size limit of an operator's request, in bytes.
-    private static let administrationBytes = 16 << 10
-
-    private let routes: [Route]
-    private let origins: OriginValidator
-    /// False on the cluster port: no page administers a cluster.
-    private let isOpenToPages: Bool
-    /// `--max-value-size`, in bytes.
-    private let maxValueSize: Int
-
-    public init(of port: Route.Ports, origins: OriginValidator, maxValueSize: Int) {
-        routes = Routes.all.filter { $0.ports.contains(port) }
-        isOpenToPages = port == .client
-        self.origins = origins
-        self.maxValueSize = maxValueSize
-    }
-
-    /// The policy for a request whose head has arrived: its route, body limit and response headers.
-    public func policy(for request: HTTPRequest) -> RequestPolicy {
-        var policy = RequestPolicy(bodyBytes: 0)
-        if isOpenToPages { policy.responseHeaders = origins.sharingHeaders(for: request) }
-        // Without a route for the method, another one of the path applies; `admit` then answers 405.
-        guard
-            let place = routes.firstIndex(where: { $0.takes(request.method) && $0.path.matches(request) })
-                ?? routes.firstIndex(where: { $0.path.matches(request) })
-        else {
-            policy.bodyRefusal = notFound(request).parseError
-            return policy
-        }
-        let route = routes[place]
-        policy.route = place
-        if !route.takes(request.method) {
-            // It gets its 405 all the same.
-            policy.bodyBytes = Routes.administrationBytes
-        } else {
-            // Some clients send a body with a GET, which means nothing (RFC 9110, section 9.3.1).
-            policy.bodyBytes = request.method.isSafe ? Routes.administrationBytes : bytes(of: route.body)
-        }
-        policy.mayStream = route.mayStream
-        if request.method.isSafe, !route.mayStream {
-            policy.responseHeaders =
-                policy.responseHeaders.isEmpty ? Routes.fresh : policy.responseHeaders + Routes.fresh
-        }
-        return policy
-    }
-
-    /// Caches must revalidate before they use a stored response (RFC 9111, section 5.2.2.4).
-    private static let fresh = [HTTPHeader("Cache-Control", "no-cache")]
-
-    private func bytes(of body: Route.Body) -> Int {
-        switch body {
-        case .value: maxValueSize
-        case .document: Transactions.maxBodySize(maxValueSize: maxValueSize)
-        case .administration: Routes.administrationBytes
-        case .frame: PeerCodec.maximumFrameSize
-        }
-    }
-
-    /// True if errors of a route are sent as JSON-RPC errors.
-    /// - Parameter route: its number; see ``policy(for:)``.
-    public func speaksJSONRPC(_ route: Int?) -> Bool { route.map { routes[$0].speaksJSONRPC } ?? false }
-
-    /// The callers whom a route serves. An unknown path is as closed as any.
-    /// - Parameter route: its number; see ``policy(for:)``.
-    public func access(_ route: Int?) -> Route.Access { route.map { routes[$0].access } ?? .permitted }
-
-    /// True for a request that is answered without a leader: for the health of the cluster, and, as long as that has no tokens, for stale data.
-    public func needsNoLeader(_ request: HTTPRequest, isClosed: Bool) -> Bool {
-        guard let route = request.route.map({ routes[$0] }) else { return true }
-        switch route.action {
-        case .tell, .handler(.cluster), .handler(.metrics), .handler(.page): return true
-        case .ask:
-            let consistency = QueryParameters(request.query)?.first("consistency")
-            return !isClosed && request.method.isSafe && consistency == Array("stale".utf8)
-        case .administer, .handler: return false
-        }
-    }
-
-    /// Finds the route of a request and checks its parameters.
-    /// - Parameters:
-    ///   - caller: its sender, whom the route serves.
-    ///   - clock: tells the Unix time in milliseconds.
-    /// - Throws: 404, 405, or 400 for an unknown query parameter.
-    public func admit(
-        _ request: HTTPRequest, by caller: Caller, clock: @escaping () -> UInt64
-    ) throws(APIError) -> (Route, APIRequest) {
-        guard let route = request.route.map({ routes[$0] }) else { throw notFound(request) }
-        guard route.takes(request.method) else { throw .methodNotAllowed(methods(of: request)) }
-        let admitted = APIRequest(
-            http: request, parameters: try parameters(of: request, route),
-            chosenPart: route.path.chosenPart(of: request), maxValueSize: maxValueSize, caller: caller, clock: clock)
-        return (route, admitted)
-    }
-
-    /// Refuses unknown parameters: ignoring a misspelt one would change the meaning of the request.
-    /// - Throws: 400, also for invalid percent-encoding.
-    private func parameters(of request: HTTPRequest, _ route: Route) throws(APIError) -> QueryParameters {
-        let known = route.parameters ?? []
-        guard let given = QueryParameters(route.parameters == nil ? nil : request.query) else {
-            throw .badRequest("invalid_query", "the query is not well percent-encoded")
-        }
-        for parameter in given.parameters {
-            let name = String(decoding: parameter.name, as: UTF8.self)
-            // Clients add such ones, to pass by caches.
-            if name.hasPrefix("_") { continue }
-            guard !known.contains(where: { $0.name == name }), !(route.path.part == .segment && name == "name") else {
-                continue
-            }
-            let names = known.map(\.name).joined(separator: ", ")
-            throw .badRequest(
-                "invalid_query",
-                "there is no query parameter `\(name)` here; \(names.isEmpty ? "this request takes none" : "there are \(names)")"
-            )
-        }
-        return given
-    }
-
-    /// - Throws: 403 or 421 for a web page that is not allowed.
-    public func checkOrigin(of request: HTTPRequest) throws(APIError) { try origins.check(request) }
-
-    // MARK: What has no route
-
-    private static let noMetadata = APIError(
-        .notFound, "not_found", "there is no authorization server: send a token in `Authorization: Bearer`"
-    ).response
-
-    public func notFound(_ request: HTTPRequest) -> APIError {
-        let hint = routes.contains { $0.path.hasSlashInName(request) } ? "; a / in a name is written %2F" : ""
-        return APIError(
-            .notFound, "not_found", "there is nothing at this path\(hint); see \(paths.joined(separator: ", "))")
-    }
-
-    /// The methods of the request's path, in the format of the `Allow` header; empty for an unknown path.
-    private func methods(of request: HTTPRequest) -> String {
-        var methods: [HTTPMethod] = []
-        for route in routes where route.path.matches(request) {
-            methods += (route.methods.isEmpty ? [.get, .post, .delete] : route.methods).filter { !methods.contains($0) }
-        }
-        return methods.map(\.name).joined(separator: ", ")
-    }
-
-    /// The first two segments of every path, for error messages.
-    private var paths: [String] {
-        var paths: [String] = []
-        for route in routes {
-            if case .handler(.peer) = route.action { continue }
-            let parts = route.path.text.split(whereSeparator: { "/[]".contains($0) }).prefix(2)
-            let path = "/" + parts.joined(separator: "/")
-            if !paths.contains(path) { paths.append(path) }
-        }
-        return paths
-    }
-
-    /// The response to a CORS preflight request (Fetch standard, "CORS-preflight request").
-    /// - Returns: `nil` for every other request.
-    /// - Throws: 403 or 421 if the origin is not allowed, 404 for an unknown path.
-    public func preflight(_ request: HTTPRequest) throws(APIError) -> HTTPResponse? {
-        guard isOpenToPages, request.method == .options, request.headers.contains("access-control-request-method")
-        else { return nil }
-        try origins.check(request)
-        let methods = methods(of: request)
-        guard !methods.isEmpty else { throw notFound(request) }
-        return OriginValidator.preflight(methods: methods)
-    }
-}
-
-extension Route {
-    fileprivate func takes(_ method: HTTPMethod) -> Bool { methods.isEmpty || methods.contains(method) }
 }

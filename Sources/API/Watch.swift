@@ -118,6 +118,7 @@ public final class Watch: EventSource {
         case .trim: "session_trim"
         case .sessionDeleted: "session_delete"
         case .tags: "heap_tags"
+        case .contents(_, let size): size == nil ? "heap_delete" : "heap_write"
         }
     }
 
@@ -141,6 +142,9 @@ public final class Watch: EventSource {
             json.pair("session", utf8: session)
             json.pair("first_index", first)
         case .sessionDeleted(let session): json.pair("session", utf8: session)
+        case .contents(let heap, let size):
+            json.pair("heap", utf8: heap)
+            if let size { json.pair("size", size) }
         case .tags(let heap, let tags):
             json.pair("heap", utf8: heap)
             if let tags { json.pair("tags", tags) } else { json.pair("changed_again", true) }

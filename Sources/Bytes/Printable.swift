@@ -22,4 +22,18 @@ public enum Printable {
         let value = scalar.value
         return value >= 0x20 && !(0x7F...0x9F ~= value) && value != 0x2028 && value != 0x2029
     }
+
+    /// A size in the largest binary unit of which it has at least one, such as `81.2 GiB`.
+    public static func size(_ count: UInt64) -> String {
+        let units = ["B", "KiB", "MiB", "GiB", "TiB"]
+        var (amount, unit) = (Double(count), 0)
+        while amount >= 1024, unit < units.count - 1 { (amount, unit) = (amount / 1024, unit + 1) }
+        return "\(unit == 0 ? String(count) : decimal(amount)) \(units[unit])"
+    }
+
+    /// One decimal place.
+    public static func decimal(_ value: Double) -> String {
+        let tenths = Int((value * 10).rounded())
+        return "\(tenths / 10).\(tenths % 10)"
+    }
 }

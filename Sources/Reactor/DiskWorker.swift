@@ -14,6 +14,8 @@ public final class DiskWorker {
         case side
         /// Snapshots and other large files.
         case bulk
+        /// Writing, reading and hashing the chunks of heaps.
+        case contents, contentReads, digests
     }
 
     private let loop: EventLoop

@@ -33,6 +33,9 @@ extension Replica {
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             forwards.arrived.append((propose, request.header, token: token, at: now))
         case .installSnapshot(let chunk): handleInstallSnapshot(chunk, header: request.header, token: token, now: now)
+        case .chunks(let question):
+            if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
+            handle(question, header: request.header, token: token, now: now)
         case .administer(let admin):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             handleAdminRequest(admin, header: request.header, token: token, now: now)
@@ -112,6 +115,7 @@ extension Replica {
             receiveSnapshotAnswer(answer, header: response.header, member: member, transfer: transfer, now: now)
         case (.refused, .snapshot(let member, let transfer)):
             snapshotSendFailed(member, transfer: transfer, now: now)
+        case (.chunks(let answer), .chunks(let number)): chunksAnswered(number, answer, now: now)
         case (.administer(let answer), .administer(let id)): receiveAdminAnswer(answer, id: id, now: now)
         case (.propose(let answer), .forward(let batch)):
             receiveForwarded(answer, batch: batch, from: response.header.sender, now: now)
@@ -148,6 +152,7 @@ extension Replica {
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
         case .administer(let id): adminSendFailed(id, now: now)
+        case .chunks(let number): chunksAnswered(number, nil, now: now)
         case .dial(let id): dialFailed(id, failure, now: now)
         }
     }
@@ -177,7 +182,7 @@ extension Replica {
         case .consensus(let number), .append(let number), .snapshot(let number, _):
             member(number).map { address(of: $0) }
         case .hello(let address), .search(let address), .greeting(let address), .namesake(let address): address
-        case .forward, .readIndex, .administer, .dial, .knock: nil
+        case .forward, .readIndex, .administer, .dial, .knock, .chunks: nil
         }
     }
 }

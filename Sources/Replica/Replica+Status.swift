@@ -42,6 +42,7 @@ public struct ReplicaStatus: Sendable {
     /// The size of the state as `--max-state-size` counts it, and the smallest limit of the members, in bytes.
     public var contentBytes = 0
     public var contentLimit = UInt64.max
+    public var heapContents = ContentsStatus()
     /// The contents of the log that this node's `FORMAT` permits.
     public var logContents = FormatFile.LogContents.first
 }
@@ -87,7 +88,7 @@ extension Replica {
             faultTolerance: raft.faultTolerance(now: now), isReady: reason == nil, reason: reason ?? "",
             leaderlessMilliseconds: raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0,
             peers: peerStatuses(configuration, now: now), contentBytes: admission.contentBytes,
-            contentLimit: admission.stateLimit, logContents: storage.logContents)
+            contentLimit: admission.stateLimit, heapContents: contentsStatus, logContents: storage.logContents)
     }
 
     /// The reason why clients should use another node; `nil` if this one is ready.

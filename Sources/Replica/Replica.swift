@@ -22,6 +22,7 @@ public final class Replica {
     var snapshots: Snapshots
     var snapshotTransfers = SnapshotTransfers()
     var receiver = SnapshotReceiver()
+    let contents: Contents
     /// The forming of a cluster, and the joining of an existing one. A node may try both; both are `nil` once it belongs to a cluster.
     var formation: FormationDriver?
     var clusterJoin: ClusterJoin?
@@ -89,6 +90,7 @@ public final class Replica {
         isAddressExplicit = start.formation.isAddressExplicit
         log = start.log
         stateMachine = start.stateMachine
+        contents = Contents(start.chunks)
         snapshots = Snapshots(start.snapshot)
         raft = Raft(
             identity: start.identity, settings: settings.raft, hardState: start.hardState, log: start.engineLog,
@@ -142,6 +144,7 @@ public final class Replica {
         case .diskCompleted(let id): diskCompleted(id, now: now)
         case .diskStalled(let id, let completed, let reason): diskStalled(id, completed, reason: reason, now: now)
         case .logRead(let read, let bytes, let member): finishLogRead(read, bytes: bytes, member: member, now: now)
+        case .chunkJobDone(let id, let result): chunkJobDone(id, result, now: now)
         case .snapshotWritten(let result): snapshotWritten(result, now: now)
         case .snapshotNotWritten(let id, let reason): snapshotNotWritten(id, reason: reason, now: now)
         case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
@@ -175,6 +178,7 @@ public final class Replica {
         driveCorruptionCheck(now: now)
         driveUpgrade(now: now)
         driveLeases(now: now, wallClock: wallClock)
+        driveContents(now: now)
         resetFlowControl()
         proposeForwarded(now: now, wallClock: wallClock)
         reclaimForwards()
@@ -207,7 +211,8 @@ public final class Replica {
             snapshotTransferDeadline)
         let retried = min(
             storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,
-            corruptionCheckDeadline, leaseDeadline, tokenDeadline, upgradeDeadline, flowControl.deadline)
+            corruptionCheckDeadline, leaseDeadline, tokenDeadline, upgradeDeadline, flowControl.deadline,
+            contents.deadline)
         // A step that is due and could not be taken waits for another input.
         return min(ready.deadline, own, max(retried, now.advanced(byMilliseconds: 1)))
     }

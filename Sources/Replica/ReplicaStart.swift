@@ -19,6 +19,7 @@ public struct ReplicaStart: Sendable {
     /// The place where a torn tail is cut, for the log messages.
     public let tornTail: Recovery.TornTail?
     let snapshot: Snapshots.Stored?
+    let chunks: ChunkLedger
     let engineLog: RaftLog
     let configurations: [(index: LogIndex, configuration: Configuration)]
 
@@ -54,13 +55,16 @@ public struct ReplicaStart: Sendable {
         let format = FormatFile(
             nodeID: identity.nodeID, instance: identity.instance, clusterID: cluster, logContents: .newest)
         let closing = isAlone && logContents < .newest ? format.operations() : []
+        let (chunks, chunkRepairs) = try Result { [state = replay.stateMachine] () throws(DiskReadFailure) in
+            try ChunkLedger.recover(from: image, state.contents)
+        }.mapError(RecoveryFailure.disk).get()
         return ReplicaStart(
             identity: identity, formation: formation, hardState: hardState, log: recovery.log,
             stateMachine: replay.stateMachine, commitIndex: commitIndex, recordedCluster: cluster,
             formerCluster: formerCluster, logContents: isAlone ? .newest : logContents,
-            repairs: found.repairs + recovery.repairs + (try MetaFile.repairs(in: image)) + closing,
+            repairs: found.repairs + recovery.repairs + (try MetaFile.repairs(in: image)) + chunkRepairs + closing,
             tornTail: recovery.tornTail,
-            snapshot: found.newest?.stored,
+            snapshot: found.newest?.stored, chunks: chunks,
             engineLog: replay.engineLog, configurations: replay.configurations)
     }
 

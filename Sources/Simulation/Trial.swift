@@ -45,6 +45,10 @@ public struct Trial {
             (settings.replica.maxLagBytes, settings.replica.smallWriteBytes) = (2 << 10, 0)
             settings.replica.maxBacklogBytes = 1 << 10
         }
+        settings.replica.contents.sweepMilliseconds = random.pick([100, 300, 1_000])
+        settings.replica.contents.maxSize = random.pick([20 << 12, .max, .max])
+        (settings.replica.contents.inlineBytes, settings.replica.contents.scrubPauseMilliseconds) = (64, 300)
+        settings.replica.contents.uploadTimeoutMilliseconds = 5_000
     }
 
     /// The faults by time.
@@ -65,19 +69,24 @@ public struct Trial {
     public func run(_ simulation: Simulation) throws(Violation) -> Summary {
         let load = ClientLoad(simulation)
         let leases = LeaseLoad(simulation)
+        let contents = ContentsLoad(simulation)
         let operators = Operator(simulation)
         let injector = FaultInjector(simulation, operators)
         simulation.startAll()
         load.start()
         leases.start()
+        contents.start()
         injector.schedule(plan)
         if faults.kinds != [] { operators.schedule() }
         simulation.run(forMilliseconds: faults.milliseconds)
         injector.stop()
         load.stop()
         leases.stop()
+        contents.stop()
         if let violation = simulation.violation { throw violation }
-        try simulation.converge { load.isIdle && !operators.isWaiting }
+        try simulation.converge { load.isIdle && contents.isIdle && !operators.isWaiting }
+        try simulation.awaitEqualContents()
+        withExtendedLifetime(contents) {}
         try load.checkHistory()
         try leases.check()
         return summary(of: simulation, load, injector)
@@ -86,6 +95,7 @@ public struct Trial {
     private func summary(of simulation: Simulation, _ load: ClientLoad, _ injector: FaultInjector) -> Summary {
         var counters = simulation.counters
         counters.add(.overtaking, simulation.network.overtakings)
+        counters.add(.putNotHeld, simulation.model.contents.refusedPuts)
         counters.add(.diskLogRead, simulation.logReads)
         return Summary(
             crashes: simulation.powerLosses, virtualMilliseconds: simulation.now.nanoseconds / 1_000_000,

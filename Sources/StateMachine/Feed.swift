@@ -12,6 +12,8 @@ public struct FeedEvent: Sendable, Equatable {
         case sessionDeleted([UInt8])
         /// All tags of a heap after the change; `nil` if they were changed again since: a later event has those.
         case tags(heap: [UInt8], [HeapTag]?)
+        /// A heap got contents of this size in bytes; `nil` if they were deleted.
+        case contents(heap: [UInt8], size: UInt64?)
     }
 
     public let position: EventPosition
@@ -26,7 +28,9 @@ public struct FeedEvent: Sendable, Equatable {
     fileprivate var byteCount: Int {
         switch content {
         case .key(let key, .put(let value)): key.count + value.count
-        case .key(let name, .delete), .key(let name, .expire), .sessionDeleted(let name), .trim(let name, _): name.count
+        case .key(let name, .delete), .key(let name, .expire), .sessionDeleted(let name), .trim(let name, _),
+            .contents(let name, _):
+            name.count
         case .entry(let session, _, let entry): session.count + (entry?.entry.byteCount ?? 0)
         case .fork(let session, let origin): session.count + origin.session.count
         case .tags(let heap, let tags): (tags ?? []).reduce(heap.count) { $0 + $1.byteCount }
@@ -121,6 +125,7 @@ extension StateMachine {
         case .tags(let hash):
             let tags = heapTags.tags(of: name)
             return .tags(heap: name, StateHash.heap(name, tags).low == hash ? tags.tags : nil)
+        case .contents(let size): return .contents(heap: name, size: size)
         case .none: return change.kind == .removed ? .sessionDeleted(name) : nil
         }
     }

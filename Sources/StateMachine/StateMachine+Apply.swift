@@ -81,6 +81,8 @@ extension StateMachine {
             let outcome = perform(command.operation, index: index)
             // Who asks again for a lease that another held may get it by then.
             if case .lease(.held) = outcome { return outcome }
+            // The node repeats the entry, with a better promise.
+            if case .contents(.notHeld) = outcome { return outcome }
             // The next holder's request counts.
             if case .leaseLost = outcome, logContents >= .upgrades { return outcome }
             idempotencyTable.record(outcome, for: key, at: now)

@@ -22,6 +22,7 @@ extension StateMachine {
             return .deletedAll(revision: index, count: count, next: next)
         case .session(let command): return perform(command, index: index)
         case .heap(let command): return .heap(heapTags.perform(command, revision: index, history: &history))
+        case .contents(let command): return .contents(perform(command, index: index))
         case .mcpSession(let command):
             return .mcpSession(mcpSessions.perform(command, now: clock.now, index: index))
         case .token(let command): return .token(tokens.perform(command, timestamp: lastTimestamp, index: index))
@@ -60,6 +61,14 @@ extension StateMachine {
         return .session(outcome)
     }
 
+    /// Changes the contents of a heap. Its tags go with them.
+    private mutating func perform(_ command: ContentsCommand, index: LogIndex) -> ContentsOutcome {
+        let outcome = contents.perform(command, revision: index, in: configuration, history: &history)
+        guard case .delete(let heap, _) = command, case .deleted = outcome else { return outcome }
+        let cleared = heapTags.perform(HeapCommand(heap, .clear), revision: index, history: &history)
+        return cleared == .cleared(revision: index, deleted: true) ? .deleted(revision: index, existed: true) : outcome
+    }
+
     /// Changes the leases, and deletes the keys that end with them.
     private mutating func perform(_ command: LeaseCommand) -> LeaseOutcome {
         var ended: [LeasedKey] = []
@@ -92,6 +101,7 @@ extension StateMachine {
         case .transaction(let transaction): keys.extraOutcomeBytes(of: transaction)
         case .session: Name.maximumCount
         case .heap(let command): heapTags.extraOutcomeBytes(of: command)
+        case .contents: ContentsOutcome.extraByteCount
         case .lease: Name.maximumCount + Lease.maximumValueCount
         case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
         case .deleteAll: Key.maximumCount

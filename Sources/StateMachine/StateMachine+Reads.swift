@@ -67,7 +67,10 @@ extension StateMachine {
     public var taggedHeapCount: Int { heapTags.count }
 
     /// The answer to a question about heaps.
-    public func answer(_ query: HeapQuery) -> HeapAnswer { heapTags.answer(query) }
+    public func answer(_ query: HeapQuery) -> HeapAnswer { query.answer(heapTags, contents) }
+
+    /// Tags and contents of a heap, which may have neither.
+    public func heap(_ name: [UInt8]) -> HeapAnswer.Heap { HeapAnswer.Heap(name, heapTags, contents) }
 
     // MARK: Leases
 

@@ -44,6 +44,7 @@ public struct StateMachine: Sendable {
     var history: ChangeHistory
     var sessionLogs = SessionLogs()
     var heapTags = HeapTags()
+    public internal(set) var contents = HeapContents()
     var mcpSessions: MCPSessions
     var tokens = AccessTokens()
     var leases = Leases()
@@ -88,6 +89,7 @@ extension StateMachine {
         case tokens = 13
         case leases = 14
         case logContents = 15
+        case heapContents = 16
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -106,6 +108,7 @@ extension StateMachine {
         case .tokens: tokens.bytes
         case .leases: leases.bytes
         case .logContents: 0
+        case .heapContents: contents.bytes
         }
     }
 
@@ -125,6 +128,7 @@ extension StateMachine {
         case .tokens: tokens.hash
         case .leases: leases.hash
         case .logContents: logContents.hash
+        case .heapContents: contents.hash
         }
     }
 
@@ -141,7 +145,7 @@ extension StateMachine {
         case .heapTags: [heapTags.count]
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
-        case .tokens, .leases, .logContents: []
+        case .tokens, .leases, .logContents, .heapContents: []
         }
     }
 
@@ -162,6 +166,7 @@ extension StateMachine {
         case .mcpSessions: return mcpSessions.encode(from: &cursor, into: &writer)
         case .tokens: return tokens.encode(from: &cursor, into: &writer)
         case .leases: return leases.encode(from: &cursor, into: &writer)
+        case .heapContents: return contents.encode(from: &cursor, into: &writer)
         case .logContents:
             logContents.encode(into: &writer)
             return true
@@ -176,7 +181,7 @@ extension StateMachine {
 
     /// The part of it that `--max-state-size` limits: the data of clients. The others have limits of their own.
     @inline(__always)
-    public var contentBytes: Int { keys.bytes + sessionLogs.bytes + heapTags.bytes + leases.bytes }
+    public var contentBytes: Int { keys.bytes + sessionLogs.bytes + heapTags.bytes + contents.bytes + leases.bytes }
 
     /// The numbers of items of all parts, in their order.
     var itemCounts: [Int] { Part.allCases.flatMap(itemCounts) }

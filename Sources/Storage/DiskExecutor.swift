@@ -28,7 +28,8 @@ public final class DiskExecutor: Sendable {
 
     /// Performs all operations, or stops at the first that fails; what came before it is done.
     /// Adjacent writes that continue each other leave in one call.
-    public func perform(_ operations: [DiskOperation]) -> DiskOutcome {
+    /// - Parameter stallsAtAnyError: true if only a failed sync is a failure.
+    public func perform(_ operations: [DiskOperation], stallsAtAnyError: Bool = false) -> DiskOutcome {
         state.withLock { state in
             if let failure = state.failedSync { return .failed(failure) }
             var job = DiskJobExecution(files: state.files)
@@ -40,7 +41,8 @@ public final class DiskExecutor: Sendable {
                 state.failedSync = failure
                 return .failed(failure)
             }
-            return failure.isOutOfSpace ? .stalled(failure, completed: job.completed) : .failed(failure)
+            return failure.isOutOfSpace || stallsAtAnyError
+                ? .stalled(failure, completed: job.completed) : .failed(failure)
         }
     }
 }

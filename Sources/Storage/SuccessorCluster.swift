@@ -28,10 +28,15 @@ public struct SuccessorCluster {
 
     /// Writes the node's directory, durably, in place of one that an earlier attempt left there. Use a temporary name: no node may start on
     /// the directory before this has returned.
+    /// - Parameter fill: puts the chunks of heaps into its `contents/`.
     /// - Throws: if it cannot be written whole; then nothing is left of it.
-    public func write(into directory: String) throws(DiskFailure) {
+    public func write(into directory: String, fill: (ChunkFolder) throws(DiskFailure) -> Void = { _ in })
+        throws(DiskFailure)
+    {
         if try PrivateFolder.exists(directory) { try PrivateFolder.remove(directory) }
         do throws(DiskFailure) {
+            try PrivateFolder.makeAll("\(directory)/\(ChunkFile.directory)")
+            try fill(ChunkFolder("\(directory)/\(ChunkFile.directory)"))
             try DirectoryRewrite.write(state, identity: identity, term: position.term, into: directory)
             try PrivateFolder.giveToOwnerOfParent(directory)
         } catch {

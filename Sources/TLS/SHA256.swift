@@ -25,6 +25,26 @@ public enum SHA256 {
         }
     }
 
+    /// Makes the digest of bytes that come piece by piece. Unchecked: one thread at a time uses it.
+    public final class Hasher: @unchecked Sendable {
+        private let context = EVP_MD_CTX_new()
+
+        public init() { check(EVP_DigestInit_ex(context, algorithm, nil)) }
+
+        deinit { EVP_MD_CTX_free(context) }
+
+        public func add(_ bytes: [UInt8]) { check(EVP_DigestUpdate(context, bytes, bytes.count)) }
+
+        /// The digest. Once.
+        public func finish() -> [UInt8] {
+            var digest = [UInt8](repeating: 0, count: length)
+            check(EVP_DigestFinal_ex(context, &digest, nil))
+            return digest
+        }
+
+        private func check(_ status: Int32) { precondition(status == 1, "OpenSSL has no SHA-256") }
+    }
+
     /// Compares byte strings in a time that depends on their lengths alone.
     public static func areEqual(_ a: [UInt8], _ b: [UInt8]) -> Bool {
         a.count == b.count && CRYPTO_memcmp(a, b, a.count) == 0

@@ -29,7 +29,8 @@ struct RaftctlCommand: ParsableCommand {
             CommandGroup(
                 name: "Agents",
                 subcommands: [
-                    SessionsCommand.self, LogCommand.self, ForkCommand.self, HeapsCommand.self, TagCommand.self,
+                    SessionsCommand.self, LogCommand.self, ForkCommand.self, HeapGroupCommand.self, HeapsCommand.self,
+                    TagCommand.self,
                     LeasesCommand.self, ReleaseCommand.self, LockCommand.self,
                 ]),
             CommandGroup(name: "Security", subcommands: [TokensCommand.self, CertificateCommand.self]),

@@ -29,6 +29,10 @@ public struct MemberReport {
         document["disk_free"] = JSONValue(figures.freeBytes)
         document["state_size"] = JSONValue(UInt64(status.contentBytes))
         document["state_limit"] = JSONValue(status.contentLimit)
+        document["contents_size"] = JSONValue(status.heapContents.size)
+        document["contents_limit"] = JSONValue(status.heapContents.limit)
+        document["contents_missing"] = JSONValue(status.heapContents.missing)
+        document["contents_garbage"] = JSONValue(status.heapContents.garbage)
         // The others are for whoever makes the whole of the parts.
         document["term"] = JSONValue(status.term)
         document["leader_id"] = status.leaderID.map { .string($0) } ?? .null
@@ -71,7 +75,7 @@ public struct MemberReport {
     /// The fields that `/v1/cluster` shows of each member.
     static let shown = [
         "client_address", "version", "started", "last_applied", "sync_p99", "request_p99", "requests", "disk_free",
-        "state_size", "state_limit",
+        "state_size", "state_limit", "contents_size", "contents_limit", "contents_missing", "contents_garbage",
     ]
 
     var role: String { document["role"]?.string ?? "?" }

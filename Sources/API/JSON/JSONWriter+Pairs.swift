@@ -1,5 +1,6 @@
 public import Bytes
 import HTTP
+import Raft
 public import StateMachine
 
 extension [UInt8] {
@@ -126,6 +127,14 @@ extension JSONWriter {
         }
     }
 
+    /// Writes what is known of the contents of a heap.
+    public mutating func pairs(of stored: StoredContents) {
+        pair("size", stored.manifest.size)
+        pair("digest", optional: stored.manifest.digest?.description)
+        pair("type", stored.manifest.mediaType)
+        pair("revision", stored.revision)
+    }
+
     // MARK: Lists
 
     /// Writes an array of objects.
@@ -156,10 +165,11 @@ extension JSONWriter {
         list(name, entries) { fields.write($0, to: &$1) }
     }
 
-    /// Heaps, each as an object of its name and its tags.
+    /// Heaps, each as an object of its name, its contents if they were asked for, and its tags.
     public mutating func list(_ name: String, heaps: [HeapAnswer.Heap]) {
         list(name, heaps) { heap, json in
             json.pair("heap", utf8: heap.name)
+            if let stored = heap.contents { json.pairs(of: stored) }
             json.pair("tags", heap.tags)
         }
     }

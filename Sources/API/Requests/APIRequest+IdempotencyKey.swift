@@ -8,9 +8,11 @@ extension APIRequest {
 
     /// The idempotency key of a write; `nil` without the header.
     ///
-    /// - Parameter path: the percent-decoded path, since a retry may encode it differently.
+    /// - Parameters:
+    ///   - path: the percent-decoded path, since a retry may encode it differently.
+    ///   - withBody: false for an upload, whose digest is added at its end.
     /// - Throws: 400 if the header is repeated, or is not 1 to 255 visible ASCII characters, quoted or bare.
-    func idempotencyKey(path: @autoclosure () -> [UInt8]) throws(APIError) -> IdempotencyKey? {
+    func idempotencyKey(path: @autoclosure () -> [UInt8], withBody: Bool = true) throws(APIError) -> IdempotencyKey? {
         guard let line = http.headers.firstBytes("idempotency-key") else { return nil }
         guard http.headers.all("idempotency-key").count == 1, let key = APIRequest.key(in: line) else {
             throw .badRequest(
@@ -27,7 +29,7 @@ extension APIRequest {
                 "Idempotency-Key and path have more than \(IdempotencyKey.maximumScopeCount) bytes together")
         }
         return IdempotencyKey(
-            scope: scope, fingerprint: fingerprint(parameters.parameters, APIRequest.conditions),
+            scope: scope, fingerprint: fingerprint(parameters.parameters, APIRequest.conditions, withBody: withBody),
             formerFingerprints: formerFingerprints)
     }
 
@@ -60,9 +62,10 @@ extension APIRequest {
     }
 
     /// A hash of the body, the query and the conditions. It detects a different request with the same key.
-    private func fingerprint(_ query: [QueryParameters.Parameter], _ headers: [String]) -> UInt64 {
+    private func fingerprint(_ query: [QueryParameters.Parameter], _ headers: [String], withBody: Bool = true) -> UInt64
+    {
         var hash = FNV1a()
-        hash.add(http.body)
+        hash.add(withBody ? http.body : [])
         // A name may stand in the query or in the path, which belongs to the key's scope.
         for parameter in query
         where !parameter.name.elementsEqual("name".utf8) && parameter.name.first != UInt8(ascii: "_") {

@@ -10,18 +10,27 @@ extension APIRequest {
     /// - Throws: 400 if such a header is malformed, or does not belong to a write of what clients keep.
     public func call(_ read: (APIRequest) throws(APIError) -> APICall) throws(APIError) -> APICall {
         let call = try read(self)
+        guard let (claim, ends) = try lease() else { return call }
+        guard case .write(let operation, let key) = call.question, operation.mayBeUnderLease else {
+            throw .badRequest(
+                "invalid_lease", "\(ends ? "End-Lease" : "If-Lease") is for writes of keys, sessions, heaps and leases")
+        }
+        return APICall(.write(.underLease(claim, ends: ends, operation), key: key), wait: call.wait, call.respond)
+    }
+
+    /// The same for an operation alone.
+    func underLease(_ operation: Operation) throws(APIError) -> Operation {
+        try lease().map { .underLease($0.claim, ends: $0.ends, operation) } ?? operation
+    }
+
+    private func lease() throws(APIError) -> (claim: LeaseClaim, ends: Bool)? {
         let (needed, ended) = (http.headers.first("if-lease"), http.headers.first("end-lease"))
-        guard let text = ended ?? needed else { return call }
+        guard let text = ended ?? needed else { return nil }
         guard needed == nil || ended == nil else {
             throw .badRequest("invalid_lease", "a write has either If-Lease or End-Lease, which says the same and more")
         }
         let header = ended == nil ? "If-Lease" : "End-Lease"
-        let claim = try APIError.unlessRead("invalid_lease") { try LeaseClaim(header, text) }
-        guard case .write(let operation, let key) = call.question, operation.mayBeUnderLease else {
-            throw .badRequest("invalid_lease", "\(header) is for writes of keys, sessions, heaps and leases")
-        }
-        let write = Operation.underLease(claim, ends: ended != nil, operation)
-        return APICall(.write(write, key: key), wait: call.wait, call.respond)
+        return (try APIError.unlessRead("invalid_lease") { try LeaseClaim(header, text) }, ended != nil)
     }
 
     /// An operation whose keys expire if the query says so: `ttl=SECONDS`, or `lease=NAME;TOKEN`.

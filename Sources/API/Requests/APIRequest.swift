@@ -11,6 +11,8 @@ public struct APIRequest {
     let chosenPart: ArraySlice<UInt8>?
     /// `--max-value-size`, in bytes.
     let maxValueSize: Int
+    /// `--max-heap-size`, in bytes.
+    let maxHeapSize: UInt64
     public let caller: Caller
     /// Tells the Unix time in milliseconds.
     let clock: () -> UInt64

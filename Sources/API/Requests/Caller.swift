@@ -71,14 +71,19 @@ extension Caller {
             return question
         }
         switch question {
-        case .write(let operation, _):
+        case .write(let operation, _), .contents(.store(_, let operation, _)),
+            .contents(.finish(_, _, let operation, _)):
             try check(operation)
             return question
         case .read(let query, let consistency): return .read(try admit(query), consistency)
+        // A digest is no permission.
+        case .contents: throw forbidden("handle chunks")
         }
     }
 
-    private func check(_ operation: Operation) throws(Forbidden) {
+    /// - Throws: if the caller may not have it carried out.
+    public func check(_ operation: Operation) throws(Forbidden) {
+        guard !rules.isAdministrator else { return }
         switch operation {
         case .put(let key, _, _), .delete(let key, _): try require(.write, .keys, key)
         case .transaction(let transaction):
@@ -100,6 +105,10 @@ extension Caller {
                 if let heap = command.tagging?.heap { try require(.write, .heaps, heap) }
             }
         case .heap(let command): try require(.write, .heaps, command.heap)
+        case .contents(.put(let heap, _, _, _)), .contents(.delete(let heap, _)): try require(.write, .heaps, heap)
+        case .contents(.compose(let heap, let parts, _, _)):
+            try require(.write, .heaps, heap)
+            for part in parts { try require(.read, .heaps, part) }
         case .lease(.grant(let name, _, _, _)): try requireLease(.write, name)
         case .lease(.release(let claim)): try requireLease(.write, claim.name)
         case .underLease(let claim, let ends, let operation):
@@ -114,7 +123,7 @@ extension Caller {
             }
         // A caller finds only its own sessions.
         case .mcpSession: break
-        case .token, .lease(.expire), .announce, .compareHashes, .reportHash, .upgrade:
+        case .token, .lease(.expire), .contents(.sweep), .announce, .compareHashes, .reportHash, .upgrade:
             throw forbidden("administer the cluster")
         }
     }
@@ -144,7 +153,13 @@ extension Caller {
                 .heaps(
                     with: tags, prefix: try narrowed(.heaps, prefix), startAfter: startAfter, limit: limit,
                     maxBytes: maxBytes))
-        case .heap(.tags(let heap)): try require(.read, .heaps, heap)
+        case .heap(.withContents(let tags, let prefix, let startAfter, let limit, let maxBytes)):
+            return .heap(
+                .withContents(
+                    with: tags, prefix: try narrowed(.heaps, prefix), startAfter: startAfter, limit: limit,
+                    maxBytes: maxBytes))
+        case .excerpt(let excerpt): try require(.read, .heaps, excerpt.heap)
+        case .heap(.tags(let heap)), .heap(.heap(let heap)): try require(.read, .heaps, heap)
         case .lease(.get(let name)): try requireLease(.read, name)
         case .lease(.list(let prefix, let startAfter, let limit, let maxBytes)):
             let isOfKeys = prefix.starts(with: Lease.keyPrefix)

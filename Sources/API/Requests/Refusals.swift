@@ -47,14 +47,14 @@ extension APIError {
             case .outcomeUnknown(let reason):
                 APIError(
                     .gatewayTimeout, "outcome_unknown", "the write may or may not have happened: \(reason)")
-            case .unavailable(let reason): .unavailable(reason)
+            case .unavailable(let reason), .chunkMissing(let reason): .unavailable(reason)
             case .overloaded(let reason): .overloaded(reason)
             case .noSpace(let reason): APIError(.insufficientStorage, "no_space", reason)
             case .quotaExceeded(let reason): APIError(.insufficientStorage, "quota_exceeded", reason)
             case .forbidden(let reason): APIError(.forbidden, "forbidden", reason)
             // An answer that does not fit the request, which is a bug in this program.
             case .outcome(.put), .outcome(.delete), .outcome(.deletedAll), .outcome(.transaction), .outcome(.session),
-                .outcome(.heap),
+                .outcome(.heap), .outcome(.contents), .excerpt, .bytes, .done,
                 .outcome(.mcpSession), .outcome(.token), .outcome(.lease), .outcome(.noted), .value, .page, .level,
                 .session, .heap,
                 .lease, .renewed, .revision, .snapshot, .tokens:

@@ -25,7 +25,12 @@ extension ServerConnection {
     /// To be called when the client has closed its sending side. Its requests are still answered.
     public mutating func receiveEnd() {
         guard input == .open else { return }
-        input = .ended
+        if isReadingParts {
+            // discarded: the handler learns of it when the connection closes
+            _ = reject(.badRequest("the request's body ends before its length"))
+        } else {
+            input = .ended
+        }
         emit()
     }
 
@@ -34,6 +39,11 @@ extension ServerConnection {
         let wasInHead = parser.phase == .head
         do throws(HTTPParseError) {
             while input == .open, hasRoom, !isDrained {
+                if parser.isInParts {
+                    guard let part = try parsePart(bytes, from: &offset) else { break }
+                    events.append(part)
+                    continue
+                }
                 guard let event = try parser.next(bytes, from: &offset) else { break }
                 switch event {
                 case .needContinue: owesContinue = true
@@ -61,11 +71,13 @@ extension ServerConnection {
             Slot(
                 isHead: request.method == .head, isHTTP10: request.version == .http10, keepAlive: request.keepAlive,
                 isSafe: request.method.isSafe, mayStream: request.mayStream, headers: request.responseHeaders))
-        if !request.keepAlive { input = .ignored }
+        if !request.keepAlive, !request.comesInParts { input = .ignored }
         return .request(id, request)
     }
 
     mutating func reject(_ error: HTTPParseError) -> Event {
+        // The refusal takes the place of that request's response.
+        if isReadingParts { slots.removeLast() }
         owesContinue = false
         input = .ignored
         let response = refusal?(error, parser.partial) ?? error.response

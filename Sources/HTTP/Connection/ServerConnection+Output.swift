@@ -3,7 +3,7 @@ extension ServerConnection {
     struct Slot {
         let isHead: Bool
         let isHTTP10: Bool
-        let keepAlive: Bool
+        var keepAlive: Bool
         let isSafe: Bool
         /// True if the response may be a stream. No later request runs before this one is answered.
         var mayStream: Bool
@@ -18,6 +18,9 @@ extension ServerConnection {
         /// True once the whole response is there.
         var isComplete: Bool { response != nil || stream?.hasEnded ?? false }
 
+        /// True for a stream of unknown length that the client can take in chunks.
+        var isChunked: Bool { !isHTTP10 && stream?.length == nil }
+
         /// The `Connection` option of a response after which the connection stays open.
         var goesOn: ResponseEncoder.Connection { isHTTP10 ? .keepAlive : .goesOn }
     }
@@ -25,6 +28,8 @@ extension ServerConnection {
     /// A response that is written in parts.
     struct OutgoingStream {
         let head: HTTPResponse
+        /// The length of the body in bytes, if it is known beforehand.
+        let length: Int?
         /// True once the head is in `output`; later parts are appended there directly.
         var hasBegun = false
         /// True once nothing more will be written.
@@ -42,6 +47,7 @@ extension ServerConnection {
     @discardableResult
     public mutating func respond(_ id: RequestID, _ response: HTTPResponse, now: UInt64) -> Bool {
         guard let index = slotIndex(of: id), !slots[index].isBegun else { return false }
+        if isReadingParts, index == slots.count - 1 { abandonBody() }
         if index == 0, output.count < limits.outputBytes {
             emit(response, of: slots[0])
         } else {
@@ -95,16 +101,20 @@ extension ServerConnection {
                 unencodedBytes -= response.bodyByteCount
                 emit(response, of: slot)
             } else if !emitStream() {
+                if isReadingParts, slots.count == 1 { emitContinue() }
                 return
             }
             if isFinished { return }
         }
         guard slots.isEmpty else { return }
         if input == .ended || isDrained { return finish() }
-        if owesContinue {
-            owesContinue = false
-            output.append(contentsOf: "HTTP/1.1 100 Continue\r\n\r\n".utf8)
-        }
+        emitContinue()
+    }
+
+    private mutating func emitContinue() {
+        guard owesContinue else { return }
+        owesContinue = false
+        output.append(contentsOf: "HTTP/1.1 100 Continue\r\n\r\n".utf8)
     }
 
     private mutating func emit(_ response: HTTPResponse, of slot: Slot) {

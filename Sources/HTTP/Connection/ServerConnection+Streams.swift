@@ -1,17 +1,19 @@
 /// Streams: responses that are written in parts.
 extension ServerConnection {
-    /// Answers a request with a stream: the head now, the body by `write`, the end by `endStream`. The body is chunked (RFC 9112, section
+    /// Answers a request with a stream: the head now, the body by `write`, the end by `endStream`. A body of unknown length is chunked (RFC 9112, section
     /// 7.1); for HTTP/1.0 it ends with the connection. The response to HEAD ends after its head.
     ///
-    /// - Parameter head: a response without a body, with a status that allows one.
+    /// - Parameters:
+    ///   - head: a response without a body, with a status that allows one.
+    ///   - length: of the body in bytes, if it is known: exactly as many must be written.
     /// - Returns: false if the request was answered before or its connection has ended; then nothing happens.
     @discardableResult
-    public mutating func startStream(_ id: RequestID, _ head: HTTPResponse, now: UInt64) -> Bool {
+    public mutating func startStream(_ id: RequestID, _ head: HTTPResponse, length: Int? = nil, now: UInt64) -> Bool {
         precondition(head.status.allowsBody && head.body.isEmpty, "a stream of status \(head.status.code)")
         guard let index = slotIndex(of: id), !slots[index].isBegun else { return false }
         let isHead = slots[index].isHead
         slots[index].mayStream = true
-        slots[index].stream = OutgoingStream(head: head, hasEnded: isHead)
+        slots[index].stream = OutgoingStream(head: head, length: length, hasEnded: isHead)
         if index == 0 { emit() }
         if isHead { answered(now: now) }
         return true
@@ -23,7 +25,7 @@ extension ServerConnection {
     @discardableResult
     public mutating func write(_ id: RequestID, _ bytes: [UInt8]) -> Bool {
         guard let index = openStream(id) else { return false }
-        let isChunk = !slots[index].isHTTP10
+        let isChunk = slots[index].isChunked
         if slots[index].stream?.hasBegun ?? false {
             output.appendPart(bytes, isChunk: isChunk)
         } else {
@@ -61,13 +63,14 @@ extension ServerConnection {
         if !stream.hasBegun {
             slots[0].stream?.hasBegun = true
             ResponseEncoder.appendHead(
-                stream.head, slot.headers, date, isChunked: !slot.isHTTP10, connection: closes ? .close : .goesOn,
+                stream.head, slot.headers, date, length: stream.length, isChunked: slot.isChunked,
+                connection: closes ? .close : .goesOn,
                 to: &output)
             output.append(contentsOf: stream.held)
             slots[0].stream?.held = []
         }
         guard stream.hasEnded else { return false }
-        if !slot.isHTTP10, !slot.isHead { output.append(contentsOf: "0\r\n\r\n".utf8) }
+        if slot.isChunked, !slot.isHead { output.append(contentsOf: "0\r\n\r\n".utf8) }
         removeFirstSlot()
         if closes { finish() }
         return true
@@ -81,7 +84,9 @@ extension ServerConnection {
 
 extension [UInt8] {
     /// Appends a part of a body. An empty part adds nothing, since an empty chunk would end the body.
-    fileprivate mutating func appendPart(_ part: [UInt8], isChunk: Bool) {
+    mutating func appendPart(_ part: [UInt8], isChunk: Bool) {
+        // Spares a large part its copy.
+        if isEmpty, !isChunk { return self = part }
         guard isChunk, !part.isEmpty else { return append(contentsOf: part) }
         append(contentsOf: String(part.count, radix: 16).utf8)
         append(contentsOf: "\r\n".utf8)

@@ -15,6 +15,8 @@ public struct ServerConnection {
 
     public enum Event {
         case request(RequestID, HTTPRequest)
+        /// What ``ServerConnection/readPart(of:count:now:)`` has asked for.
+        case part([UInt8], isLast: Bool)
         /// The client's message was refused. The error response is already in the output, and the connection ends after it.
         case rejected(HTTPParseError)
     }
@@ -52,6 +54,8 @@ public struct ServerConnection {
 
     /// True if the connection is to be closed after the bytes that `takeOutput()` still returns.
     public internal(set) var isFinished = false
+    /// True if a request was answered before its body was read: the client may still be sending.
+    public internal(set) var hasUnreadBody = false
 
     /// - Parameters:
     ///   - policy: decides from a request's head how to receive it; nil applies `limits` alone.
@@ -80,6 +84,7 @@ public struct ServerConnection {
     public var wantsRead: Bool {
         // What comes after the last request is dropped. But its end tells that nobody waits for an answer any more.
         if input == .ignored { return !slots.isEmpty }
+        if isReadingParts { return parser.partBytes > 0 && heldInput.isEmpty }
         return input == .open && heldRequest == nil && heldInput.isEmpty && slots.count < limits.pipelinedRequests
             && !isDrained
     }
@@ -98,6 +103,7 @@ public struct ServerConnection {
     /// True if another request may run now: none with an unsafe method is running, and no response may be a stream.
     @inline(__always)
     var hasRoom: Bool {
+        if isReadingParts { return parser.partBytes > 0 }
         guard heldRequest == nil, slots.count < limits.pipelinedRequests else { return false }
         guard let last = slots.last, !last.isComplete else { return true }
         return !last.mayStream && (last.isSafe || limits.runsUnsafeInParallel)

@@ -1,5 +1,15 @@
 /// A request to send. The encoder adds `Host`, `Content-Length` and `Connection`.
 public struct HTTPClientRequest: Sendable {
+    /// The way in which the body is sent.
+    public enum Framing: Sendable {
+        /// As `body`, with the head.
+        case whole
+        /// In parts, of so many bytes together, or of an unknown number.
+        case parts(length: Int)
+        case chunked
+    }
+
+    public var framing = Framing.whole
     public var method: HTTPMethod
     /// The target in origin form: a percent-encoded path that starts with `/`, and an optional query.
     public var target: String

@@ -1,4 +1,4 @@
-/// A received request, with its whole body.
+/// A received request, with its whole body unless that comes in parts.
 public struct HTTPRequest: Sendable {
     public let method: HTTPMethod
     public let version: HTTPVersion
@@ -7,6 +7,8 @@ public struct HTTPRequest: Sendable {
     public internal(set) var body: [UInt8] = []
     /// True if the client keeps the connection open after the response (RFC 9112, section 9.3).
     public let keepAlive: Bool
+    /// True if `body` is empty, and the handler reads it: see ``RequestPolicy/takesParts``.
+    public internal(set) var comesInParts = false
     /// The number of the route that handles the request, from `RequestPolicy.route`; nil if there is none.
     public internal(set) var route: Int?
     /// True if the response may be a stream; see `RequestPolicy`.
@@ -32,6 +34,9 @@ public struct HTTPRequest: Sendable {
     /// The `host` or `host:port` that the request is for. The authority of an absolute-form target takes precedence over `Host` (RFC 9112,
     /// section 3.2.2).
     public var authority: ArraySlice<UInt8>? { authorityRange.map { headers.bytes[$0] } }
+
+    /// The length of the body in bytes; nil if it is chunked, or there is none.
+    public var contentLength: UInt64? { headers.first("content-length").flatMap { UInt64($0) } }
 
     /// True if the path is `text`. Allocates nothing.
     public func pathIs(_ text: String) -> Bool { headers.bytes.equals(text, in: pathRange) }

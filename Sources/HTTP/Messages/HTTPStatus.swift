@@ -18,6 +18,7 @@ public struct HTTPStatus: Sendable, Hashable {
     public static var created: HTTPStatus { HTTPStatus(201) }
     public static var accepted: HTTPStatus { HTTPStatus(202) }
     public static var noContent: HTTPStatus { HTTPStatus(204) }
+    public static var partialContent: HTTPStatus { HTTPStatus(206) }
     public static var seeOther: HTTPStatus { HTTPStatus(303) }
     public static var notModified: HTTPStatus { HTTPStatus(304) }
     public static var badRequest: HTTPStatus { HTTPStatus(400) }
@@ -33,6 +34,7 @@ public struct HTTPStatus: Sendable, Hashable {
     public static var contentTooLarge: HTTPStatus { HTTPStatus(413) }
     public static var uriTooLong: HTTPStatus { HTTPStatus(414) }
     public static var unsupportedMediaType: HTTPStatus { HTTPStatus(415) }
+    public static var rangeNotSatisfiable: HTTPStatus { HTTPStatus(416) }
     public static var expectationFailed: HTTPStatus { HTTPStatus(417) }
     public static var misdirectedRequest: HTTPStatus { HTTPStatus(421) }
     public static var unprocessableContent: HTTPStatus { HTTPStatus(422) }
@@ -52,6 +54,7 @@ public struct HTTPStatus: Sendable, Hashable {
         case 201: "Created"
         case 202: "Accepted"
         case 204: "No Content"
+        case 206: "Partial Content"
         case 303: "See Other"
         case 304: "Not Modified"
         case 400: "Bad Request"
@@ -67,6 +70,7 @@ public struct HTTPStatus: Sendable, Hashable {
         case 413: "Content Too Large"
         case 414: "URI Too Long"
         case 415: "Unsupported Media Type"
+        case 416: "Range Not Satisfiable"
         case 417: "Expectation Failed"
         case 421: "Misdirected Request"
         case 422: "Unprocessable Content"

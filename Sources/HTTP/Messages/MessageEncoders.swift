@@ -14,11 +14,24 @@ public enum RequestEncoder {
         output.append(contentsOf: request.target.utf8)
         output.append(contentsOf: " HTTP/1.1\r\n".utf8)
         output.appendHeader("Host", authority)
-        if !request.body.isEmpty || request.method.meansBody { output.appendContentLength(request.body.count) }
+        switch request.framing {
+        case .whole:
+            if !request.body.isEmpty || request.method.meansBody { output.appendContentLength(request.body.count) }
+        case .parts(let length): output.appendContentLength(length)
+        case .chunked: output.appendHeader("Transfer-Encoding", "chunked")
+        }
         for header in request.headers { output.appendHeader(header.name, header.value) }
         for header in headers { output.appendHeader(header.name, header.value) }
         output.append(contentsOf: "\r\n".utf8)
         output.append(contentsOf: request.body)
+    }
+
+    /// The next part of a body that follows its head, as it is sent. An empty part is the end.
+    public static func encode(part: [UInt8], of request: HTTPClientRequest) -> [UInt8] {
+        guard case .chunked = request.framing else { return part }
+        var output = part.isEmpty ? Array("0\r\n\r\n".utf8) : []
+        output.appendPart(part, isChunk: true)
+        return output
     }
 }
 
@@ -59,12 +72,14 @@ public enum ResponseEncoder {
 
     /// Appends the head of a response whose body follows as a stream.
     ///
-    /// - Parameter isChunked: true if the body is chunked, false if it ends with the connection.
+    /// - Parameter isChunked: true if the body is chunked, false if it has `length` or ends with the connection.
     static func appendHead(
-        _ head: HTTPResponse, _ headers: [HTTPHeader], _ date: DateHeader?, isChunked: Bool, connection: Connection,
+        _ head: HTTPResponse, _ headers: [HTTPHeader], _ date: DateHeader?, length: Int?, isChunked: Bool,
+        connection: Connection,
         to output: inout [UInt8]
     ) {
         appendStart(head, to: &output)
+        if let length { output.appendContentLength(length) }
         if isChunked { output.appendHeader("Transfer-Encoding", "chunked") }
         appendRest(head, headers, date, connection, to: &output)
     }

@@ -12,6 +12,9 @@ public struct RequestPolicy {
     public var bodyBytes: Int
     /// Reads a body that exceeds `bodyBytes`; nil refuses the request at once.
     public var skimmer: Skimmer?
+    /// True if a body of more than `bodyBytes`, or of unknown length, is not received with its head: the handler reads it in parts, and
+    /// limits it.
+    public var takesParts = false
     /// True if the response may be a stream. Later requests of the connection do not run before it has ended, since their responses might
     /// have to be kept without limit.
     public var mayStream = false

@@ -33,6 +33,12 @@ public struct RequestParser {
     private var keptBytes = 0
     private var skim: RequestPolicy.Skimmer?
     private var skimmedBytes = 0
+    /// True from the request whose body comes in parts to the last of them.
+    private(set) var isInParts = false
+    /// The size of the part that is wanted, 0 while none is, and what has arrived of it.
+    private(set) var partBytes = 0
+    private var part: [UInt8] = []
+    private var isContinueAwaited = false
 
     /// - Parameter policy: decides from a request's head how to receive it; nil applies `limits` alone.
     public init(limits: HTTPLimits = HTTPLimits(), policy: ((HTTPRequest) -> RequestPolicy)? = nil) {
@@ -79,6 +85,36 @@ public struct RequestParser {
         }
     }
 
+    /// Says how many bytes the next part shall have.
+    /// - Returns: true if the client waits for `100 Continue`.
+    mutating func wantPart(_ count: Int) -> Bool {
+        defer { isContinueAwaited = false }
+        partBytes = count
+        if case .fixedBody(let remaining) = state { part.reserveCapacity(min(count, remaining)) }
+        return isContinueAwaited
+    }
+
+    /// Takes the place of ``next(_:from:)`` while a body comes in parts.
+    /// - Returns: nil if all input was read and the part is not complete.
+    mutating func nextPart(_ input: Span<UInt8>, from offset: inout Int) throws(HTTPParseError) -> [UInt8]? {
+        var isComplete = false
+        while !isComplete, part.count < partBytes {
+            guard offset < input.count else { return nil }
+            let end = min(input.count, offset + partBytes - part.count)
+            if case .fixedBody(let remaining) = state {
+                let count = min(remaining, end - offset)
+                part.append(input, in: offset..<offset + count)
+                offset += count
+                (state, isComplete) = (.fixedBody(remaining: remaining - count), count == remaining)
+            } else {
+                isComplete = try chunks.decode(input.extracting(0..<end), from: &offset, into: &part)
+            }
+        }
+        if isComplete { (state, partial, isInParts) = (.head, nil, false) }
+        defer { (part, partBytes) = ([], 0) }
+        return part
+    }
+
     private mutating func finishHead() throws(HTTPParseError) -> Event? {
         let head = section
         section = SectionReader(.head, limits: limits)
@@ -93,6 +129,12 @@ public struct RequestParser {
         let limit = policy.bodyBytes
         partial = request
         if let refusal = policy.bodyRefusal { throw refusal }
+        if policy.takesParts, framing.contentLength ?? .max > limit {
+            state = framing.contentLength.map(State.fixedBody) ?? .chunkedBody
+            chunks = ChunkedDecoder(bodyLimit: .max, limits: limits)
+            (isInParts, isContinueAwaited, request.comesInParts) = (true, waits, true)
+            return .request(request)
+        }
         (keptBytes, skimmedBytes, skim) = (limit, 0, policy.skimmer)
         if let length = framing.contentLength {
             guard length <= limit || skim != nil else {

@@ -26,7 +26,7 @@ extension Answer {
     /// The error for an answer that is not the expected result.
     public func failure(_ revision: ProtocolRevision) -> RPCError {
         switch self {
-        case .unavailable(let reason), .outcomeUnknown(let reason):
+        case .unavailable(let reason), .outcomeUnknown(let reason), .chunkMissing(let reason):
             .unavailable(reason, code: "unavailable", revision)
         case .overloaded(let reason): .unavailable(reason, code: "overloaded", revision)
         case .noSpace(let reason):
@@ -34,7 +34,8 @@ extension Answer {
         case .quotaExceeded(let reason):
             .unavailable(reason, code: "quota_exceeded", status: .insufficientStorage, revision)
         case .forbidden(let reason): .forbidden(reason, revision)
-        case .outcome, .value, .page, .level, .session, .heap, .lease, .renewed, .revision, .snapshot, .tokens:
+        case .outcome, .value, .page, .level, .session, .heap, .excerpt, .bytes, .done, .lease, .renewed, .revision,
+            .snapshot, .tokens:
             .unrelatedAnswer
         }
     }

@@ -65,7 +65,8 @@ struct ResourceRequests {
             ],
             [
                 "uriTemplate": "heap:///{heap}", "name": "heap", "mimeType": "application/json",
-                "description": "The tags of a heap snapshot.",
+                "description":
+                    "The tags of a heap snapshot, and its contents: themselves up to 1 MiB, else where they are.",
             ],
         ]
         let result = ResultText.object(context.revision, server, caching: ResultText.unchangingMilliseconds) { json in
@@ -90,21 +91,36 @@ struct ResourceRequests {
                 return contents(uri) { $0.list("entries", entries: entries) }
             }
         case .heap:
-            return .ask(.read(.heap(.tags(heap: resource.name)), .linearizable)) { answer in
-                guard case .heap(.tags(let tags)) = answer else { return failure(answer) }
-                guard !tags.isEmpty else { return .error(.resourceNotFound(uri, context.revision)) }
-                return contents(uri) { $0.pair("tags", tags) }
+            let query = ExcerptQuery(
+                heap: resource.name, range: 0..<ContentsTools.maximumLength, isWholeOrNothing: true)
+            return .ask(.read(.excerpt(query), .linearizable)) { answer in
+                guard case .excerpt(let bytes, let heap) = answer else { return failure(answer) }
+                guard !heap.tags.isEmpty || heap.contents != nil else {
+                    return .error(.resourceNotFound(uri, context.revision))
+                }
+                let blob = heap.contents.flatMap {
+                    $0.manifest.size == bytes.count ? ($0.manifest.mediaType, bytes) : nil
+                }
+                return contents(uri, blob: blob) { json in
+                    json.pair("tags", heap.tags)
+                    guard let stored = heap.contents else { return }
+                    json.pairs(of: stored)
+                    json.pair("path", ContentsTools.path(of: heap.name))
+                }
             }
         }
     }
 
-    private func contents(_ uri: String, _ write: (inout JSONWriter) -> Void) -> Reply {
+    /// - Parameter blob: a second item, after the JSON.
+    private func contents(
+        _ uri: String, blob: (type: String, bytes: [UInt8])? = nil, _ write: (inout JSONWriter) -> Void
+    ) -> Reply {
         let text = [UInt8].object(reserving: 256, write)
         let result = ResultText.object(context.revision, server, caching: 0) { json in
-            json.list("contents", [text]) { text, json in
+            json.list("contents", blob == nil ? [nil] : [nil, blob]) { blob, json in
                 json.pair("uri", uri)
-                json.pair("mimeType", "application/json")
-                json.pair("text", utf8: text)
+                json.pair("mimeType", blob?.type ?? "application/json")
+                if let blob { json.pair("blob", Base64.encode(blob.bytes)) } else { json.pair("text", utf8: text) }
             }
         }
         return .result(result)

@@ -42,7 +42,7 @@ enum KeyTools {
         guard value.count <= call.maxValueSize else {
             throw ArgumentFailure("value", "is too long: it may have \(call.maxValueSize) bytes (--max-value-size)")
         }
-        let operation = Operation.put(key: key, value: value, condition: try condition(call))
+        let operation = Operation.put(key: key, value: value, condition: try call.condition())
         return try call.write(operation, on: key) { answer, result in
             guard case .outcome(.put(let revision, let created)) = answer else { return failure(answer, result) }
             return result.done { json in
@@ -54,7 +54,7 @@ enum KeyTools {
 
     static func delete(_ call: ToolCall) throws(ArgumentFailure) -> Work {
         let key = try key(call)
-        return try call.write(.delete(key: key, condition: try condition(call)), on: key) { answer, result in
+        return try call.write(.delete(key: key, condition: try call.condition()), on: key) { answer, result in
             guard case .outcome(.delete(_, let deleted)) = answer else { return failure(answer, result) }
             return result.done { $0.pair("deleted", deleted) }
         }
@@ -74,13 +74,5 @@ enum KeyTools {
             throw ArgumentFailure("key", "\(error)")
         }
         return key
-    }
-
-    private static func condition(_ call: ToolCall) throws(ArgumentFailure) -> Condition {
-        switch try call.arguments.index("expected_revision") {
-        case nil: .none
-        case 0: .absent
-        case let revision?: .matchesAny(revisions: [revision])
-        }
     }
 }

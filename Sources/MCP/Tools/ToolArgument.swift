@@ -35,7 +35,7 @@ struct ToolArgument: Sendable {
         "expected_revision",
         Schema.optional([
             "type": "integer", "minimum": 0,
-            "description": "The revision that the key must have; 0: there must be no such key.",
+            "description": "The revision that it must have; 0: it must not exist.",
         ]))
     static let session = ToolArgument(
         "session",
@@ -96,6 +96,20 @@ struct ToolArgument: Sendable {
     static let namedSession = ToolArgument("session", Schema.name("The session log."), isRequired: true)
     static let to = ToolArgument("to", Schema.name("The name of the copy; it must not exist."), isRequired: true)
     static let heap = ToolArgument("heap", Schema.name("The heap snapshot."), isRequired: true)
+    static let text = ToolArgument(
+        "text", Schema.optional(["type": "string", "description": "The contents, if they are text."]))
+    static let base64 = ToolArgument(
+        "base64", Schema.optional(["type": "string", "description": "Other contents, in Base64."]))
+    static let mimeType = ToolArgument(
+        "mime_type", Schema.optional(["type": "string", "description": "Their media type, such as `image/png`."]))
+    static let offset = ToolArgument(
+        "offset", ["type": "integer", "minimum": 0, "default": 0, "description": "The first byte to read."])
+    static let length = ToolArgument(
+        "length",
+        [
+            "type": "integer", "minimum": 1, "maximum": .unsigned(ContentsTools.maximumLength),
+            "default": .unsigned(ContentsTools.usualLength), "description": "The most bytes to read.",
+        ])
     static let keys = ToolArgument(
         "keys", ["type": "string", "description": "A comma-separated list of tag keys; all tags without it."])
     static let newTags = ToolArgument(

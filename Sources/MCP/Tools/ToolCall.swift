@@ -20,10 +20,13 @@ struct ToolCall {
         .ask(.read(query, .linearizable)) { [result] in reply($0, result) }
     }
 
-    /// - Parameter target: the name of what the operation changes.
+    /// - Parameters:
+    ///   - target: the name of what the operation changes.
+    ///   - contents: the bytes, if it is a put of a heap.
     /// - Throws: for an invalid `idempotency_key` or `if_lease`.
     func write(
-        _ operation: Operation, on target: [UInt8], then reply: @escaping @Sendable (Answer, ToolResult) -> Reply
+        _ operation: Operation, on target: [UInt8], contents: [UInt8]? = nil,
+        then reply: @escaping @Sendable (Answer, ToolResult) -> Reply
     ) throws(ArgumentFailure) -> Work {
         let key = try retryKey(operation, target)
         let claim = try arguments.text("if_lease").map { (text) throws(ArgumentFailure) in
@@ -34,7 +37,9 @@ struct ToolCall {
             throw ArgumentFailure("end_lease", "is true, but `if_lease` does not say which lease ends")
         }
         let guarded = claim.map { Operation.underLease($0, ends: ends, operation) } ?? operation
-        return .ask(.write(guarded, key: key)) { [result] in reply($0, result) }
+        let question: ClientRequest.Body =
+            contents.map { .contents(.store($0, guarded, key: key)) } ?? .write(guarded, key: key)
+        return .ask(question) { [result] in reply($0, result) }
     }
 
     /// A repeated call with the same key returns the first outcome.
@@ -81,6 +86,14 @@ struct ToolCall {
         }
         return try arguments.text("fields").map { (list) throws(ArgumentFailure) in try SessionFields(list: list) }
             ?? .all
+    }
+
+    func condition() throws(ArgumentFailure) -> Condition {
+        switch try arguments.index("expected_revision") {
+        case nil: .none
+        case 0: .absent
+        case let revision?: .matchesAny(revisions: [revision])
+        }
     }
 
     func cursor() throws(ArgumentFailure) -> [UInt8]? {

@@ -132,5 +132,29 @@ extension Tool {
             Finds the heaps that have all of the given tags with exactly these values. A page may be short, or empty, although \
             `next_cursor` is there: pass it back as `cursor` until it is not.
             """),
+
+        // Contents of heaps
+        Tool(
+            "write_heap", "Write the contents of a heap", .replaces,
+            [.heap, .text, .base64, .mimeType, .expectedRevision],
+            returns: Schema.object(
+                ["revision": Schema.count, "size": Schema.count, "digest": Schema.text],
+                required: ["revision", "size", "digest"]),
+            ContentsTools.write,
+            "Stores `text` or `base64`, up to 1 MiB, as the contents of a heap, in place of what it had. Its tags stay."
+        ),
+        Tool(
+            "read_heap", "Read the contents of a heap", .none, [.heap, .offset, .length],
+            returns: Schema.object(
+                [
+                    "text": Schema.text, "base64": Schema.text, "size": Schema.count,
+                    "digest": Schema.optional(Schema.text), "type": Schema.text, "revision": Schema.count,
+                    "next_offset": Schema.count,
+                ], required: ["size", "type", "revision"]),
+            ContentsTools.read,
+            """
+            Returns bytes of a heap as `text`, or else as `base64`, and the `size` of all. Pass `next_offset` back as `offset` for more; \
+            if `revision` differs then, the heap was written meanwhile.
+            """),
     ]
 }

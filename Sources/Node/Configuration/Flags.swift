@@ -20,6 +20,9 @@ enum FlagName: String, CaseIterable, Sendable {
     case clusterHost = "cluster-host"
     case maxValueSize = "max-value-size"
     case maxStateSize = "max-state-size"
+    case maxHeapSize = "max-heap-size"
+    case maxContentsSize = "max-contents-size"
+    case sweepInterval = "sweep-interval"
     case segmentSize = "segment-size"
     case snapshotEntries = "snapshot-entries"
     case allowedHosts = "allowed-hosts"
@@ -89,7 +92,8 @@ struct DaemonFlags: SettingsCommand {
             .allowedOrigins: Self.text(of: clients.allowedOrigins), .sessionID: clients.sessionID,
             .clusterCA: security.clusterCA, .clusterCert: security.clusterCert, .httpCert: security.httpCert,
             .insecure: security.insecure ? "true" : nil, .sessionDBPath: storage.sessionDBPath,
-            .maxValueSize: storage.maxValueSize,
+            .maxValueSize: storage.maxValueSize, .maxHeapSize: storage.maxHeapSize,
+            .maxContentsSize: storage.maxContentsSize, .sweepInterval: storage.sweepInterval,
             .segmentSize: storage.segmentSize, .maxStateSize: storage.maxStateSize,
             .snapshotEntries: storage.snapshotEntries, .heartbeatInterval: timing.heartbeatInterval,
             .electionTimeoutMin: timing.electionTimeoutMin, .electionTimeoutMax: timing.electionTimeoutMax,
@@ -211,6 +215,17 @@ struct StorageFlags: ParsableArguments {
         help: "The most that the state may grow to; larger gets 507, on every member. (default: a quarter of memory)",
         value: "size")
     var maxStateSize: String?
+
+    @Option(help: "The largest contents of one heap, 1MiB to 16GiB; larger gets 413. (default: 1GiB)", value: "size")
+    var maxHeapSize: String?
+
+    @Option(help: "The most that the contents of all heaps may take on this disk. (default: half of it)", value: "size")
+    var maxContentsSize: String?
+
+    @Option(
+        help: "Contents that no heap has go after one to two times this; sooner if room is short. (default: 600000)",
+        value: "ms")
+    var sweepInterval: String?
 
     @Option(help: "Compact the log after so many entries. (default: 100000)", value: "n")
     var snapshotEntries: String?

@@ -14,6 +14,7 @@ extension Options {
         static let httpHost = "127.0.0.1"
         static let clusterHost = "0.0.0.0"
         static let maxValueSize: UInt64 = 1 << 20
+        static let maxHeapSize: UInt64 = 1 << 30
         static let segmentSize: UInt64 = 64 << 20
         static let snapshotEntries: UInt64 = 100_000
         /// The least value of `--max-state-size`; a smaller one is raised to it.
@@ -30,6 +31,10 @@ extension Options {
         // A value has to fit a message between nodes.
         let largestValue = UInt64(PeerCodec.maximumFrameSize / 2)
         maxValueSize = Int(try settings.size(.maxValueSize, in: 1...largestValue) ?? Default.maxValueSize)
+        let heapSizes = (1 << 20)...UInt64(ChunkCutter.sizes.lowerBound * Manifest.maximumChunks)
+        maxHeapSize = try settings.size(.maxHeapSize, in: heapSizes) ?? Default.maxHeapSize
+        maxContentsSize = try settings.size(.maxContentsSize, in: 1...UInt64.max)
+        sweepMilliseconds = try settings.number(.sweepInterval, in: 100...604_800_000)
         segmentSize = try settings.size(.segmentSize, in: 128 << 10...1 << 30) ?? Default.segmentSize
         snapshotEntries = try settings.number(.snapshotEntries, in: 1...UInt64.max) ?? Default.snapshotEntries
         let stateSize = try settings.size(.maxStateSize, in: 1...UInt64.max)

@@ -15,6 +15,11 @@ struct Options: Sendable, Equatable {
 
     let sessionDBPath: String
     let maxValueSize: Int
+    let maxHeapSize: UInt64
+    /// Nil for the default, half of the file system.
+    let maxContentsSize: UInt64?
+    /// Nil for the default.
+    let sweepMilliseconds: UInt64?
     let segmentSize: UInt64
     /// The number of applied entries after which the log is compacted, if it is larger than the last snapshot.
     let snapshotEntries: UInt64

@@ -52,8 +52,14 @@ public enum Daemon {
         let ports = try StartupPorts(on: loop, options, certificates, limit: limit) { recovery.progress }
         let start = try recovery.run(logger, notifier)
         var random = SystemRandomNumberGenerator()
+        var settings = options.replicaSettings
+        if options.maxContentsSize == nil,
+            let capacity = FreeSpace.capacity(of: "\(directory.path)/\(ChunkFile.directory)")
+        {
+            settings.contents.maxSize = capacity / 2
+        }
         let replica = Replica(
-            start, settings: options.replicaSettings, boot: random.next(), seed: random.next(),
+            start, settings: settings, boot: random.next(), seed: random.next(),
             now: Instant(nanoseconds: loop.nowNanoseconds))
         let resolver = NameResolver(on: loop)
         let driver = ReplicaDriver(

@@ -52,9 +52,11 @@ struct DataFolder {
         return ["\(path) was open to other users (mode \(String(mode, radix: 8))) and no longer is (700)"]
     }
 
-    /// Creates the folders for the log and the snapshots.
+    /// Creates the folders for the log, the snapshots and the contents of heaps.
     func makeFolders() throws(DiskFailure) {
-        for name in [SegmentedLog.directory, SnapshotFile.directory] { try PrivateFolder.make("\(path)/\(name)") }
+        for name in [SegmentedLog.directory, SnapshotFile.directory, ChunkFile.directory] {
+            try PrivateFolder.make("\(path)/\(name)")
+        }
     }
 
     // MARK: - Looking

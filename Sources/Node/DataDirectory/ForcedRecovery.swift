@@ -62,13 +62,29 @@ struct ForcedRecovery {
         let last = LogPosition(index: survivor.lastPosition.index, term: survivor.highestTerm)
         let cluster = SuccessorCluster(of: options.nodeID, at: address, continuing: survivor.state, after: last)
         try DiskFailure.atStart { () throws(DiskFailure) in
-            try cluster.write(into: unfinished)
+            try cluster.write(into: unfinished) { (folder) throws(DiskFailure) in
+                try linkContents(survivor.state, into: folder)
+            }
             let kept = try keptPath()
             try PrivateFolder.rename(path, to: kept)
             try PrivateFolder.rename(unfinished, to: path)
             say("done: cluster \(cluster.clusterID), term \(cluster.position.term), index \(cluster.position.index)")
             say("the old directory is \(kept); start \(options.nodeID) alone, then add members with --join")
         }
+    }
+
+    private func linkContents(_ state: StateMachine, into folder: ChunkFolder) throws(DiskFailure) {
+        let heaps = state.contents.all.map(\.stored.manifest.chunks)
+        guard !heaps.isEmpty else { return }
+        try PrivateFolder.make("\(path)/\(ChunkFile.directory)")
+        let old = try ChunkFolder("\(path)/\(ChunkFile.directory)")
+        for chunk in heaps.joined() where old.has(chunk) && !folder.has(chunk) { try folder.link(chunk, from: old) }
+        try folder.sync()
+        let incomplete = heaps.count { !$0.allSatisfy(folder.has) }
+        guard incomplete > 0 else { return }
+        say(
+            "contents of \(incomplete) heaps are not on this disk: copy the files of another member or of a backup into \(old.path)"
+        )
     }
 
     /// Completes a recovery that a crash has interrupted between the two renames.

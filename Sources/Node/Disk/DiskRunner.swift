@@ -23,6 +23,8 @@ final class DiskRunner {
     /// Called with the duration of each slow log sync, in milliseconds.
     var onSlowSync: ((UInt64) -> Void)?
 
+    /// Tells the space that contents must leave to the log and its snapshots, in bytes.
+    var reservedBytes: (() -> UInt64)?
     /// Called when the free space was measured.
     var onSpaceMeasured: (() -> Void)?
     /// Called when the data directory has been removed: the log is written to a file without a name.
@@ -42,7 +44,7 @@ final class DiskRunner {
         freeBytes = FreeSpace.bytes(of: directory.path) ?? 0
         executors = try DiskFailure.atStart { () throws(DiskFailure) in
             var executors: [DiskWorker.JobClass: DiskExecutor] = [:]
-            for jobClass in DiskWorker.JobClass.allCases {
+            for jobClass in [DiskWorker.JobClass.log, .preparation, .side, .bulk, .contents] {
                 executors[jobClass] = try DiskExecutor(directory: directory.path, keepsFilesOpen: jobClass == .log)
             }
             return executors
@@ -50,18 +52,19 @@ final class DiskRunner {
     }
 
     func perform(_ job: DiskJob, completion: @escaping (DiskOutcome) -> Void) {
-        let jobClass = DiskRunner.workerClass(job.jobClass)
-        switch jobClass {
-        case .bulk: throttle.schedule { [self] in submit(job.operations, jobClass, completion) }
+        switch job.jobClass {
+        case .contents: changeContents(job.operations, completion: completion)
+        case .bulk: throttle.schedule { [self] in submit(job.operations, .bulk, completion) }
         case .log:
             throttle.logJobBegins()
-            submit(job.operations, jobClass) { [self] outcome in
+            submit(job.operations, .log) { [self] outcome in
                 throttle.logJobEnds()
                 if case .done(let timings) = outcome { note(timings) }
                 measureSpace()
                 completion(outcome)
             }
-        case .preparation, .side: submit(job.operations, jobClass, completion)
+        case .preparation: submit(job.operations, .preparation, completion)
+        case .side: submit(job.operations, .side, completion)
         }
     }
 
@@ -116,15 +119,6 @@ final class DiskRunner {
             }
             freeBytes = bytes
             onSpaceMeasured?()
-        }
-    }
-
-    private static func workerClass(_ jobClass: DiskJob.Class) -> DiskWorker.JobClass {
-        switch jobClass {
-        case .log: .log
-        case .preparation: .preparation
-        case .side: .side
-        case .bulk: .bulk
         }
     }
 }

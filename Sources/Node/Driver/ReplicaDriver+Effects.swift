@@ -14,6 +14,7 @@ extension ReplicaDriver {
         case .writeSnapshot(let writer): write(writer)
         case .loadSnapshot(let path, let id): load(path, id: id)
         case .readSnapshot(let read): self.read(read)
+        case .chunkJob(let job, let id): disk.perform(job) { [weak self] in self?.receive(.chunkJobDone(id: id, $0)) }
         case .send(let request, let address, let channel, let context):
             links.send(request, to: address, channel, context)
         case .reply(let response, let token): answer(response, to: token)

@@ -24,7 +24,8 @@ extension ReplicaDriver {
         figures.recentRequests = requests.recent(now: loop.nowNanoseconds)
         figures.requestCount = requests.all.count
         figures.freeBytes = disk.freeBytes
-        figures.troubles = replica.troubles + [fillingDisk, slowDisk].compactMap(\.self)
+        figures.troubles =
+            replica.troubles + [replica.contentsTrouble(now: now), fillingDisk, slowDisk].compactMap(\.self)
         figures.events = events
         return figures
     }

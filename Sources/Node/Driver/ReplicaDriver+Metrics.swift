@@ -11,6 +11,7 @@ extension ReplicaDriver {
         document.add("raftd_check_ok", "1 while this check of /readyz passes.", by: "check", node.passedChecks)
         addConsensus(node.status, to: &document)
         addStorage(node.figures, to: &document)
+        addContents(node.status.heapContents, to: &document)
         addState(node.status, to: &document)
         document.add("raftd_http_request_seconds", "Time from a question to the replica to its answer.", requests.all)
         ProcessFigures.add(to: &document, startedAt: startedAt)
@@ -59,6 +60,18 @@ extension ReplicaDriver {
         document.add(
             "raftd_snapshots_total", "Snapshots written of the own state, and installed from a leader.", by: "action",
             [("written", disk.snapshots.written), ("installed", disk.snapshots.loaded)])
+    }
+
+    private func addContents(_ status: ContentsStatus, to document: inout MetricsDocument) {
+        document.add("raftd_contents_heaps", "Heaps that have contents.", replica.stateMachine.contents.heaps.count)
+        document.add("raftd_contents_size_bytes", "What the contents of heaps take on this disk.", status.size)
+        document.add("raftd_contents_limit_bytes", "This node's --max-contents-size.", status.limit)
+        document.add("raftd_contents_missing_bytes", "Contents that this node lacks.", status.missing)
+        document.add("raftd_contents_garbage_bytes", "Contents that no heap has, until they are swept.", status.garbage)
+        document.add(
+            "raftd_contents_lost_heaps", "Heaps whose contents are on no member that answers.", status.lostHeaps)
+        document.add(
+            "raftd_contents_damaged_total", "Files of contents that were found rotten or gone.", status.damaged)
     }
 
     private func addState(_ status: ReplicaStatus, to document: inout MetricsDocument) {

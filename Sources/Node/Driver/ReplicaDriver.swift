@@ -70,6 +70,7 @@ final class ReplicaDriver: ReplicaAccess {
         loop.onTurnEnd = { [unowned self] in turnEnded() }
         disk.onSlowSync = { [unowned self] in reportSlowSync(milliseconds: $0) }
         disk.onSpaceMeasured = { [unowned self] in reportFillingDisk() }
+        disk.reservedBytes = { 5 * replica.settings.log.segmentSize + UInt64(replica.stateMachine.approximateBytes) }
         disk.onDirectoryGone = { [unowned self] in
             stopAtOnce(
                 "\(disk.image.directory) was removed, and with it all that this node had. The node stops: run raftctl replace \(replica.identity.nodeID), and start it again"
@@ -112,7 +113,11 @@ final class ReplicaDriver: ReplicaAccess {
     func answer(_ answer: Answer, to id: UInt64) {
         guard case .client(let pending, let start) = waiting.remove(id) else { return }
         let now = loop.nowNanoseconds
-        requests.record(nanoseconds: now - start, now: now)
+        switch answer {
+        // Steps of a transfer are no requests.
+        case .done, .bytes: break
+        default: requests.record(nanoseconds: now - start, now: now)
+        }
         pending.complete(answer)
     }
 
@@ -129,7 +134,9 @@ final class ReplicaDriver: ReplicaAccess {
 
     func answer(_ response: PeerResponse, to token: UInt64) {
         guard case .peer(let handle) = waiting.remove(token) else { return }
-        handle.respond(PeerPath.response(response))
+        guard case .chunks(.bytes) = response.body else { return handle.respond(PeerPath.response(response)) }
+        // Unlike other large answers to nodes, it is not urgent.
+        loop.deferLong { handle.respond(PeerPath.response(response)) }
     }
 
     func answer(_ response: AdminResponse, to id: UInt64) {
@@ -155,6 +162,8 @@ final class ReplicaDriver: ReplicaAccess {
         if log.isBehind, logAttempts.admit(at: loop.nowNanoseconds) != nil { log.catchUp() }
         let hasMoved = replica.needsFlush
         for effect in replica.flush(now: now, wallClock: WallClock.milliseconds) { perform(effect) }
+        // An answer has led to the next request.
+        if replica.needsFlush { loop.defer {} }
         guard hasMoved else { return }
         releaseRetired()
         armDeadline()

@@ -34,8 +34,8 @@ extension AdminRequest {
     var words: String {
         switch self {
         case .join(let nodeID, let address, _): "join \(nodeID) at \(address)"
-        case .leave(let nodeID): "leave \(nodeID)"
-        case .replace(let nodeID, _): "replace \(nodeID)"
+        case .leave(let nodeID, _): "leave \(nodeID)\(losesCopies ? " --lose-copies" : "")"
+        case .replace(let nodeID, _, _): "replace \(nodeID)\(losesCopies ? " --lose-copies" : "")"
         case .transfer(let nodeID): "transfer leadership to \(nodeID)"
         }
     }

@@ -204,7 +204,8 @@ final class PeerLinks {
         case .channel(.log): max(5_000, 4 * settings.raft.electionTimeoutMaxMilliseconds)
         case .channel(.propose), .channel(.read): settings.requestTimeoutMilliseconds
         // A chunk has to be transferred and written to a busy disk.
-        case .channel(.bulk): 30_000
+        case .channel(.bulk), .channel(.hold): 30_000
+        case .channel(.fetch): 15_000
         case .channel(.administration): JoinCall.timeoutMilliseconds
         case .join: JoinCall.timeoutMilliseconds
         case .relay: settings.requestTimeoutMilliseconds

@@ -21,6 +21,7 @@ final class APIServer {
     private let times: StreamTimes
     private let authenticator: Authenticator
     private let backups = Backups()
+    private let transfers: HeapTransfers
     private let page = OperatorPage(sha256: SHA256.digest)
     /// See ``OpenDirectory``.
     private let servesAnybody: Bool
@@ -53,6 +54,7 @@ final class APIServer {
             on: loop, replica: replica, limit: max(1, connections.clients / 2), idleMilliseconds: times.idle)
         leaseWaits = LeaseWaits(
             on: loop, replica: replica, limit: max(1, connections.clients / 2), isPermitted: authenticator.isPermitted)
+        transfers = HeapTransfers(on: loop, replica: replica, isPermitted: authenticator.isPermitted)
         streams.isPermitted = authenticator.isPermitted
     }
 
@@ -114,7 +116,9 @@ final class APIServer {
     }
 
     private func serve(_ port: Route.Ports, on server: HTTPServer, _ options: HTTPServerOptions) {
-        let routes = Routes(of: port, origins: self.options.originValidator, maxValueSize: self.options.maxValueSize)
+        let routes = Routes(
+            of: port, origins: self.options.originValidator, maxValueSize: self.options.maxValueSize,
+            maxHeapSize: self.options.maxHeapSize)
         var options = options
         options.policy = { [unowned self] request, client in
             var policy = routes.policy(for: request)
@@ -247,6 +251,8 @@ final class APIServer {
         switch handler {
         case .watch: try watch(request, handle)
         case .backup: try backUp(by: request.caller, handle)
+        case .upload: try transfers.upload(request, handle)
+        case .download: try transfers.download(request, handle)
         case .metrics: handle.respond(metrics)
         case .page: handle.respond(page.response)
         case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress), for: handle)

@@ -233,9 +233,8 @@ final class StreamableHTTPTransport {
                     if case .revision = answer { return reply }
                     return Refusal.reply(to: request, answer.failure(context.revision))
                 }
-            case .ask(.write(let operation, let key), let reply):
-                replica.ask(.write(operation, key: key), by: context.caller) { completion(reply($0)) }
-            case .ask(let question, let reply): read(question, reply)
+            case .ask(.read(let query, let consistency), let reply): read(.read(query, consistency), reply)
+            case .ask(let write, let reply): replica.ask(write, by: context.caller) { completion(reply($0)) }
             case .subscribe(let uri, let isOn):
                 change(
                     isOn ? .subscribe(id, uri: uri) : .unsubscribe(id, uri: uri), by: context.caller, then: completion)

@@ -22,6 +22,10 @@ struct FieldReader {
         RandomID(high: try uint64(field), low: try uint64(field))
     }
 
+    mutating func digest(_ field: String) throws(CodecFailure) -> ContentDigest {
+        do { return try ContentDigest(reading: &reader) } catch { throw .malformed("\(field): \(error)") }
+    }
+
     /// An id that must be one: all zeros are refused.
     mutating func presentID(_ field: String) throws(CodecFailure) -> RandomID {
         let id = try randomID(field)

@@ -3,7 +3,7 @@ import Bytes
 /// The bodies that carry what an operator asked of another node than the leader:
 ///
 ///     0x09 Administer  1 join, node id (text), address (text), learner (1); or 2 leave, node id; or 3 transfer, node id;
-///                      or 4 replace, node id, instance (16)
+///                      or 4 replace, node id, instance (16); 5 and 6 are 2 and 4 that may lose copies of contents
 ///     0x89 its answer  0 done; or the code of a refusal (1...5), message (text)
 extension PeerCodec {
     private enum Tag: UInt8 {
@@ -11,6 +11,8 @@ extension PeerCodec {
         case leave = 2
         case transfer = 3
         case replace = 4
+        case leaveLosingCopies = 5
+        case replaceLosingCopies = 6
     }
 
     private static let done: UInt8 = 0
@@ -22,14 +24,14 @@ extension PeerCodec {
             writer.append(text: nodeID, maximum: maximumNodeIDSize)
             writer.append(text: address, maximum: maximumAddressSize)
             writer.append(asLearner)
-        case .leave(let nodeID):
-            writer.append(Tag.leave.rawValue)
+        case .leave(let nodeID, let losesCopies):
+            writer.append((losesCopies ? Tag.leaveLosingCopies : .leave).rawValue)
             writer.append(text: nodeID, maximum: maximumNodeIDSize)
         case .transfer(let nodeID):
             writer.append(Tag.transfer.rawValue)
             writer.append(text: nodeID, maximum: maximumNodeIDSize)
-        case .replace(let nodeID, let instance):
-            writer.append(Tag.replace.rawValue)
+        case .replace(let nodeID, let instance, let losesCopies):
+            writer.append((losesCopies ? Tag.replaceLosingCopies : .replace).rawValue)
             writer.append(text: nodeID, maximum: maximumNodeIDSize)
             writer.append(instance)
         }
@@ -43,9 +45,10 @@ extension PeerCodec {
         case .join:
             let address = try reader.text("address", maximum: maximumAddressSize)
             return .join(nodeID: nodeID, address: address, asLearner: try reader.boolean("learner"))
-        case .leave: return .leave(nodeID: nodeID)
+        case .leave, .leaveLosingCopies: return .leave(nodeID: nodeID, losesCopies: tag != .leave)
         case .transfer: return .transfer(to: nodeID)
-        case .replace: return .replace(nodeID: nodeID, instance: try reader.randomID("instance"))
+        case .replace, .replaceLosingCopies:
+            return .replace(nodeID: nodeID, instance: try reader.randomID("instance"), losesCopies: tag != .replace)
         }
     }
 

@@ -15,6 +15,7 @@ import Bytes
 ///    10 Heartbeat with the leader's view: as 4, then match (16), committed (16), fault tolerance (4)
 ///    11 ReadIndex that renews leases: count (varint), then each token (8)
 ///    12 Heartbeat of a leader whose entries are not confirmed: as 10, then the reason (text)
+///    13 Chunks, see `PeerCodec+Chunks.swift`
 ///
 /// A position is index (8) and term (8). Peers are a count (varint), then each: named (1), node id (text) if named,
 /// address (text).
@@ -32,6 +33,7 @@ extension PeerCodec {
         case heartbeatWithView = 10
         case renewLeases = 11
         case heartbeatWithObstacle = 12
+        case chunks = 13
     }
 
     private enum VoteFlags {
@@ -63,6 +65,7 @@ extension PeerCodec {
         case .installSnapshot: .installSnapshot
         case .timeoutNow: .timeoutNow
         case .administer: .administer
+        case .chunks: .chunks
         }
     }
 
@@ -74,7 +77,8 @@ extension PeerCodec {
         case .propose(let propose): propose.commands.reduce(64) { $0 + $1.count + maximumLengthSize }
         case .installSnapshot(let piece): 64 + piece.bytes.count
         case .renewLeases(let leases): 256 + leases.count * 8
-        case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer: 256
+        case .chunks(.hold(let hold)): 64 + hold.bytes.count
+        case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks: 256
         }
     }
 
@@ -95,6 +99,7 @@ extension PeerCodec {
         case .propose(let propose): append(propose.commands, to: &writer)
         case .installSnapshot(let piece): append(piece, to: &writer)
         case .timeoutNow: break
+        case .chunks(let request): append(request, to: &writer)
         case .administer(let request): append(request, to: &writer)
         }
     }
@@ -127,6 +132,7 @@ extension PeerCodec {
         case .propose: return .propose(Propose(commands: try readCommands(from: &reader)))
         case .installSnapshot: return .installSnapshot(try readInstallSnapshot(header, from: &reader))
         case .timeoutNow: return .timeoutNow
+        case .chunks: return .chunks(try readChunkRequest(from: &reader))
         case .administer: return .administer(try readAdminRequest(from: &reader))
         }
     }

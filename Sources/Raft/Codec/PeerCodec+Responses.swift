@@ -15,6 +15,7 @@ import Bytes
 ///     0x87 InstallSnapshot, see `PeerCodec+Snapshots.swift`
 ///     0x88 TimeoutNow     nothing
 ///     0x89 Administer, see `PeerCodec+Administration.swift`
+///     0x8D Chunks, see `PeerCodec+Chunks.swift`
 ///     0xFF refused        reason (1)
 extension PeerCodec {
     enum ResponseKind: UInt8 {
@@ -28,6 +29,7 @@ extension PeerCodec {
         case timeoutNow = 0x88
         case administer = 0x89
         case heartbeatWithLoss = 0x8A
+        case chunks = 0x8D
         case refused = 0xFF
     }
 
@@ -72,11 +74,13 @@ extension PeerCodec {
         case .installSnapshot: .installSnapshot
         case .timeoutNow: .timeoutNow
         case .administer: .administer
+        case .chunks: .chunks
         case .refused: .refused
         }
     }
 
     static func sizeHint(of body: PeerResponse.Body) -> Int {
+        if case .chunks(.bytes(let bytes)) = body { return 64 + bytes.count }
         guard case .propose(let response) = body else { return 256 }
         return response.results.reduce(64) {
             guard case .applied(let outcome) = $1 else { return $0 + 1 }
@@ -104,6 +108,7 @@ extension PeerCodec {
         case .propose(let response): append(response, to: &writer)
         case .installSnapshot(let response): append(response, to: &writer)
         case .timeoutNow: break
+        case .chunks(let response): append(response, to: &writer)
         case .administer(let response): append(response, to: &writer)
         case .refused(let refusal): writer.append(refusal.rawValue)
         }
@@ -131,6 +136,7 @@ extension PeerCodec {
         case .propose: return .propose(try readProposeResponse(from: &reader))
         case .installSnapshot: return .installSnapshot(try readInstallSnapshotResponse(from: &reader))
         case .timeoutNow: return .timeoutNow
+        case .chunks: return .chunks(try readChunkResponse(from: &reader))
         case .administer: return .administer(try readAdminResponse(from: &reader))
         case .refused:
             let code = try reader.byte("refusal")

@@ -41,13 +41,21 @@ public enum ReadIndexResponse: Sendable, Equatable {
 /// An operator's request to the cluster, passed on to its leader.
 public enum AdminRequest: Sendable, Equatable {
     case join(nodeID: String, address: String, asLearner: Bool)
-    case leave(nodeID: String)
+    case leave(nodeID: String, losesCopies: Bool = false)
     /// Replaces a member whose disk is lost by an empty node with the same id.
     /// - Parameter instance: the lost disk, as the node that was asked knows it; `.none` if it was removed already. So a late duplicate of
     ///   the request never removes the new node.
-    case replace(nodeID: String, instance: InstanceID)
+    case replace(nodeID: String, instance: InstanceID, losesCopies: Bool = false)
     /// Transfers leadership to the voter with that id.
     case transfer(to: String)
+
+    /// True if a disk is to go although no majority of the others has the contents of all heaps.
+    public var losesCopies: Bool {
+        switch self {
+        case .leave(_, let losesCopies), .replace(_, _, let losesCopies): losesCopies
+        case .join, .transfer: false
+        }
+    }
 }
 
 public enum AdminResponse: Sendable, Equatable {

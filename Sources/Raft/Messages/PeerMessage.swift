@@ -21,6 +21,7 @@ public struct PeerRequest: Sendable, Equatable {
         /// TimeoutNow: the recipient is to start an election at once (thesis 3.10).
         case timeoutNow
         case administer(AdminRequest)
+        indirect case chunks(ChunkRequest)
     }
 }
 
@@ -45,6 +46,7 @@ public struct PeerResponse: Sendable, Equatable {
         /// TimeoutNow has arrived. The response says nothing about the election.
         case timeoutNow
         case administer(AdminResponse)
+        case chunks(ChunkResponse)
         /// The recipient refused the message because of its header, and changed nothing.
         case refused(Refusal)
     }

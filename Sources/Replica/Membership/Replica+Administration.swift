@@ -113,7 +113,7 @@ extension Replica {
     private func isKnownToBeDone(_ request: Administration.Request) -> Bool {
         guard request.removesMember, request.state != .queued else { return false }
         return switch request.request {
-        case .leave(let name): name == identity.nodeID && admission.isRemoved
+        case .leave(let name, _): name == identity.nodeID && admission.isRemoved
         // It may have meant a disk that was replaced long ago: only a repeated request is done by that.
         case .replace: request.tries > 1 && !request.request.takesOut(of: raft.committedConfiguration.configuration)
         case .join, .transfer: false
@@ -219,7 +219,7 @@ extension AdminRequest {
         switch self {
         case .join(let nodeID, let address, _): AdminRequest.flaw(nodeID) ?? AdminRequest.flaw(ofAddress: address)
         // A member that has not told its id goes by its address.
-        case .leave(let name), .replace(let name, _), .transfer(let name): AdminRequest.flaw(name)
+        case .leave(let name, _), .replace(let name, _, _), .transfer(let name): AdminRequest.flaw(name)
         }
     }
 

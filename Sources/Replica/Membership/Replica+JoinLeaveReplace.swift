@@ -26,7 +26,7 @@ extension Replica {
         let flaw: String? =
             switch change.request {
             case .join(let nodeID, let address, _): flaw(of: response, at: address, expecting: nodeID)
-            case .replace(let name, let instance): objection(toReplacing: name, instance, as: response)
+            case .replace(let name, let instance, _): objection(toReplacing: name, instance, as: response)
             case .leave, .transfer: nil
             }
         if let flaw { return refuseChange(.conflict, flaw, now: now) }
@@ -103,6 +103,7 @@ extension Replica {
         do throws(MembershipError) {
             let old = raft.configuration
             let next = try keepsPlace ? old.vacating(nodeID: name) : old.removing(nodeID: name)
+            guard areCopiesSafe(without: name, in: next, now: now) else { return }
             report(
                 .info,
                 """
@@ -155,7 +156,7 @@ extension Replica {
 
     /// The refusal of a request that a member's release does not know; `nil` if all do. The member with the lost disk does not count.
     func upgradeRefusal(of request: AdminRequest) -> AdminRefusal? {
-        guard case .replace(_, let lost) = request else { return nil }
+        guard case .replace(_, let lost, _) = request else { return nil }
         let others = raft.configuration.members.compactMap(\.instance).filter { $0 != lost }
         guard let old = others.first(where: { !runs(.withPositions, $0) }) else { return nil }
         let name = raft.configuration.member(of: old)?.name ?? ""
@@ -179,14 +180,15 @@ extension Replica {
 extension AdminRequest {
     /// The request with the disk that the operator means now: the member may have another when the request is carried out.
     func resolved(in configuration: Configuration) -> AdminRequest {
-        guard case .replace(let name, _) = self else { return self }
-        return .replace(nodeID: name, instance: configuration.member(calledBy: name)?.instance ?? .none)
+        guard case .replace(let name, _, _) = self else { return self }
+        return .replace(
+            nodeID: name, instance: configuration.member(calledBy: name)?.instance ?? .none, losesCopies: losesCopies)
     }
 
     /// The member that it removes, or whose disk it removes.
     var leaver: String? {
         switch self {
-        case .leave(let name), .replace(let name, _): name
+        case .leave(let name, _), .replace(let name, _, _): name
         case .join, .transfer: nil
         }
     }
@@ -194,8 +196,8 @@ extension AdminRequest {
     /// True if it removes a member, or a disk, of this configuration.
     func takesOut(of configuration: Configuration) -> Bool {
         switch self {
-        case .leave(let name): configuration.member(calledBy: name) != nil
-        case .replace(_, let instance): configuration.isMember(instance)
+        case .leave(let name, _): configuration.member(calledBy: name) != nil
+        case .replace(_, let instance, _): configuration.isMember(instance)
         case .join, .transfer: false
         }
     }

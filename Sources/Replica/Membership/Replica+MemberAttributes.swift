@@ -84,12 +84,23 @@ extension Replica {
         return !raft.configuration.members.contains { stateMachine.mayMisread($0, release) }
     }
 
-    /// True if the log may get every operation that this release knows.
+    /// True if the log may get every operation of release 0.3.
     public var isUpgraded: Bool { mayLog(.withTokens) }
+
+    /// True if it may get those of this release, too.
+    public var mayLogNewest: Bool {
+        stateMachine.logContents == .newest || raft.configuration.members.count == 1 && storage.logContents == .newest
+    }
 
     /// The reason why an operation must wait for an upgrade of other members; `nil` for one that all of them know.
     func upgradeRefusal(of operation: Operation) -> String? {
-        guard let release = operation.firstRelease, !isUpgraded else { return nil }
+        guard let release = operation.firstRelease else { return nil }
+        if case .upgrade = operation { return isUpgraded ? nil : upgradeNeed(release) }
+        return (release < .withUpgrades ? isUpgraded : mayLogNewest) ? nil : upgradeNeed(release)
+    }
+
+    /// The reason why what came with a release may not be logged yet.
+    func upgradeNeed(_ release: Release) -> String {
         let old = raft.configuration.members.filter { stateMachine.mayRun($0, before: release) }
         guard !old.isEmpty else {
             return "the upgrade to release \(release.provisionalText) is being finished; ask again"

@@ -30,6 +30,8 @@ struct MembershipChange {
     let request: AdminRequest
     let deadline: Instant
     var step = Step.waiting
+    /// While the voters that stay are asked for their contents.
+    var copyCheck: CopyCheck?
 }
 
 /// The changes that a leader was asked for. They are carried out one at a time, in the order of their arrival.
@@ -63,7 +65,7 @@ extension Replica {
     var membershipDeadline: Instant {
         var due = administrationDeadline
         if let change = membership.current {
-            due = min(due, isReadyToAdvance(change) ? .zero : change.deadline)
+            due = min(due, isReadyToAdvance(change) ? change.copyCheck?.nextQuestion ?? .zero : change.deadline)
         } else if !membership.queue.isEmpty {
             due = .zero
         }
@@ -139,9 +141,9 @@ extension Replica {
         guard let change = membership.current else { return }
         switch (change.step, change.request) {
         case (.waiting, .join(let nodeID, let address, _)): dial(nodeID, at: address)
-        case (.waiting, .leave(let name)): if raft.canReconfigure { remove(name, now: now) }
-        case (.waiting, .replace(let name, let instance)): beginReplacement(of: name, instance, now: now)
-        case (.dialled, .replace(let name, _)): if raft.canReconfigure { remove(name, keepsPlace: true, now: now) }
+        case (.waiting, .leave(let name, _)): if raft.canReconfigure { remove(name, now: now) }
+        case (.waiting, .replace(let name, let instance, _)): beginReplacement(of: name, instance, now: now)
+        case (.dialled, .replace(let name, _, _)): if raft.canReconfigure { remove(name, keepsPlace: true, now: now) }
         case (.waiting, .transfer(let name)): if raft.transferTarget == nil { transfer(to: name, now: now) }
         case (.dialled(let identity?), .join(_, let address, let asLearner)):
             switch admissibility(of: identity, at: address, now: now) {

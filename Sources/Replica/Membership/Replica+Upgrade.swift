@@ -30,10 +30,11 @@ extension Replica {
         }
     }
 
-    /// A node alone, which has nobody to ask, waits for the first lease: the loss of one is the first thing that depends on it.
+    /// A node alone, which has nobody to ask, waits for the first lease or contents: nothing before depends on it.
     private var isUpgradeDue: Bool {
         stateMachine.logContents < .newest && storage.logContents == .newest && raft.isLeader && !isStopping
-            && (raft.configuration.members.count > 1 || stateMachine.hasLeases) && !writes.isWaiting(upgrade.write)
+            && (raft.configuration.members.count > 1 || stateMachine.hasLeases || contents.ledger.count > 0)
+            && !writes.isWaiting(upgrade.write)
     }
 
     /// The time at which the next step is due without another input.

@@ -5,6 +5,7 @@ import StateMachine
 
 extension Replica {
     func handleClientRequest(_ request: ClientRequest, now: Instant) {
+        if case .contents(.end(let transfer)) = request.body { return handle(.end(transfer), id: request.id, now: now) }
         guard !refusesClients else {
             return answer(.unavailable(reason: "node \(identity.nodeID) is shutting down"), to: request.id)
         }
@@ -12,6 +13,7 @@ extension Replica {
         switch request.body {
         case .write(let operation, let key): startWrite(operation, key: key, for: request.id, now: now)
         case .read(let query, let consistency): startRead(request.id, query, consistency, now: now)
+        case .contents(let step): handle(step, id: request.id, now: now)
         }
     }
 

@@ -236,7 +236,10 @@ extension Replica {
         if backlog >= settings.maxPendingBytes { return Array(repeating: .overloaded, count: commands.count) }
         // Only while a member is of another release are all commands decoded.
         let isUniform = admission.isUpgraded && admission.isUniform
+        let isFencing = isFencingUploads
         return commands.map { command in
+            // discarded: what cannot be read is no upload. One that is turned away so is sent again in a moment
+            if isFencing, (try? Command.decode(command))?.operation.isUpload == true { return .notLeader }
             if !isUniform, let reason = upgradeRefusal(ofCommand: command) { return .unavailable(reason: reason) }
             return quotaRefusal(ofCommand: command).map { .quotaExceeded(reason: $0) }
         }

@@ -62,7 +62,8 @@ extension Replica {
 
     /// The reason why an operation may not enlarge the state; `nil` if it may.
     func quotaRefusal(of operation: Operation) -> String? {
-        guard UInt64(admission.contentBytes + backlog + operation.byteCount) > admission.stateLimit,
+        let growth = operation.byteCount + (operation.contentsCommand.map { stateMachine.contents.growth(by: $0) } ?? 0)
+        guard UInt64(admission.contentBytes + backlog + growth) > admission.stateLimit,
             operation.mayGrowState
         else { return nil }
         return """
@@ -73,8 +74,9 @@ extension Replica {
 
     /// The same for a command as it travels.
     func quotaRefusal(ofCommand bytes: [UInt8]) -> String? {
-        // Only commands that arrive while the state is nearly full are decoded.
-        guard UInt64(admission.contentBytes + backlog + bytes.count) > admission.stateLimit,
+        // Only commands that arrive while the state is nearly full are decoded. A short one may copy the longest list of chunks.
+        let growth = bytes.count + Manifest.maximumChunks * Manifest.chunkOverhead
+        guard UInt64(admission.contentBytes + backlog + growth) > admission.stateLimit,
             // discarded: what cannot be read is invalid when it is applied, and adds nothing
             let command = try? Command.decode(bytes)
         else { return nil }

@@ -259,6 +259,8 @@ extension Replica {
     private func answer(_ query: Query, ending: Set<UInt64> = [], to id: ClientRequest.ID) {
         if query.isPage {
             effects.append(.answerLater(query, to: id))
+        } else if case .excerpt(let excerpt) = query, !isCorrupt {
+            startExcerpt(excerpt, for: id)
         } else {
             answer(result(of: query, ending: ending), to: id)
         }

@@ -138,6 +138,9 @@ extension Replica {
 
     /// Ends a write that was carried out, now or when it was first asked for.
     func finishWrite(_ number: PendingWrites.Number, _ outcome: Outcome, now: Instant) {
+        if case .contents(.notHeld(let sweep)) = outcome, let client = removeWrite(number)?.client {
+            return repeatUpload(of: client, under: sweep, now: now)
+        }
         guard case .lease(.grantedBefore(let token)) = outcome, let write = removeWrite(number),
             let client = write.client, let name = write.operation.grantedLease
         else { return finishWrite(number, .outcome(outcome)) }
@@ -182,7 +185,9 @@ extension Replica {
                 if write.mayBeLogged { writes.queue.append(number) } else { finishWrite(number, refusal) }
                 continue
             }
-            guard mayAppend(write.byteCount, waitingSince: write.begun, now: now) else {
+            guard !(write.operation.isUpload && isFencingUploads),
+                mayAppend(write.byteCount, waitingSince: write.begun, now: now)
+            else {
                 writes.queue.append(number)
                 continue
             }
@@ -242,6 +247,7 @@ extension Replica {
             let outcome = stateMachine.apply(entry)
             if let unknown = stateMachine.unknownEntry { return stop("\(unknown)") }
             noteGrants(now: now)
+            if case .contents = outcome { contentsApplied() }
             while let proposal = proposals.take(at: entry.index) {
                 if proposal.index == entry.index, proposal.term == entry.term, let outcome {
                     if case .token = outcome {

@@ -12,6 +12,8 @@ extension StateMachine {
             .level(level(prefix: prefix, delimiter: delimiter, startAfter: startAfter, limit: limit))
         case .session(let query): .session(answer(query))
         case .heap(let query): .heap(answer(query))
+        // The bytes are not in the state.
+        case .excerpt(let query): .heap(.heap(heap(query.heap)))
         case .lease(let query): .lease(answer(query))
         case .renew(let claims): .renewed(claims.map { milliseconds(of: $0, ending) })
         case .regrant(let claim):

@@ -27,6 +27,8 @@ extension Replica {
         receiver.phase = .installing
         startLogJob(.install, installOperations(state), now: now)
         snapshots.abandonWaiting()
+        contents.ledger.replace(stateMachine.contents, by: state.contents)
+        contents.wake()
         stateMachine = loaded.stateMachine
         raft.step(
             .snapshotInstalled(

@@ -63,7 +63,9 @@ extension Replica {
             storage.logContents = work.logContents ?? storage.logContents
             return startNextSideJob()
         }
-        guard disk.inFlight?.id == id else { return chunkWritten(id) }
+        guard disk.inFlight?.id == id else {
+            return id == contents.writer.job?.id ? chunkWritesCompleted(now: now) : chunkWritten(id)
+        }
         if id == storage.stalledLogJob { storage.stalledLogJob = nil }
         let (work, released) = disk.completed(id)
         switch work {

@@ -9,6 +9,14 @@ public enum Answer: Sendable {
     case session(SessionAnswer)
     case heap(HeapAnswer)
     case lease(LeaseAnswer)
+    /// Some of the contents of a heap.
+    indirect case excerpt([UInt8], of: HeapAnswer.Heap)
+    /// The bytes of a chunk.
+    case bytes([UInt8])
+    /// No member that answers has them.
+    case chunkMissing(reason: String)
+    /// A step of an upload or a download is done.
+    case done
     /// The time that each lease lasts from now on, in milliseconds; `nil` for one that is lost.
     case renewed([UInt64?])
     case revision(UInt64)

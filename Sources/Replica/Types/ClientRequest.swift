@@ -8,6 +8,7 @@ public struct ClientRequest: Sendable {
         /// - Parameter key: makes a retry return the first outcome, at any node.
         case write(Operation, key: IdempotencyKey? = nil)
         case read(Query, Consistency)
+        indirect case contents(ContentsRequest)
     }
 
     public let id: ID

@@ -12,6 +12,8 @@ public enum Effect: Sendable {
     case loadSnapshot(path: String, id: UInt64)
     /// Read a chunk of a snapshot for a follower; answered by `Input.snapshotRead`.
     case readSnapshot(SnapshotRead)
+    /// `ChunkJob.perform` on a worker; answered by `Input.chunkJobDone`.
+    case chunkJob(ChunkJob, id: UInt64)
     case send(PeerRequest, to: String, Channel, SendContext)
     case reply(PeerResponse, token: UInt64)
     case answer(Answer, to: ClientRequest.ID)
@@ -44,6 +46,10 @@ public enum Channel: Int, Sendable, CaseIterable {
     case read
     /// Chunks of a snapshot: answered once durable.
     case bulk
+    /// Chunks of heaps to be held: answered once fetched and durable.
+    case hold
+    /// Chunks of heaps to be sent: answered once read.
+    case fetch
 }
 
 /// Operations to be performed in order, by one worker, as one job.
@@ -60,6 +66,8 @@ public struct DiskJob: Sendable {
         case side
         /// Chunks of a snapshot that come from the leader.
         case bulk
+        /// Chunks of heaps. Whatever fails but a sync is told as a stall.
+        case contents
     }
 
     public let id: ID

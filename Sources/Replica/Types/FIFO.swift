@@ -37,3 +37,5 @@ public struct FIFO<Element> {
         return Array(storage[head...])
     }
 }
+
+extension FIFO: Sendable where Element: Sendable {}

@@ -22,6 +22,8 @@ public enum Input: Sendable {
     case diskStalled(DiskJob.ID, completed: Int, reason: String)
     /// The result of an `Effect.readLog`: empty if the file is gone, `nil` if the disk could not read it.
     case logRead(LogRead, [UInt8]?, for: Member.Number)
+    /// The result of an `Effect.chunkJob`.
+    case chunkJobDone(id: UInt64, ChunkJob.Result)
 
     // MARK: Snapshots
 
@@ -71,6 +73,8 @@ public enum SendContext: Sendable, Equatable {
     case administer(UInt64)
     /// The hello to a node that shall join.
     case dial(UInt64)
+    /// The question about chunks with this number.
+    case chunks(UInt64)
 }
 
 /// The reason why a request to another node has no answer.

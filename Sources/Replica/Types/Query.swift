@@ -8,6 +8,8 @@ public enum Query: Sendable {
     case level(prefix: [UInt8], delimiter: UInt8?, startAfter: [UInt8]?, limit: Int)
     case session(SessionQuery)
     case heap(HeapQuery)
+    /// A heap with some of its bytes. Never stale.
+    case excerpt(ExcerptQuery)
     case lease(LeaseQuery)
     /// Lets leases last their time anew, as far as the claims are true.
     case renew([LeaseClaim])
@@ -30,8 +32,23 @@ public enum Query: Sendable {
             case .tail(_, let limit, _): limit > 1
             case .latest, .summary: false
             }
-        case .heap, .lease: false
+        case .heap, .excerpt, .lease: false
         case .get, .renew, .regrant, .revision, .snapshot: false
         }
+    }
+}
+
+/// A question for as many bytes of a heap as fit into one answer.
+public struct ExcerptQuery: Sendable {
+    public let heap: [UInt8]
+    /// It may reach beyond their end.
+    let range: Range<UInt64>
+    /// True if no bytes are wanted of contents that reach beyond the range.
+    let isWholeOrNothing: Bool
+
+    public init(heap: [UInt8], range: Range<UInt64>, isWholeOrNothing: Bool = false) {
+        self.heap = heap
+        self.range = range
+        self.isWholeOrNothing = isWholeOrNothing
     }
 }

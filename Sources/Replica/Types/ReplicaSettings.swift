@@ -4,6 +4,7 @@ public import Raft
 public struct ReplicaSettings: Sendable {
     public var raft: RaftSettings
     public var log: SegmentedLog.Settings
+    public var contents = ContentsSettings()
     /// The time after which a client's request is answered as unavailable or unknown.
     public var requestTimeoutMilliseconds: UInt64
     /// The time without a write after which the last batch is sealed (`SegmentedLog.seal`).

@@ -1,3 +1,5 @@
+import Bytes
+
 /// A fault that an operator can mend. The log, `/v1/cluster`, `raftctl` and the alerts in `deploy/prometheus` tell it in the same words.
 public struct Trouble: Sendable, Equatable, CustomStringConvertible {
     public enum Severity: String, Sendable {
@@ -209,6 +211,44 @@ extension Trouble {
         Trouble(
             .degraded, "\(name) cannot compact its log: \(reason).",
             cure: "Free some space there: the log grows until a snapshot can be written")
+    }
+
+    // MARK: Contents of heaps
+
+    /// - Parameter missing: in bytes.
+    public static func lacksContents(_ name: String, missing: UInt64) -> Trouble {
+        Trouble(
+            .degraded,
+            "\(name) lacks \(Printable.size(missing)) of heap contents and fetches them. Until then they are on the others alone.",
+            cure: "Wait, and take no other member away")
+    }
+
+    /// - Parameter missing: in bytes.
+    public static func noRoomForContents(_ name: String, missing: UInt64, reason: String) -> Trouble {
+        Trouble(
+            .degraded,
+            "\(name) has no room for heap contents (\(reason)): \(Printable.size(missing)) are on the others alone.",
+            cure: roomCure)
+    }
+
+    /// - Parameter percent: the part of `--max-contents-size` that heaps take.
+    public static func contentsFill(_ name: String, percent: Int) -> Trouble {
+        Trouble(.degraded, "heap contents take \(percent) % of --max-contents-size on \(name).", cure: roomCure)
+    }
+
+    private static let roomCure = "Delete heaps, give it space, or raise its --max-contents-size; it goes on by itself"
+
+    /// - Parameters:
+    ///   - heaps: their names; none for the heap that a client has asked for.
+    ///   - silent: the members that may have them.
+    public static func contentsLost(of heaps: [String], silent: [String]) -> Trouble {
+        let names = (heaps.prefix(10).map(Printable.text) + (heaps.count > 10 ? ["…"] : [])).joined(separator: ", ")
+        let subject = heaps.isEmpty ? "this heap" : "\(heaps.count) heap\(heaps.count == 1 ? "" : "s") (\(names))"
+        let last = "copy the files of a backup into contents/ of any member, write the heaps again, or delete them"
+        return Trouble(
+            .critical, "contents of \(subject) are on no member that answers.",
+            cure: silent.isEmpty
+                ? "To mend it, \(last)" : "Start \(list(silent)); if that does not bring them back, \(last)")
     }
 
     /// `a`, `a and b`, or `a, b and c`.

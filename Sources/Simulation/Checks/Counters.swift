@@ -59,6 +59,10 @@ public enum Counter: String, CaseIterable, Sendable {
     case headMismatch = "appends refused for their expected head"
     case logForked = "session logs forked"
     case tagsChanged = "changes of tags"
+    case heapWritten = "contents of heaps written"
+    case putNotHeld = "puts of contents that came too late"
+    case chunkRead = "chunks read"
+    case chunkSwept = "chunks swept"
     case leaseGranted = "leases granted"
     case leaseLost = "owners that had lost their lease"
 }
@@ -86,7 +90,7 @@ public struct Counters: Sendable {
         case .outcome(.session(.forked)): add(.logForked)
         case .outcome(.heap): add(.tagsChanged)
         case .outcome, .value, .page, .level, .session, .heap, .lease, .renewed, .revision, .snapshot, .tokens,
-            .quotaExceeded,
+            .quotaExceeded, .excerpt, .bytes, .chunkMissing, .done,
             .forbidden:
             break
         }
@@ -104,7 +108,8 @@ extension Answer {
             .outcome(.transaction(let revision, _, _)), .outcome(.session(.appended(_, let revision))),
             .outcome(.session(.forked(let revision))), .outcome(.session(.trimmed(let revision, _))),
             .outcome(.session(.deleted(let revision, _))), .outcome(.heap(.tags(_, let revision))),
-            .outcome(.heap(.cleared(let revision, _))):
+            .outcome(.heap(.cleared(let revision, _))), .outcome(.contents(.written(let revision, _, _, _))),
+            .outcome(.contents(.deleted(let revision, _))):
             revision
         default: nil
         }

@@ -20,12 +20,17 @@ struct Model {
     /// The scopes of idempotency keys; none is forgotten while a trial lasts.
     private var idempotencyKeys: Set<[UInt8]> = []
     private(set) var resources = ResourceModel()
+    private(set) var contents = ContentsModel()
     /// The time of the last command, in Unix milliseconds.
     private var timestamp: UInt64 = 0
 
     mutating func apply(_ entry: LogEntry) throws(Violation) {
         lastApplied = entry.index
         resources.beginEntry()
+        // discarded: no node takes a configuration that cannot be read
+        if entry.kind == .configuration, let next = try? ConfigurationCodec.decode(entry.payload) {
+            contents.configure(next, index: entry.index)
+        }
         guard entry.kind == .command else { return }
         let command: Command
         do {
@@ -61,6 +66,7 @@ struct Model {
         case .transaction(let transaction): perform(transaction, index: index)
         case .session(let command): resources.perform(command, timestamp: timestamp)
         case .heap(let command): resources.perform(command)
+        case .contents(let command): contents.perform(command, index: index)
         // No client of a trial reads anything else.
         default: break
         }

@@ -4,6 +4,8 @@ import Replica
 /// The durable state that a node has told others of, or counts on itself: it must be on its disk after a crash (thesis figure 3.1: "updated
 /// on stable storage before responding to RPCs").
 struct Promises {
+    /// The chunks that it has said to hold and not swept since, with the highest sweep under which it did.
+    var chunks: [Chunk.ID: UInt64] = [:]
     private var term: Term = 0
     private var vote: (term: Term, candidate: InstanceID)?
     private var persisted = LogPosition.zero
@@ -18,7 +20,7 @@ struct Promises {
             promise(request.header.term)
             self.vote = (request.header.term, request.header.sender.instance)
         case .appendEntries, .heartbeat, .installSnapshot, .timeoutNow: promise(request.header.term)
-        case .hello, .readIndex, .renewLeases, .propose, .administer: break
+        case .hello, .readIndex, .renewLeases, .propose, .administer, .chunks: break
         }
     }
 
@@ -37,7 +39,7 @@ struct Promises {
         case .installSnapshot: break
         case .heartbeat(let answer): if answer.isAccepted { promise(response.header.term) }
         // A bare term promises nothing.
-        case .appendEntries(.staleTerm), .hello, .readIndex, .propose, .timeoutNow, .administer, .refused: break
+        case .appendEntries(.staleTerm), .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .refused: break
         }
     }
 

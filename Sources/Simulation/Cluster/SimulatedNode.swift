@@ -41,7 +41,7 @@ public final class SimulatedNode {
     public var hasLostDisk = false
 
     /// The jobs of each class, the first one running.
-    var jobs = Array(repeating: [DiskJob](), count: 4)
+    var jobs = Array(repeating: [DiskJob](), count: 5)
     /// The snapshot that is being written, and what the disk does for it at present.
     var snapshotStep: (writer: SnapshotWriter, operations: [DiskOperation])?
     /// The time of the next tick.
@@ -56,6 +56,7 @@ public final class SimulatedNode {
     /// The promises to others, and the state that the checks have seen.
     var promises = Promises()
     var observedLog = ObservedLog()
+    var observedChunks = ObservedChunks()
     var invariants = NodeInvariants()
     /// True if it has truncated its log and not begun a segment since.
     var hasTruncated = false
@@ -86,10 +87,16 @@ public final class SimulatedNode {
     /// Performs operations in order, as long as there is space for them. Returns how many.
     func perform(_ operations: [DiskOperation]) -> Int {
         for (place, operation) in operations.enumerated() {
-            if hasNoSpace, disk.needsSpace(for: operation) { return place }
+            if hasNoSpace && disk.needsSpace(for: operation) || isGone(operation) { return place }
             disk.perform(operation)
         }
         return operations.count
+    }
+
+    /// True for the removal of a chunk that a fault has taken.
+    private func isGone(_ operation: DiskOperation) -> Bool {
+        guard case .remove(let path) = operation, let id = SimulatedDisk.chunk(at: path) else { return false }
+        return observedChunks.spoilt.contains(id) && disk.names[path] == nil
     }
 
     /// The process is killed: of the jobs that ran some operations are done, and what is done stays.
@@ -99,7 +106,7 @@ public final class SimulatedNode {
             if let running = jobs[queue].first {
                 let chosen = queue == DiskJob.Class.log.queue ? logOperations : nil
                 let count = chosen ?? Int.random(in: 0...running.operations.count, using: &random)
-                disk.perform(running.operations.prefix(count))
+                disk.perform(running.operations.prefix(count).filter { !isGone($0) })
             }
             jobs[queue] = []
         }
@@ -125,6 +132,7 @@ extension DiskJob.Class {
         case .preparation: 1
         case .side: 2
         case .bulk: 3
+        case .contents: 4
         }
     }
 }

@@ -81,6 +81,7 @@ extension Simulation {
         guard let entry = try clusterLog.noteApplied(position, by: node.nodeID) else { return }
         if let repeated = repeats.note(entry) { counters.add(repeated) }
         try model.apply(entry)
+        if model.contents.lastChange == index { try checkCopies() }
     }
 
     /// Checks that a node's state is the model's.
@@ -99,6 +100,7 @@ extension Simulation {
             throw Violation("\(node.nodeID) holds \(replica.stateMachine.count) keys, where \(count) belong")
         }
         try compareTouchedResources(node, replica.stateMachine)
+        try compareContents(node, replica.stateMachine.contents)
     }
 }
 

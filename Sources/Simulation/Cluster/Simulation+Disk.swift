@@ -16,6 +16,7 @@ extension Simulation {
     func take(_ job: DiskJob, at node: SimulatedNode) {
         let queue = job.jobClass.queue
         noteSegment(of: job, at: node)
+        checkRemovals(of: job, at: node)
         node.jobs[queue].append(job)
         if node.jobs[queue].count == 1 { startJob(node, queue: queue) }
     }
@@ -32,6 +33,9 @@ extension Simulation {
         if !node.jobs[queue].isEmpty { startJob(node, queue: queue) }
         let isDone = completed == job.operations.count
         if !isDone { noteStall() }
+        if job.jobClass == .contents {
+            node.observedChunks.spoilt = node.observedChunks.spoilt.filter { !node.disk.holds($0) }
+        }
         deliver(
             isDone ? .diskCompleted(job.id) : .diskStalled(job.id, completed: completed, reason: "no space left"),
             to: node.place, boot: boot)
@@ -98,6 +102,15 @@ extension Simulation {
         } catch {
             fail(Violation("\(node.nodeID) cannot read \(read.path): \(error)"))
         }
+    }
+
+    func perform(_ job: ChunkJob, id: UInt64, at node: SimulatedNode) {
+        let boot = node.boot
+        let finish = Event.action { simulation in
+            let result = job.perform(in: node.disk, digest: ContentDigest.simulated)
+            simulation.deliver(.chunkJobDone(id: id, result), to: node.place, boot: boot)
+        }
+        if case .read = job { queue.add(finish, at: diskTime(node)) } else { queue.add(finish, at: now) }
     }
 
     func finishSnapshotRead(_ read: SnapshotRead, at node: SimulatedNode, boot: UInt64) {

@@ -57,6 +57,7 @@ extension Simulation {
         let node = nodes[recipient]
         guard node.isRunning else { return fail(exchange, .notSent(reason: "connection refused")) }
         let token = network.token(for: exchange, at: recipient)
+        if case .chunks(.hold(let hold)) = request.body { node.observedChunks.asked[token] = hold }
         deliver(.peerRequest(request, token: token), to: recipient, boot: node.boot)
     }
 

@@ -124,6 +124,7 @@ extension Simulation {
         node.pausedSince = nil
         node.backlog = []
         node.failsNextSync = false
+        (node.observedChunks.asked, node.observedChunks.beingRead) = ([:], [:])
         endRequests(at: node.place)
         for exchange in network.forget(node.place) {
             let time = now.advanced(
@@ -140,6 +141,7 @@ extension Simulation {
         nodes[place].disk = SimulatedDisk()
         nodes[place].disk.ignoresSync = settings.ignoresSync
         nodes[place].promises = Promises()
+        nodes[place].observedChunks = ObservedChunks()
         nodes[place].observedLog = ObservedLog()
         nodes[place].invariants = NodeInvariants()
     }

@@ -59,7 +59,9 @@ extension Simulation {
             send(request, from: node, to: address, channel, context)
         case .reply(let response, let token):
             note(response, of: node)
+            if case .chunks(let answer) = response.body { noteChunkAnswer(answer, token: token, of: node) }
             reply(response, token: token)
+        case .chunkJob(let job, let id): perform(job, id: id, at: node)
         case .writeSnapshot(let writer): write(writer, at: node)
         case .loadSnapshot(let path, let id):
             queue.add(.snapshotLoad(path: path, id: id, node: node.place, boot: node.boot), at: diskTime(node))

@@ -68,7 +68,16 @@ final class ClusterRecorder {
         try run("an answer") { simulation.answers[id] != nil }
     }
 
-    /// The same without waiting for an answer.
+    /// Gives heaps contents of so many bytes, all at once, through the node at `place`.
+    func store(_ sizes: [Int], at place: Int) throws(Violation) {
+        let ids = sizes.enumerated().map { number, size in
+            let put = Operation.contents(.put(heap: Array("heap-\(number)".utf8), Manifest(), .none))
+            return simulation.submit(.contents(.store(Array(repeating: 9, count: size), put, key: nil)), to: place)
+        }
+        try run("the uploads") { ids.allSatisfy { simulation.answers[$0]?.acknowledgedRevision != nil } }
+    }
+
+    /// A put without waiting for an answer.
     func propose(_ size: Int, at place: Int) {
         simulation.submit(
             .write(.put(key: Array("proposed".utf8), value: Array(repeating: 7, count: size), condition: .none)),

@@ -21,6 +21,9 @@ extension Workload {
             Workload(name: "join", summary: "a whole node with an empty disk is made a member and gets a snapshot") {
                 try join()
             },
+            Workload(name: "contents", summary: "a whole node stores, promises, fetches, mends and sweeps chunks") {
+                try contents()
+            },
         ]
     }
 
@@ -95,6 +98,32 @@ extension Workload {
         simulation.network.heal()
         try recorder.run("the installation") { recorder.installs > 0 && simulation.hasConverged }
         for size in [10, 900, 20] { try recorder.put(size, at: 2) }
+        try recorder.seal()
+        return recorder.trace
+    }
+
+    private static func contents() throws -> DiskTrace {
+        var settings = world(nodes: 3)
+        settings.publishesAttributes = true
+        (settings.replica.contents.sweepMilliseconds, settings.replica.contents.scrubPauseMilliseconds) = (300, 50)
+        settings.replica.contents.inlineBytes = 64
+        let recorder = ClusterRecorder(settings, seed: 5, watching: 2)
+        let (simulation, node) = (recorder.simulation, recorder.simulation.nodes[2])
+        try recorder.start([0, 1, 2])
+        try recorder.run("the cluster") { simulation.nodes.allSatisfy { $0.replica?.mayLogNewest == true } }
+        try recorder.store([10], at: 2)
+        try recorder.store([20, 600, 100], at: 0)
+        try recorder.run("the sweep") { simulation.counters[.chunkSwept] == 3 && node.disk.chunks.count == 3 }
+        simulation.kill(2)
+        try recorder.run("a leader of the others") { simulation.leader != nil }
+        try recorder.store([30, 200], at: 1)
+        try recorder.start([2])
+        try recorder.run("the repair") { simulation.counters[.chunkSwept] == 9 && node.disk.chunks.count == 3 }
+        // The checks hear of the loss before the disk has it.
+        node.promises.chunks = [:]
+        try recorder.run(forMilliseconds: 1)
+        simulation.spoil([node.disk.chunks[0]], at: 2, byRot: false)
+        try recorder.run("the scrub") { node.disk.chunks.count == 3 }
         try recorder.seal()
         return recorder.trace
     }

@@ -154,7 +154,8 @@ struct CrashPointRun {
         } catch {
             throw failure(place, error.message)
         }
-        for path in still.paths {
+        // A start reads no chunks: each is checked when it is read.
+        for path in still.paths where !path.hasPrefix(ChunkFile.directory) {
             for offset in 0..<still.durableSize(of: path) {
                 for bit in 0..<8 {
                     state += 1

@@ -116,10 +116,17 @@ public struct RecoveredState: Hashable {
     /// The last entry applied, and the state that it led to.
     let applied: LogIndex
     let state: UInt64
+    /// The chunks of heaps, each of them whole.
+    let chunks: [Chunk.ID]
 
     /// - Throws: what was found cannot be read back.
     public init(_ found: DirectoryStart) throws(DirectoryStart.Refusal) {
         let start = found.start
+        chunks = found.disk.chunks
+        guard chunks.count == found.disk.chunkPaths.count, chunks.allSatisfy(found.disk.holds) else {
+            throw DirectoryStart.Refusal(
+                message: "not all of \(found.disk.chunkPaths) are whole and durable", corruption: nil)
+        }
         format = found.format.encode()
         term = start.hardState.currentTerm
         votedFor = start.hardState.votedFor?.instance

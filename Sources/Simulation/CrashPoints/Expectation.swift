@@ -60,6 +60,9 @@ struct ExpectationChecker {
         guard expected.snapshots.contains(found.snapshot) else {
             return "the snapshot ends at \(found.snapshot); it may end at \(expected.snapshots)"
         }
+        if let lost = expected.promises?.chunks.keys.filter({ !found.chunks.contains($0) }).min() {
+            return "chunk \(lost) was promised, and is not there"
+        }
         let complaints = expected.chains.map { complaint(about: found, $0) }
         if let first = complaints.first, !complaints.contains(nil) { return first }
         guard let chain = zip(expected.chains, complaints).first(where: { $0.1 == nil })?.0 else {

@@ -39,6 +39,10 @@ public enum Fault: Sendable, Equatable {
     case bitRot(Int, seed: UInt64)
     /// The node loses its whole disk.
     case wipe(Int)
+    /// A bit of one of its chunks flips.
+    case rottenChunk(Int, seed: UInt64)
+    /// It loses all its chunks, running or not.
+    case lostChunks(Int)
     case clockSkew(Int, milliseconds: Int64)
     case clockJump(Int, milliseconds: Int64)
     /// - Parameter rate: local microseconds a second
@@ -78,6 +82,8 @@ public enum Fault: Sendable, Equatable {
         case .syncFailure: .syncFailure
         case .bitRot: .bitRot
         case .wipe: .wipe
+        case .rottenChunk: .rottenChunk
+        case .lostChunks: .lostChunks
         case .clockSkew: .clockSkew
         case .clockJump: .clockJump
         case .clockRate: .clockRate
@@ -115,6 +121,8 @@ extension Fault: CustomStringConvertible {
         case .noSpace(let node): "the disk of n\(node + 1) is full"
         case .syncFailure(let target, let reboots): "a sync of \(target) fails\(reboots ? ", and its power goes" : "")"
         case .bitRot(let node, _): "a bit of n\(node + 1) rots"
+        case .rottenChunk(let node, _): "a chunk of n\(node + 1) rots"
+        case .lostChunks(let node): "n\(node + 1) loses its folder of chunks"
         case .wipe(let node): "n\(node + 1) loses its disk"
         case .clockSkew(let node, let milliseconds): "the wall clock of n\(node + 1) is off by \(milliseconds) ms"
         case .clockJump(let node, let milliseconds): "the wall clock of n\(node + 1) jumps by \(milliseconds) ms"
@@ -181,6 +189,8 @@ public enum FaultKind: String, CaseIterable, Sendable {
 
     // At the end, since the place of a kind decides about its chances.
     case refusedChannel = "refused channel"
+    case rottenChunk = "rotten chunk"
+    case lostChunks = "lost chunks"
 
     /// The kinds whose names begin with `prefix`.
     static func named(_ prefix: String) -> [FaultKind] { allCases.filter { $0.rawValue.hasPrefix(prefix) } }
@@ -188,11 +198,13 @@ public enum FaultKind: String, CaseIterable, Sendable {
     /// The time between two of a kind, in milliseconds, in a run where they are frequent; in others they are rarer.
     var shortestGap: UInt64 {
         switch self {
-        case .bitRot, .wipe, .forgetfulDisk: 7_000
+        case .bitRot, .wipe, .forgetfulDisk, .lostChunks: 7_000
         case .crashOfAll: 6_000
         case .clockSkew, .clockRate, .syncFailure, .noSpace, .split, .interruptedStart, .refusedChannel: 2_500
         case .delay, .loss, .duplication, .reordering, .slowLink, .slowDisk, .pause, .kill, .stop, .clockJump: 1_200
-        case .isolation, .oneWayCut, .falseRefusal, .crash, .join, .leave, .transfer, .restatement, .deathInChange: 700
+        case .isolation, .oneWayCut, .falseRefusal, .crash, .join, .leave, .transfer, .restatement, .deathInChange,
+            .rottenChunk:
+            700
         }
     }
 

@@ -101,6 +101,17 @@ extension FaultInjector {
         return wipeDisk(at: place)
     }
 
+    func spoilChunks(_ fault: Fault, at place: Int) -> Bool {
+        let chunks = simulation.nodes[place].disk.chunks
+        guard !chunks.isEmpty else { return false }
+        if case .rottenChunk(_, let seed) = fault {
+            simulation.spoil([chunks[Int(seed % UInt64(chunks.count))]], at: place, byRot: true)
+        } else {
+            simulation.spoil(chunks, at: place, byRot: false)
+        }
+        return true
+    }
+
     func loseDisk(of place: Int) -> Bool {
         guard operators.mayLoseDisk(of: place) else { return false }
         simulation.crash(place)

@@ -43,6 +43,7 @@ extension FaultInjector {
         }
         note(.forgetfulDisk(place), "\(Fault.forgetfulDisk(place))")
         node.forgottenLog = held
+        simulation.spoil(node.disk.chunks.filter { !image.chunks.contains($0) }, at: place, byRot: false)
         simulation.start(place)
         let committed = leader.commitIndex
         // Acknowledgements of all that it held may still be on their way.

@@ -57,7 +57,7 @@ final class FaultInjector {
             case .leader(let place): simulation.leader?.place ?? place
             }
         case .oneWayCut(let node, _), .falseRefusal(let node), .noSpace(let node), .bitRot(let node, _),
-            .wipe(let node),
+            .wipe(let node), .rottenChunk(let node, _), .lostChunks(let node),
             .clockSkew(let node, _), .clockJump(let node, _), .clockRate(let node, _), .interruptedStart(let node),
             .join(let node, _, _), .transfer(let node, _), .restatement(let node, _), .slowLink(let node, _, _),
             .forgetfulDisk(let node), .deathInChange(let node):
@@ -75,6 +75,7 @@ final class FaultInjector {
         case .falseRefusal: return doubtLeader(at: simulation.nodes[place])
         case .slowDisk, .noSpace, .syncFailure, .clockSkew, .clockJump, .clockRate: return impair(fault, at: place)
         case .bitRot(_, let seed): return rot(place, seed: seed)
+        case .rottenChunk, .lostChunks: return spoilChunks(fault, at: place)
         case .wipe: return loseDisk(of: place)
         case .pause, .crash, .crashOfAll, .interruptedStart, .kill, .stop: return interrupt(fault, at: place)
         case .join(_, let member, let asLearner): return operators.join(place, via: member, asLearner: asLearner)
@@ -91,7 +92,8 @@ final class FaultInjector {
             calm(fault, at: place)
         case .slowDisk, .noSpace, .syncFailure, .clockSkew, .clockRate: mend(fault, at: place)
         case .pause, .crash, .crashOfAll, .interruptedStart, .kill, .stop: resume(fault, at: place)
-        case .falseRefusal, .clockJump, .bitRot, .wipe, .join, .leave, .transfer, .restatement, .forgetfulDisk,
+        case .falseRefusal, .clockJump, .bitRot, .wipe, .rottenChunk, .lostChunks, .join, .leave, .transfer,
+            .restatement, .forgetfulDisk,
             .deathInChange:
             break
         }

@@ -36,7 +36,7 @@ struct RandomFaults {
         case .clockSkew, .clockRate: number(2_000...20_000)
         case .forgetfulDisk: number(20...400)
         case .deathInChange: number(500...3_000)
-        case .falseRefusal, .clockJump, .join, .leave, .transfer, .restatement: 0
+        case .falseRefusal, .clockJump, .join, .leave, .transfer, .restatement, .rottenChunk, .lostChunks: 0
         }
     }
 
@@ -56,6 +56,8 @@ struct RandomFaults {
         case .falseRefusal: .falseRefusal(at: node())
         case .slowDisk, .noSpace, .syncFailure, .bitRot, .wipe: diskFault(of: kind)
         case .clockSkew, .clockJump, .clockRate: clockFault(of: kind)
+        case .rottenChunk: .rottenChunk(node(), seed: random.next())
+        case .lostChunks: .lostChunks(node())
         case .pause: .pause(target())
         case .crash: .crash(target(), afterTurn: random.chance(50))
         case .crashOfAll: .crashOfAll

@@ -8,6 +8,7 @@ extension HistoryRequest {
     /// - Precondition: it is one of those that the load makes.
     init(_ body: ClientRequest.Body, _ symbols: inout SymbolTable) {
         switch body {
+        case .contents: preconditionFailure("contents have a load of their own")
         case .write(.put(let key, let value, let condition), _):
             self = .put(key: symbols.intern(key), value: symbols.intern(value), HistoryCondition(condition))
         case .write(.delete(let key, let condition), _):

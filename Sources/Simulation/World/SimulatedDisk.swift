@@ -116,7 +116,7 @@ public struct SimulatedDisk: DirectoryImage, Sendable {
     /// any first few.
     public mutating func crash(tearing random: inout SeededRandom) {
         for file in files.indices { files[file].crash(tearing: &random) }
-        for directory in ["", "raft_log", "data"] {
+        for directory in ["", "raft_log", "data", "contents"] {
             let changes = pendingNames.filter { $0.directory == directory }
             let count = Int.random(in: 0...changes.count, using: &random)
             for (_, change) in changes.prefix(count) { SimulatedDisk.apply(change, to: &durableNames) }
@@ -186,7 +186,9 @@ extension SimulatedDisk {
 
     /// The durable contents of the newest segment of the log at one moment.
     struct Segment {
-        fileprivate let paths: [String]
+        fileprivate let paths: Set<String>
+        /// The chunks that were there at that moment.
+        let chunks: [Chunk.ID]
         fileprivate let path: String
         fileprivate let file: SimulatedFile
     }
@@ -196,13 +198,17 @@ extension SimulatedDisk {
         guard let path = paths.last(where: { $0.hasPrefix("raft_log/") && $0.hasSuffix(".segment") }) else {
             return nil
         }
-        return Segment(paths: paths, path: path, file: SimulatedFile(durable: files[file(path)].durable))
+        return Segment(
+            paths: Set(paths).subtracting(chunkPaths), chunks: chunks, path: path,
+            file: SimulatedFile(durable: files[file(path)].durable))
     }
 
     /// Loses what the segment got since.
     /// - Returns: whether there was such a loss: with another segment begun, or another snapshot made, the log would have a hole.
     mutating func restore(_ segment: Segment) -> Bool {
-        guard paths == segment.paths, files[file(segment.path)].durable != segment.file.durable else { return false }
+        guard Set(paths).subtracting(chunkPaths) == segment.paths,
+            files[file(segment.path)].durable != segment.file.durable
+        else { return false }
         files[file(segment.path)] = segment.file
         return true
     }

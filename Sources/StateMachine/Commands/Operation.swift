@@ -12,6 +12,7 @@ public enum Operation: Sendable, Equatable {
     case transaction(Transaction)
     case session(SessionCommand)
     case heap(HeapCommand)
+    indirect case contents(ContentsCommand)
     case mcpSession(MCPSessionCommand)
     case token(TokenCommand)
     case lease(LeaseCommand)
@@ -38,6 +39,7 @@ public enum Operation: Sendable, Equatable {
         case .transaction(let transaction): transaction.byteCount
         case .session(let command): command.byteCount
         case .heap(let command): command.byteCount
+        case .contents(let command): command.byteCount
         case .mcpSession(let command): command.byteCount
         case .token(let command): command.byteCount
         case .lease(let command): command.byteCount
@@ -58,6 +60,7 @@ public enum Operation: Sendable, Equatable {
         case .transaction(let transaction): transaction.mayGrowState
         case .session(let command): command.mayGrowState
         case .heap(let command): command.mayGrowState
+        case .contents(let command): command.mayGrowState
         case .lease(let command): if case .grant = command { true } else { false }
         case .underLease(_, _, let operation), .expiring(_, let operation): operation.mayGrowState
         // MCP sessions and tokens have limits of their own.
@@ -83,7 +86,7 @@ extension Operation {
     /// True for changes of what clients keep. Only these may stand in ``underLease(_:ends:_:)``.
     public var mayBeUnderLease: Bool {
         switch self {
-        case .put, .delete, .transaction, .session, .heap, .lease, .expiring, .deleteAll: true
+        case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll: true
         case .underLease, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade: false
         }
     }
@@ -92,9 +95,10 @@ extension Operation {
     public var firstRelease: Release? {
         switch self {
         case .token: .withTokens
-        case .lease, .underLease, .expiring, .deleteAll: .withLeases
+        case .lease, .expiring, .deleteAll: .withLeases
+        case .underLease(_, _, let operation): max(.withLeases, operation.firstRelease ?? .withLeases)
         case .session(let command): command.firstRelease
-        case .upgrade: .withUpgrades
+        case .upgrade, .contents: .withUpgrades
         case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: nil
         }
     }
@@ -140,6 +144,7 @@ extension Operation: ByteEncodable {
         case .underLease(let claim, let ends, let operation): writer.append(kind: 12, claim, ends, operation)
         case .expiring(let expiry, let operation): writer.append(kind: 13, expiry, operation)
         case .deleteAll(let prefix): writer.append(kind: 14, prefix)
+        case .contents(let command): writer.append(kind: 16, command)
         case .upgrade(let contents):
             writer.append(kind: 15)
             writer.append(UInt8(contents.rawValue))
@@ -185,6 +190,7 @@ extension Operation: ByteEncodable {
             self = .expiring(expiry, operation)
         case 14: self = .deleteAll(prefix: try reader.readLengthPrefixedBytes(maxCount: Key.maximumCount))
         case 15: self = .upgrade(to: try FormatFile.LogContents(reading: &reader))
+        case 16: self = .contents(try ContentsCommand(reading: &reader))
         default: throw .unknown("the operation \(number) is unknown")
         }
     }

@@ -15,6 +15,7 @@ public enum Outcome: Sendable, Equatable {
     case transaction(revision: UInt64, succeeded: Bool, results: [TransactionResult])
     case session(SessionOutcome)
     case heap(HeapOutcome)
+    indirect case contents(ContentsOutcome)
     case mcpSession(MCPSessionOutcome)
     case token(TokenOutcome)
     case lease(LeaseOutcome)
@@ -45,7 +46,8 @@ public enum Outcome: Sendable, Equatable {
     var isDone: Bool {
         switch self {
         case .put, .delete, .deletedAll, .session(.appended), .session(.forked), .session(.trimmed), .session(.deleted),
-            .heap(.tags), .heap(.cleared), .lease(.granted), .lease(.released):
+            .heap(.tags), .heap(.cleared), .contents(.written), .contents(.deleted), .lease(.granted),
+            .lease(.released):
             true
         case .transaction(_, let succeeded, _): succeeded
         default: false
@@ -59,6 +61,7 @@ public enum Outcome: Sendable, Equatable {
         case .transaction(_, _, let results): results.reduce(0) { $0 + $1.byteCount }
         case .session(let outcome): outcome.extraByteCount
         case .heap(let outcome): outcome.extraByteCount
+        case .contents: ContentsOutcome.extraByteCount
         case .lease(.held(let lease)): lease.byteCount
         case .deletedAll(_, _, let next): next?.count ?? 0
         case .put, .delete, .preconditionFailed, .superseded, .mcpSession, .token, .lease, .leaseLost, .noted,
@@ -85,7 +88,7 @@ public enum Outcome: Sendable, Equatable {
 //     3 preconditionFailed    present u8 (0 or 1), revision u64 if it is 1
 //     5 invalid               reason: length, UTF-8
 //     6 transaction           revision u64, succeeded u8 (0 or 1), count, results
-//     10 session, 11 heap, 12 mcpSession, 13 token, 14 lease   see the file of the command
+//     10 session, 11 heap, 12 mcpSession, 13 token, 14 lease, 17 contents   see the file of the command
 //     16 deletedAll           revision u64, count u64, u8 (0: nothing remains), next key (length, bytes) if it is 1
 //     4 superseded, 7 noted, 8 keyReused, 9 retryTableFull, 15 leaseLost   nothing
 extension Outcome {
@@ -117,6 +120,7 @@ extension Outcome {
         case .mcpSession(let outcome): writer.append(kind: 12, outcome)
         case .token(let outcome): writer.append(kind: 13, outcome)
         case .lease(let outcome): writer.append(kind: 14, outcome)
+        case .contents(let outcome): writer.append(kind: 17, outcome)
         case .leaseLost: writer.append(kind: 15)
         case .deletedAll(let revision, let count, let next): writer.append(kind: 16, revision, count, next)
         }
@@ -159,6 +163,7 @@ extension Outcome {
             let (revision, count) = (try reader.readUInt64(), try reader.readUInt64())
             self = .deletedAll(
                 revision: revision, count: count, next: try reader.readFlag() ? try reader.readKey() : nil)
+        case 17: self = .contents(try ContentsOutcome(reading: &reader))
         default: throw .malformed("the outcome \(number) is unknown")
         }
     }

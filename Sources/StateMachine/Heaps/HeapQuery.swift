@@ -1,10 +1,14 @@
-/// A question about heaps and their tags.
+/// A question about heaps.
 public enum HeapQuery: Sendable, Equatable {
     /// The tags of one heap.
     case tags(heap: [UInt8])
     /// The heaps whose names begin with `prefix` and that have all of these tags, in the order of their names, a page at a time; all heaps
     /// that have any when none is given.
     case heaps(with: [HeapTag], prefix: [UInt8] = [], startAfter: [UInt8]?, limit: Int, maxBytes: Int)
+    /// Tags and contents of one heap.
+    case heap([UInt8])
+    /// As ``heaps(with:prefix:startAfter:limit:maxBytes:)``, of the heaps that have contents, tagged or not.
+    case withContents(with: [HeapTag], prefix: [UInt8], startAfter: [UInt8]?, limit: Int, maxBytes: Int)
 }
 
 /// The answer to a ``HeapQuery``.
@@ -13,30 +17,60 @@ public enum HeapAnswer: Sendable, Equatable {
         public let name: [UInt8]
         /// Ascending by key.
         public let tags: [HeapTag]
+        /// `nil` if it has none, or they were not asked for.
+        public internal(set) var contents: StoredContents?
     }
 
     /// Ascending by key.
     case tags([HeapTag])
+    indirect case heap(Heap)
     /// Go on after `next`, which is `nil` at the end. A page may have fewer heaps than it might, and even none, before the end.
     case heaps([Heap], next: [UInt8]?)
+}
+
+extension HeapQuery {
+    /// - Complexity: O(log n) a step: as many as the page has heaps, times the tags, where the tags go together; at most
+    ///   ``HeapTags/maximumSteps``.
+    func answer(_ tagged: HeapTags, _ contents: HeapContents) -> HeapAnswer {
+        switch self {
+        case .tags(let heap): return .tags(tagged.tags(of: heap).tags)
+        case .heap(let name): return .heap(HeapAnswer.Heap(name, tagged, contents))
+        case .heaps(let tags, let prefix, let startAfter, let limit, let maxBytes):
+            return tagged.heaps(
+                in: TagSearch(tags, prefix: prefix, in: tagged, startAfter: startAfter),
+                page: PageFill(limit: limit, maxBytes: maxBytes))
+        case .withContents([], let prefix, let startAfter, let limit, let maxBytes):
+            var page = PageFill(limit: limit, maxBytes: maxBytes)
+            var found: [HeapAnswer.Heap] = []
+            contents.heaps.forEach(from: KeyOrder.first(prefix: prefix, after: startAfter)) { name, stored in
+                let tags = tagged.tags(of: name)
+                guard name.starts(with: prefix), page.admits(name.count + tags.byteCount) else { return false }
+                found.append(HeapAnswer.Heap(name: name, tags: tags.tags, contents: stored))
+                return true
+            }
+            return .heaps(found, next: page.isCut ? found.last?.name : nil)
+        case .withContents(let tags, let prefix, let startAfter, let limit, let maxBytes):
+            let query = HeapQuery.heaps(
+                with: tags, prefix: prefix, startAfter: startAfter, limit: limit, maxBytes: maxBytes)
+            let answer = query.answer(tagged, contents)
+            guard case .heaps(let heaps, let next) = answer else { return answer }
+            return .heaps(
+                heaps.map { HeapAnswer.Heap($0.name, tagged, contents) }.filter { $0.contents != nil }, next: next)
+        }
+    }
+}
+
+extension HeapAnswer.Heap {
+    init(_ name: [UInt8], _ tagged: HeapTags, _ contents: HeapContents) {
+        self.init(name: name, tags: tagged.tags(of: name).tags, contents: contents.heaps.get(name))
+    }
 }
 
 extension HeapTags {
     /// The most places of the index that one page looks at. Each costs about a microsecond, and the event loop waits.
     static let maximumSteps = 2048
 
-    /// - Complexity: O(log n) a step: as many as the page has heaps, times the tags, where the tags go together; at most ``maximumSteps``.
-    func answer(_ query: HeapQuery) -> HeapAnswer {
-        switch query {
-        case .tags(let heap): .tags(tags(of: heap).tags)
-        case .heaps(let tags, let prefix, let startAfter, let limit, let maxBytes):
-            heaps(
-                in: TagSearch(tags, prefix: prefix, in: self, startAfter: startAfter),
-                page: PageFill(limit: limit, maxBytes: maxBytes))
-        }
-    }
-
-    private func heaps(in search: TagSearch, page: PageFill) -> HeapAnswer {
+    fileprivate func heaps(in search: TagSearch, page: PageFill) -> HeapAnswer {
         var search = search
         var page = page
         var found: [HeapAnswer.Heap] = []

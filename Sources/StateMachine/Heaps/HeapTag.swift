@@ -1,6 +1,6 @@
 import Bytes
 
-/// A tag of a heap, which is an agent's heap snapshot (see ``SessionEntry``). Only its name is known here, not its bytes.
+/// A tag of a heap, which is an agent's heap snapshot (see ``SessionEntry``).
 public struct HeapTag: Sendable, Equatable {
     /// The longest key, in bytes of UTF-8; it may not be empty.
     public static let maximumKeyCount = 256

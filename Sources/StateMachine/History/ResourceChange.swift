@@ -1,6 +1,6 @@
 import Bytes
 
-/// A session log, or the tags of a heap. MCP clients can subscribe to it.
+/// A session log, or a heap. MCP clients can subscribe to it.
 public struct Resource: Sendable, Hashable {
     public enum Kind: UInt8, Sendable {
         case session = 1
@@ -50,10 +50,12 @@ public enum ChangeDetail: Sendable, Equatable {
     case trim(first: UInt64)
     /// A heap got these tags.
     case tags(hash: UInt64)
+    /// A heap got contents of this size in bytes; `nil` if they were deleted.
+    case contents(size: UInt64?)
 }
 
-// The bytes of a detail: u8 (1: entry, 2: fork, 3: trim, 4: tags), then index varint and hash u64; origin as in SessionLog.swift; index varint;
-// hash u64.
+// The bytes of a detail: u8 (1: entry, 2: fork, 3: trim, 4: tags, 5: contents), then index varint and hash u64; origin as in SessionLog.swift; index varint;
+// hash u64; u8 (0: deleted), size u64 if it is 1.
 extension ChangeDetail {
     func encode(into writer: inout ByteWriter) {
         switch self {
@@ -66,6 +68,7 @@ extension ChangeDetail {
             writer.append(kind: 3)
             writer.appendVarint(first)
         case .tags(let hash): writer.append(kind: 4, hash)
+        case .contents(let size): writer.append(kind: 5, size)
         }
     }
 
@@ -76,6 +79,7 @@ extension ChangeDetail {
         case 2: self = .fork(try SessionOrigin(reading: &reader, end: .max))
         case 3: self = .trim(first: try reader.readVarint())
         case 4: self = .tags(hash: try reader.readUInt64())
+        case 5: self = .contents(size: try reader.readFlag() ? try reader.readUInt64() : nil)
         default: throw .malformed("the detail \(kind) of a change is unknown")
         }
     }

@@ -50,6 +50,7 @@ struct StateLoader: Sendable {
         case .mcpSessions: try state.mcpSessions.restore(from: &reader, now: now, end: end)
         case .tokens: try state.tokens.restore(from: &reader, end: end)
         case .leases: try state.leases.restore(from: &reader, end: end)
+        case .heapContents: try state.contents.restore(from: &reader, end: end)
         case .logContents: state.logContents = try FormatFile.LogContents(reading: &reader)
         }
     }

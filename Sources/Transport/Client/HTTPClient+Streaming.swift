@@ -1,8 +1,33 @@
 public import HTTP
 import Reactor
 
-/// Responses that are taken in parts.
+/// Bodies that are sent or taken in parts.
 extension HTTPClient {
+    /// Sends a request whose body comes from `source`, as fast as the server takes it. Use a separate client for it.
+    ///
+    /// - Parameters:
+    ///   - silenceMilliseconds: the time limit for each part, and for the response after the last.
+    ///   - source: returns the next bytes, none at the end, or nil to close the client.
+    public func upload(
+        _ request: HTTPClientRequest, silenceMilliseconds: UInt64, from source: @escaping () -> [UInt8]?,
+        completion: @escaping Completion
+    ) {
+        self.silenceMilliseconds = silenceMilliseconds
+        enqueue(request, timeoutMilliseconds: silenceMilliseconds, .whole(completion), source: source)
+    }
+
+    /// Goes on with an upload. Between two parts an early response is heard.
+    func sendPart() {
+        guard case .connected(let tcp) = state, !tcp.isCongested, let exchange = inFlight.last,
+            let source = exchange.source
+        else { return }
+        guard let part = source() else { return close() }
+        if part.isEmpty { exchange.source = nil }
+        tcp.write(RequestEncoder.encode(part: part, of: exchange.request))
+        expectMore(of: exchange)
+        loop.deferLong { [weak self] in self?.sendPart() }
+    }
+
     /// Sends a request whose response is delivered in parts. All later requests wait until it has ended, so use a separate client for a
     /// long stream, and close that client to cancel it.
     ///

@@ -96,10 +96,12 @@ public final class HTTPClient {
     }
 
     func enqueue(
-        _ request: HTTPClientRequest, timeoutMilliseconds: UInt64, _ recipient: HTTPExchange.Recipient
+        _ request: HTTPClientRequest, timeoutMilliseconds: UInt64, _ recipient: HTTPExchange.Recipient,
+        source: (() -> [UInt8]?)? = nil
     ) {
         let deadline = loop.nowNanoseconds + timeoutMilliseconds * 1_000_000
         let exchange = HTTPExchange(request, deadline: deadline, recipient: recipient)
+        exchange.source = source
         if case .closed = state { return fail(exchange, .notSent("the client is closed")) }
         guard outstanding < options.maxRequests, queuedBytes + exchange.bytes <= options.maxBytes else {
             return fail(exchange, .overloaded)
@@ -152,6 +154,7 @@ public final class HTTPClient {
             sent += 1
         }
         waiting.removeFirst(sent)
+        if inFlight.last?.source != nil { sendPart() }
     }
 
     private func takeInFlight() -> [HTTPExchange] {
@@ -258,7 +261,9 @@ extension HTTPClient: TCPConnectionDelegate {
     }
 
     public func drained(_ tcp: TCPConnection) {
-        if isCurrent(tcp) { advance() }
+        guard isCurrent(tcp) else { return }
+        sendPart()
+        advance()
     }
 
     public func closed(_ tcp: TCPConnection, error: ReactorError?) {

@@ -10,6 +10,8 @@ final class HTTPExchange {
     let request: HTTPClientRequest
     /// The time at which the request fails, in monotonic nanoseconds. Each part of a streamed response extends it.
     var deadline: UInt64
+    /// Gives the parts of its body, until all are sent.
+    var source: (() -> [UInt8]?)?
     private let recipient: Recipient
     private var isSettled = false
 

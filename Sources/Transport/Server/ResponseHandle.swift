@@ -16,12 +16,20 @@ public struct ResponseHandle {
     ///
     /// - Parameters:
     ///   - head: a response without a body, with a status that allows one.
+    ///   - length: of the body in bytes, if it is known: exactly as many must be written.
     ///   - isLive: true for a stream that stays open, of which there may be thousands: little is kept for a client that does not read.
     ///   - onEvent: called from the loop with the stream's events, never within a call to the stream. Released when the stream has ended.
     public func stream(
-        _ head: HTTPResponse, isLive: Bool = false, onEvent: @escaping (ResponseStream.Event) -> Void
+        _ head: HTTPResponse, length: Int? = nil, isLive: Bool = false,
+        onEvent: @escaping (ResponseStream.Event) -> Void
     ) -> ResponseStream {
-        session.startStream(id, head, isLive: isLive, onEvent)
+        session.startStream(id, head, length: length, isLive: isLive, onEvent)
+    }
+
+    /// Reads the next `count` bytes of a body that comes in parts; fewer only at its end. One part at a time.
+    /// - Parameter take: called later from the loop, unless the connection closes or the request is answered before.
+    public func readPart(_ count: Int, _ take: @escaping (_ bytes: [UInt8], _ isLast: Bool) -> Void) {
+        session.readPart(of: id, count: count, take)
     }
 
     /// True if the client has closed its sending side: only a write shows whether it still reads. Also true once it is gone.

@@ -12,11 +12,11 @@ extension ServerSession {
     }
 
     func startStream(
-        _ id: ServerConnection.RequestID, _ head: HTTPResponse, isLive: Bool,
+        _ id: ServerConnection.RequestID, _ head: HTTPResponse, length: Int?, isLive: Bool,
         _ onEvent: @escaping (ResponseStream.Event) -> Void
     ) -> ResponseStream {
         let stream = ResponseStream(session: self, id: id)
-        guard isConnected, connection.startStream(id, head, now: server.loop.nowNanoseconds) else {
+        guard isConnected, connection.startStream(id, head, length: length, now: server.loop.nowNanoseconds) else {
             server.loop.defer { onEvent(.closed) }
             return stream
         }

@@ -26,6 +26,8 @@ final class ServerSession: TCPConnectionDelegate {
     var connection: ServerConnection
     var stage = Stage.open
     var closeHooks: [ServerConnection.RequestID: () -> Void] = [:]
+    /// Waits for the next part of a body.
+    private var partReader: (([UInt8], Bool) -> Void)?
     private var isReading = false
     var isHandling = false
     /// The streams that are open; see `ServerSession+Streams.swift`.
@@ -118,6 +120,12 @@ final class ServerSession: TCPConnectionDelegate {
         guard bytes != waitingBytes else { return }
         server.waitingBytes += bytes - waitingBytes
         waitingBytes = bytes
+    }
+
+    func readPart(of id: ServerConnection.RequestID, count: Int, _ take: @escaping ([UInt8], Bool) -> Void) {
+        guard stage == .open, connection.readPart(of: id, count: count, now: server.loop.nowNanoseconds) else { return }
+        partReader = take
+        if !isHandling { settle() }
     }
 
     func setCloseHook(_ id: ServerConnection.RequestID, _ hook: @escaping () -> Void) {
@@ -219,6 +227,7 @@ extension ServerSession {
             case .request(let id, let request):
                 server.counters.requests += 1
                 handler(request, ResponseHandle(session: self, id: id))
+            case .part(let bytes, let isLast): partReader.take()?(bytes, isLast)
             case .rejected(let error): server.counters.count(error.status)
             }
         }
@@ -288,14 +297,17 @@ extension ServerSession {
 
     private func beginLingering() {
         stage = .lingering
-        lingerEnd = server.loop.nowNanoseconds + server.options.lingerMilliseconds * 1_000_000
+        // Many clients send all of a body before they look for an answer.
+        let milliseconds =
+            connection.hasUnreadBody ? server.options.timeouts.bodyMilliseconds : server.options.lingerMilliseconds
+        lingerEnd = server.loop.nowNanoseconds + milliseconds * 1_000_000
         server.sessionLingers()
         callCloseHooks()
     }
 
     private func callCloseHooks() {
         let hooks = closeHooks
-        closeHooks = [:]
+        (closeHooks, partReader) = ([:], nil)
         // In the order of the requests, since a dictionary's order is random.
         for (_, hook) in hooks.sorted(by: { $0.key < $1.key }) { hook() }
         closeStreams()

@@ -15,22 +15,56 @@ struct BackupCommand: ClusterCommand {
     @Argument(help: "The file; it must not exist. `-` is standard output.")
     var file: String
 
+    @Option(
+        help: ArgumentHelp(
+            "A folder for the contents of heaps. Only what it lacks is moved, so backups can share it.",
+            valueName: "dir"))
+    var contents: String?
+
     @OptionGroup var cluster: ClusterOptions
 
     func run(on client: ClusterClient) throws {
+        if let contents { try PrivateFolder.makeAll(contents) }
+        let folder = try contents.map(ChunkFolder.init)
         guard file != "-" else {
-            _ = try fetch(into: PrintedBackup(), client)
-            return
+            return try check(copyContents(of: fetch(into: PrintedBackup(), client), into: folder, client))
         }
         let file = try NewFile(file)
         do {
             let state = try fetch(into: file, client)
+            let copy = try copyContents(of: state, into: folder, client)
             try file.finish()
-            report(state)
+            report(state, copy)
+            try check(copy)
         } catch {
             file.discard()
             throw error
         }
+    }
+
+    private func copyContents(of state: StateMachine, into folder: ChunkFolder?, _ client: ClusterClient) throws
+        -> ContentsCopy?
+    {
+        if let folder {
+            var copy = ContentsCopy()
+            for (heap, chunk) in ContentsCopy.chunks(of: state, lackedBy: folder) {
+                try copy.add(client.bytes(of: chunk), as: chunk, of: heap, to: folder)
+            }
+            try copy.finish(folder)
+            return copy
+        }
+        let count = state.contents.heaps.count
+        if count > 0 { Console.complain("the contents of \(count) heaps are not in this backup: give --contents DIR") }
+        return nil
+    }
+
+    private func check(_ copy: ContentsCopy?) throws(ToolFailure) {
+        guard let heaps = copy?.incomplete, !heaps.isEmpty else { return }
+        throw ToolFailure(
+            """
+            the backup has all but the contents of \(ContentsCopy.text(heaps)): they were deleted or written meanwhile, or are on no \
+            member that answers (raftctl status). Take another one; it moves only what is missing
+            """)
     }
 
     /// Asks each node once. A partial backup is discarded, since another node's would have a different state.
@@ -55,14 +89,19 @@ struct BackupCommand: ClusterCommand {
         throw ToolFailure("no backup from \(cluster.endpoints): \(answer ?? reason)", ToolExit.unavailable)
     }
 
-    private func report(_ state: StateMachine) {
+    private func report(_ state: StateMachine, _ copy: ContentsCopy?) {
         switch cluster.output {
-        case .table: Console.say("\(state.count) keys at revision \(state.lastApplied) are in \(file)")
+        case .table:
+            Console.say("\(state.count) keys at revision \(state.lastApplied) are in \(file)")
+            guard let copy, let contents else { return }
+            let count = state.contents.heaps.count - copy.incomplete.count
+            Console.say("the contents of \(count) heaps are in \(contents); \(Printable.size(copy.newBytes)) were new")
         case .json:
             var object = JSONObject()
             object["file"] = .string(file)
             object["revision"] = JSONValue(state.lastApplied)
             object["keys"] = JSONValue(UInt64(state.count))
+            object["new_contents_bytes"] = copy.map { JSONValue($0.newBytes) }
             Console.say(JSONValue.object(object).text)
         }
     }

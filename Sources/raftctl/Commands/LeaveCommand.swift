@@ -14,16 +14,29 @@ struct LeaveCommand: ClusterCommand {
     @Argument(help: "The member's id, or its cluster address.")
     var member: String
 
+    @OptionGroup var removal: RemovalOptions
     @OptionGroup var cluster: ClusterOptions
 
     func run(on client: ClusterClient) throws {
         do throws(ToolFailure) {
-            let request = HTTPClientRequest.administration("/raft/leave", ["node_id": .string(member)])
+            let request = removal.request("/raft/leave", for: member)
             _ = try client.send(request, to: .cluster, effect: .once).document()
         } catch {
             // An earlier attempt may have succeeded although its response was lost.
             guard error.status == ToolExit.outcomeUnknown, client.knows(isGone: member) else { throw error }
         }
         reportDone("\(member) is no member any more")
+    }
+}
+
+/// The options of commands that take a disk out.
+struct RemovalOptions: ParsableArguments {
+    @Flag(help: "Also if no majority of the others has the contents of all heaps. What only this disk has is lost.")
+    var loseCopies = false
+
+    func request(_ path: String, for member: String) -> HTTPClientRequest {
+        // Releases before 0.4 refuse the field.
+        .administration(
+            path, loseCopies ? ["node_id": .string(member), "lose_copies": true] : ["node_id": .string(member)])
     }
 }

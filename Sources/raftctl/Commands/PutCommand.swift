@@ -42,9 +42,9 @@ struct PutCommand: ClusterCommand {
     }
 }
 
-/// The options of commands that write a key.
+/// The options of commands that write a key or a heap.
 struct WriteOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Only if the key is at this revision.", valueName: "n"))
+    @Option(help: ArgumentHelp("Only if it is at this revision.", valueName: "n"))
     var ifRevision: UInt64?
 
     @OptionGroup var idempotency: IdempotencyOptions

@@ -14,10 +14,11 @@ struct ReplaceCommand: ClusterCommand {
     @Argument(help: "The member's id.")
     var member: String
 
+    @OptionGroup var removal: RemovalOptions
     @OptionGroup var cluster: ClusterOptions
 
     func run(on client: ClusterClient) throws {
-        let request = HTTPClientRequest.administration("/raft/replace", ["node_id": .string(member)])
+        let request = removal.request("/raft/replace", for: member)
         // Not repeatable: a second request could remove the new disk.
         _ = try client.send(request, to: .cluster, effect: .eachTime).document()
         reportDone("the place of \(member) is free for an empty node of that id")

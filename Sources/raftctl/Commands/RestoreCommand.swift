@@ -24,6 +24,9 @@ struct RestoreCommand: ParsableCommand {
     @Argument(help: "The --session-db-path of the new node; it must not hold data of this node id.")
     var dir: String
 
+    @Option(help: ArgumentHelp("The folder that `raftctl backup --contents` has filled.", valueName: "dir"))
+    var contents: String?
+
     @Option(help: "The new node's id.")
     var nodeID = "node1"
 
@@ -55,13 +58,15 @@ struct RestoreCommand: ParsableCommand {
             let backup = try SnapshotReader.state(inFile: file)
             let cluster = SuccessorCluster(
                 of: nodeID, at: address, continuing: backup, after: backup.position)
-            let path = try write(cluster)
+            let path = try write(cluster, backup, from: contents.map(ChunkFolder.init))
             report(path, cluster, backup)
         }
     }
 
     /// - Returns: the path of the node's directory.
-    private func write(_ cluster: SuccessorCluster) throws(ToolFailure) -> String {
+    private func write(_ cluster: SuccessorCluster, _ backup: StateMachine, from source: ChunkFolder?)
+        throws(ToolFailure) -> String
+    {
         let path = "\(dir)/\(NodeDirectory.name(memberID: nodeID))"
         let unfinished = "\(dir)/restoring-\(nodeID)"
         do {
@@ -69,7 +74,21 @@ struct RestoreCommand: ParsableCommand {
             guard try !PrivateFolder.exists(path) else {
                 throw ToolFailure("\(path) exists: move it away, or choose another directory")
             }
-            try cluster.write(into: unfinished)
+            var copy = ContentsCopy()
+            try cluster.write(into: unfinished) { (folder) throws(DiskFailure) in
+                for (heap, chunk) in ContentsCopy.chunks(of: backup, lackedBy: folder) {
+                    try copy.add(
+                        source?.has(chunk) == true ? source?.read(chunk) : nil, as: chunk, of: heap, to: folder)
+                }
+                try copy.finish(folder)
+            }
+            if !copy.incomplete.isEmpty {
+                let reason =
+                    contents.map { "\($0) lacks them, or they are damaged there" } ?? "--contents DIR was not given"
+                Console.complain(
+                    "the contents of \(ContentsCopy.text(copy.incomplete)) are not restored: \(reason). Their files can be copied into \(path)/contents later"
+                )
+            }
             try PrivateFolder.rename(unfinished, to: path)
         } catch let failure as ToolFailure {
             throw failure

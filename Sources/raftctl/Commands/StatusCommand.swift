@@ -43,6 +43,12 @@ struct StatusReport {
         var lines = [health.verdict] + [health.cure].compactMap(\.self)
         lines += health.otherTroubles.flatMap { ["", $0.message, $0.cure] }
         lines += ["", TextTable([StatusReport.head] + health.members.map(row)).text, ""]
+        if health.members.contains(where: {
+            $0["contents_size"]?.uint64 ?? 0 > 0 || $0["contents_missing"]?.uint64 ?? 0 > 0
+        }) {
+            let head = ["NODE", "CONTENTS", "LIMIT", "MISSING", "GARBAGE"]
+            lines += [TextTable([head] + health.members.map(contentsRow)).text, ""]
+        }
         let id = health.document["cluster_id"]?.string ?? "not formed yet"
         let leader = health.leaderID.map { "led by \($0)" } ?? "without a leader"
         lines.append("cluster \(id), term \(health.number("term")), \(leader), as \(asked) sees it")
@@ -56,17 +62,24 @@ struct StatusReport {
         "CLIENT ADDRESS",
     ]
 
+    private func contentsRow(_ member: JSONObject) -> [String] {
+        [ShownText.shown(member["node_id"]?.string)]
+            + ["size", "limit", "missing", "garbage"].map {
+                member["contents_\($0)"]?.uint64.map(Printable.size) ?? "-"
+            }
+    }
+
     private func row(_ member: JSONObject) -> [String] {
         let text = { (name: String) in ShownText.shown(member[name]?.string) }
         let number = { (name: String) in member[name]?.uint64 }
         let state = number("state_size").flatMap { size in
-            number("state_limit").map { "\(Amount.bytes(size)) (\(Int(100 * Double(size) / Double(max(1, $0)))) %)" }
+            number("state_limit").map { "\(Printable.size(size)) (\(Int(100 * Double(size) / Double(max(1, $0)))) %)" }
         }
         return [
             text("node_id"), text("role"), member["silent_for"]?.double.map(Printable.duration(seconds:)) ?? "-",
             number("lag").map(String.init) ?? "-",
-            member["sync_p99"]?.double.map { "\(Amount.decimal($0 * 1000)) ms" } ?? "-",
-            number("disk_free").map(Amount.bytes) ?? "-", state ?? "-", String(text("started").prefix(16)),
+            member["sync_p99"]?.double.map { "\(Printable.decimal($0 * 1000)) ms" } ?? "-",
+            number("disk_free").map(Printable.size) ?? "-", state ?? "-", String(text("started").prefix(16)),
             text("version"), text("address"), text("client_address"),
         ]
     }

@@ -57,6 +57,7 @@ struct EntryDescription {
             return "session \(ShownText.shown(command.session)): \(words(command.action))"
         case .heap(let command):
             return "heap \(ShownText.shown(command.heap)): \(words(command.action))"
+        case .contents(let command): return words(command)
         case .mcpSession(let command): return words(command)
         case .token(let command): return words(command)
         case .lease(let command): return words(command)
@@ -73,6 +74,18 @@ struct EntryDescription {
             return "the state of \(report.instance) at index \(report.index) has hash \(report.hash)"
         case .upgrade(let contents):
             return "the log may have all that format \(contents.rawValue) permits"
+        }
+    }
+
+    private static func words(_ command: ContentsCommand) -> String {
+        switch command {
+        case .put(let heap, let manifest, let condition, let promise):
+            "heap \(ShownText.shown(heap)): \(manifest.size) bytes in \(manifest.chunks.count) chunks, held by "
+                + "\(promise.holders.count) under sweep \(promise.sweep)\(words(condition))"
+        case .compose(let heap, let parts, let condition, _):
+            "heap \(ShownText.shown(heap)): compose of \(parts.count) parts\(words(condition))"
+        case .delete(let heap, let condition): "heap \(ShownText.shown(heap)): delete\(words(condition))"
+        case .sweep(let last): "sweep of contents after number \(last)"
         }
     }
 

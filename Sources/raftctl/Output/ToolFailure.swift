@@ -1,5 +1,6 @@
 import ArgumentParser
 import Console
+import Storage
 
 /// The error of a command: a line for stderr and an exit code.
 struct ToolFailure: Error {
@@ -18,6 +19,9 @@ struct ToolFailure: Error {
         } catch let failure as ToolFailure {
             Console.complain(failure.message)
             throw failure.status
+        } catch let failure as DiskFailure {
+            Console.complain("\(failure)")
+            throw ExitCode.failure
         }
     }
 }

@@ -31,7 +31,7 @@ struct Attempts {
         return nil
     }
 
-    private mutating func judge(
+    mutating func judge(
         _ answer: Result<HTTPClientResponse, HTTPClientError>, of address: Endpoint
     ) throws(ToolFailure) -> HTTPClientResponse? {
         switch answer {

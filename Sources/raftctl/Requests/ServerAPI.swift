@@ -19,6 +19,7 @@ extension HTTPClientRequest {
 /// The paths of the API.
 enum APIPath {
     static func key(_ key: String) -> String { "/v1/kv/" + RequestTarget.percentEncoded(key.utf8) }
+    static func heap(_ name: String) -> String { "/v1/heaps/" + RequestTarget.percentEncoded(name.utf8) }
     static func session(_ name: String) -> String { "/v1/sessions/" + RequestTarget.percentEncoded(name.utf8) }
 }
 

@@ -56,7 +56,7 @@ struct TagCommand: ClusterCommand {
     }
 
     func run(on client: ClusterClient) throws {
-        let path = "/v1/heaps/\(RequestTarget.percentEncoded(heap.utf8))/tags"
+        let path = APIPath.heap(heap) + "/tags"
         var changes = JSONObject()
         for tag in tags {
             let parts = tag.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

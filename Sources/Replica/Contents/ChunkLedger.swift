@@ -1,0 +1,133 @@
+import Raft
+import StateMachine
+
+/// The books of `contents/`: which chunks the state names, and which this disk has. What is missing and what is garbage follows.
+struct ChunkLedger: Sendable {
+    struct Entry: Sendable {
+        enum File: Sendable {
+            case absent
+            /// Whole, and its name is synced.
+            case durable
+            /// There may be a file, which is of no use. It stays until a good one replaces it, or it is garbage.
+            case doubtful
+        }
+
+        var size: Int
+        /// The places in heaps at which it stands.
+        var references = 0
+        var file = File.absent
+        /// True from the moment its bytes wait for the disk until that has them.
+        var isBeingWritten = false
+        /// The last sweep under which it was written, promised, in use, or let go.
+        var mark: UInt64 = 0
+        /// The time at which the file was last written, or found good.
+        var checkedAt: Instant?
+
+        var isMissing: Bool { references > 0 && file != .durable }
+        var isGarbage: Bool { references == 0 && file != .absent }
+        var takesRoom: Bool { file != .absent || isBeingWritten }
+    }
+
+    /// Looked up; iterated only where the order does not show.
+    private var entries: [Chunk.ID: Entry] = [:]
+    private var garbage: Set<Chunk.ID> = []
+    /// Chunks that were missing when they were put here, the oldest first.
+    var wanted = FIFO<Chunk.ID>()
+    /// The room that all files take, and that of garbage, in bytes of whole blocks.
+    private(set) var usedBytes = 0
+    private(set) var garbageBytes = 0
+    /// The sum of the sizes of what is missing.
+    private(set) var missingBytes = 0
+
+    /// The room of a file: file systems give it in blocks of 4 KiB.
+    static func room(for size: Int) -> Int { max(1, (size + 4095) / 4096) * 4096 }
+
+    var count: Int { entries.count }
+
+    subscript(id: Chunk.ID) -> Entry? { entries[id] }
+
+    func has(_ id: Chunk.ID) -> Bool { entries[id]?.file == .durable }
+
+    /// Changes an entry, and the sums with it.
+    /// - Parameter size: of the chunk; without it only an entry that exists is changed.
+    mutating func change(_ id: Chunk.ID, size: Int? = nil, _ body: (inout Entry) -> Void) {
+        guard let old = entries[id] ?? size.map({ Entry(size: $0) }) else { return }
+        var new = old
+        new.size = size ?? old.size
+        body(&new)
+        add(old, times: -1)
+        add(new, times: 1)
+        if new.isMissing, !old.isMissing { wanted.append(id) }
+        if new.isGarbage { garbage.insert(id) } else if old.isGarbage { garbage.remove(id) }
+        entries[id] = new.references > 0 || new.takesRoom ? new : nil
+    }
+
+    private mutating func add(_ entry: Entry, times: Int) {
+        if entry.takesRoom { usedBytes += times * ChunkLedger.room(for: entry.size) }
+        if entry.isGarbage { garbageBytes += times * ChunkLedger.room(for: entry.size) }
+        if entry.isMissing { missingBytes += times * entry.size }
+    }
+
+    // MARK: What the state names
+
+    mutating func name(_ chunks: [Chunk]) {
+        for chunk in chunks { change(chunk.id, size: chunk.size) { $0.references += 1 } }
+    }
+
+    mutating func release(_ chunks: [Chunk], under sweep: UInt64) {
+        for chunk in chunks {
+            mark(chunk.id, sweep)
+            change(chunk.id) { $0.references -= 1 }
+        }
+    }
+
+    /// Goes over to the state of a snapshot.
+    /// - Complexity: O(heaps · log heaps), and the chunks of those that differ.
+    mutating func replace(_ old: HeapContents, by new: HeapContents) {
+        for (heap, stored) in new.all where old.heaps.get(heap) != stored { name(stored.manifest.chunks) }
+        for (heap, stored) in old.all where new.heaps.get(heap) != stored {
+            release(stored.manifest.chunks, under: new.sweep)
+        }
+    }
+
+    // MARK: Garbage
+
+    /// Keeps a chunk until sweep number `sweep + 2` at least.
+    mutating func mark(_ id: Chunk.ID, _ sweep: UInt64) {
+        if let mark = entries[id]?.mark, mark < sweep { entries[id]?.mark = sweep }
+    }
+
+    mutating func markGarbage(_ sweep: UInt64) {
+        for id in garbage { mark(id, sweep) }
+    }
+
+    /// The one rule for removal: no heap names the chunk, and two sweeps have come since its mark.
+    func isRemovable(_ id: Chunk.ID, at sweep: UInt64) -> Bool {
+        entries[id].map { $0.isGarbage && !$0.isBeingWritten && sweep >= $0.mark + 2 } ?? false
+    }
+
+    func removable(at sweep: UInt64) -> [Chunk.ID] { garbage.filter { isRemovable($0, at: sweep) }.sorted() }
+}
+
+extension ChunkLedger {
+    /// Lists the folder at a start. Files of other names are left alone.
+    /// - Returns: also the operations that remove unfinished files and make the names durable. The books count once these are done.
+    static func recover(
+        from image: some DirectoryImage, _ state: HeapContents
+    ) throws(DiskReadFailure) -> (ChunkLedger, repairs: [DiskOperation]) {
+        var ledger = ChunkLedger()
+        for (_, stored) in state.all { ledger.name(stored.manifest.chunks) }
+        let names = try image.names(in: ChunkFile.directory)
+        for id in names.compactMap(ChunkFile.parse) {
+            let size =
+                if let named = ledger[id] { named.size } else { Int(try image.size(of: ChunkFile.path(of: id)) ?? 0) }
+            ledger.change(id, size: size) { $0.file = .durable }
+        }
+        for id in ledger.wanted.removeAll() where !ledger.has(id) { ledger.wanted.append(id) }
+        var repairs = names.filter(ChunkFile.isUnfinished).map {
+            DiskOperation.remove(path: "\(ChunkFile.directory)/\($0)")
+        }
+        if !names.isEmpty { repairs.append(.syncDirectory(path: ChunkFile.directory)) }
+        return (ledger, repairs)
+    }
+}

@@ -1,0 +1,152 @@
+import Raft
+import StateMachine
+
+/// The contents of a heap on their way from a client of this node to the disks of a majority.
+final class Upload {
+    /// A chunk that is in memory until a majority holds it.
+    final class Part {
+        let bytes: [UInt8]
+        /// The request that waits for that.
+        let request: ClientRequest.ID?
+        /// `nil` until a worker has made it.
+        var digest: ContentDigest?
+        /// The number of chunks up to and including this one; `nil` until it is among them.
+        var end: Int?
+
+        init(_ bytes: [UInt8], request: ClientRequest.ID?) {
+            self.bytes = bytes
+            self.request = request
+        }
+    }
+
+    /// The entry that is logged at the end.
+    struct Write {
+        let request: ClientRequest.ID
+        let operation: Operation
+        let key: IdempotencyKey?
+        /// Its number among the pending writes, once it is one.
+        var number: PendingWrites.Number?
+        var notBefore = Instant.zero
+    }
+
+    /// The progress of one member. Chunks are counted from the first on.
+    struct Holder {
+        enum Obstacle {
+            case noRoom(reason: String)
+            case silent
+        }
+
+        /// The chunks that it was asked for, and those that it has promised under the upload's sweep.
+        var asked = 0
+        private(set) var held = 0
+        /// The most that it has promised under any sweep.
+        private(set) var everHeld = 0
+        /// Places beyond `held` that it has promised.
+        private var ahead: Set<Int> = []
+        /// Answers to questions of earlier rounds do not count.
+        private(set) var round = 0
+        var obstacle: Obstacle?
+        var pauseEnd = Instant.zero
+
+        mutating func confirm(_ place: Int) {
+            ahead.insert(place)
+            while ahead.remove(held) != nil { held += 1 }
+            if held > everHeld { (everHeld, obstacle) = (held, nil) }
+        }
+
+        /// Begins another round at this chunk.
+        mutating func restart(at place: Int) { (asked, held, ahead, round) = (place, place, [], round + 1) }
+    }
+
+    /// A question to a holder.
+    struct Ticket {
+        let upload: Upload
+        let holder: InstanceID
+        let place: Int
+        let round: Int
+    }
+
+    /// Rises with every upload of this node.
+    let number: UInt64
+    /// `nil` for an upload of one request.
+    let transfer: ContentsRequest.Transfer?
+    var parts: [Part] = []
+    var chunks: [Chunk] = []
+    var digest: ContentDigest?
+    var write: Write?
+    /// Looked up; iterated only where the order does not show.
+    var holders: [InstanceID: Holder] = [:]
+    /// The sweep under which all promises in `holders` were asked for.
+    private(set) var sweep: UInt64 = 0
+    /// The time since which its client has waited without progress.
+    var waitingSince = Instant.zero
+    /// The answer to all further requests, once it has ended.
+    var ending: Answer?
+
+    init(number: UInt64, transfer: ContentsRequest.Transfer?) {
+        self.number = number
+        self.transfer = transfer
+    }
+
+    var isAwaited: Bool { !parts.isEmpty || write != nil }
+
+    /// Has all promises asked for again if there was a sweep since: so a slow upload lives through any number of them.
+    func renew(under latest: UInt64) {
+        guard latest > sweep else { return }
+        sweep = latest
+        for instance in holders.keys { holders[instance]?.restart(at: 0) }
+    }
+
+    /// The members that have promised the first `count` chunks.
+    func holders(of count: Int, in configuration: Configuration) -> [InstanceID] {
+        configuration.members.compactMap(\.instance).filter { holders[$0]?.held ?? 0 >= count }
+    }
+
+    func isHeld(through count: Int, in configuration: Configuration) -> Bool {
+        holders(of: count, in: configuration).count(where: configuration.isVoter) >= configuration.quorum
+    }
+}
+
+/// The uploads at this node.
+struct Uploads {
+    /// The questions to one member that are not answered. Their limit bounds its memory, and the wait of a small upload.
+    struct Window {
+        static let maximumCount = 64
+        static let maximumBytes = 8 << 20
+
+        var count = 0
+        var bytes = 0
+        /// The number of the upload that had the last turn.
+        var last: UInt64 = 0
+    }
+
+    static let maximumCount = 1024
+
+    /// Ascending by number.
+    var all: [Upload] = []
+    /// Looked up.
+    var windows: [InstanceID: Window] = [:]
+    /// The bytes of all parts, and how many parts have them; looked up.
+    private var inMemory: [Chunk.ID: (bytes: [UInt8], count: Int)] = [:]
+
+    func bytes(of id: Chunk.ID) -> [UInt8]? { inMemory[id]?.bytes }
+
+    /// Makes chunks of the parts whose digests have come, in their order. An empty part is no chunk.
+    mutating func takeDigests(of upload: Upload) {
+        for part in upload.parts where part.end == nil {
+            guard let digest = part.digest else { return }
+            if !part.bytes.isEmpty { upload.chunks.append(Chunk(id: digest, size: part.bytes.count)) }
+            if upload.transfer == nil { upload.digest = digest }
+            part.end = upload.chunks.count
+            inMemory[digest, default: (part.bytes, 0)].count += 1
+        }
+    }
+
+    mutating func removeFirstPart(of upload: Upload) -> Upload.Part {
+        let part = upload.parts.removeFirst()
+        if part.end != nil, let digest = part.digest, let (bytes, count) = inMemory[digest] {
+            inMemory[digest] = count > 1 ? (bytes, count - 1) : nil
+        }
+        return part
+    }
+}

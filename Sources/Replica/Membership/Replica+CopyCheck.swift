@@ -1,0 +1,103 @@
+import Bytes
+import Raft
+import StateMachine
+
+/// The check before a voter's disk is taken out: a majority of the voters that stay must have the contents of all heaps.
+struct CopyCheck {
+    /// The time for which the members may still fetch, and that between two questions, in milliseconds.
+    static let timeoutMilliseconds: UInt64 = 5_000
+    static let pauseMilliseconds: UInt64 = 50
+    /// With no more than this missing, uploads wait: the rest takes a moment.
+    static let lastBytes: UInt64 = 32 << 20
+
+    let deadline: Instant
+    var nextQuestion = Instant.zero
+    /// The end of the log from which on no upload is logged, so that none falls between the answers and the change.
+    var fence: LogIndex?
+    /// The last answer of each member, and who owes one; looked up.
+    var inventories: [InstanceID: ChunkResponse] = [:]
+    var asked: Set<InstanceID> = []
+
+    /// The bytes that a member lacks of the contents up to the fence; `nil` if it has not told.
+    func lack(of member: Member) -> UInt64? {
+        guard case .inventory(let applied, let missing) = member.instance.flatMap({ inventories[$0] }),
+            applied >= fence ?? 0
+        else { return nil }
+        return missing
+    }
+}
+
+extension Replica {
+    /// What this node lacks. The books of one whose state is wrong do not count.
+    var inventory: ChunkResponse {
+        isCorrupt
+            ? .missing
+            : .inventory(applied: stateMachine.lastApplied, missingBytes: UInt64(contents.ledger.missingBytes))
+    }
+
+    func inventoryTold(by instance: InstanceID, _ response: ChunkResponse?) {
+        guard membership.current?.copyCheck?.asked.remove(instance) != nil else { return }
+        membership.current?.copyCheck?.inventories[instance] = response
+    }
+
+    /// Goes on with the check for the change under way, and refuses that when the time is over.
+    /// - Returns: true if the change may be made now.
+    func areCopiesSafe(without name: String, in next: Configuration, now: Instant) -> Bool {
+        guard let change = membership.current, !change.request.losesCopies, mayHaveContents,
+            next.voters.count < raft.configuration.voters.count
+        else {
+            membership.current?.copyCheck = nil
+            return true
+        }
+        var check = change.copyCheck ?? CopyCheck(deadline: now.advanced(byMilliseconds: CopyCheck.timeoutMilliseconds))
+        check.inventories[identity.instance] = inventory
+        func hasMajority(lackingAtMost bytes: UInt64) -> Bool {
+            next.voters.count { check.lack(of: $0) ?? .max <= bytes } >= next.quorum
+        }
+        if check.fence == nil, hasMajority(lackingAtMost: CopyCheck.lastBytes) { check.fence = raft.log.lastIndex }
+        if hasMajority(lackingAtMost: 0) {
+            membership.current?.copyCheck = nil
+            return true
+        }
+        if now >= check.nextQuestion {
+            check.nextQuestion = now.advanced(byMilliseconds: CopyCheck.pauseMilliseconds)
+            for voter in next.voters {
+                guard let instance = voter.instance, instance != identity.instance,
+                    check.asked.insert(instance).inserted
+                else { continue }
+                ask(voter, .inventory, .inventory(instance))
+            }
+        }
+        membership.current?.copyCheck = check
+        if now >= check.deadline { refuseChange(.conflict, lackOfCopies(check, without: name, in: next), now: now) }
+        return false
+    }
+
+    private func lackOfCopies(_ check: CopyCheck, without name: String, in next: Configuration) -> String {
+        let reasons = next.voters.filter { check.lack(of: $0) != 0 }.map { voter in
+            "\(voter.name) \(check.lack(of: voter).map { "lacks \(Printable.size($0))" } ?? "does not answer")"
+        }
+        return """
+            without \(name) no majority would have the contents of all heaps: \(reasons.joined(separator: ", ")). Ask again when \
+            raftctl status shows none missing; --lose-copies ("lose_copies": true) goes on without them
+            """
+    }
+
+    /// True if heaps have contents, or may have once the whole log is applied.
+    private var mayHaveContents: Bool {
+        stateMachine.contents.heaps.count > 0
+            || stride(from: stateMachine.lastApplied + 1, through: raft.log.lastIndex, by: 1).contains { index in
+                guard let entry = raft.log.entry(at: index) else { return true }
+                // discarded: what is no command has no contents
+                return entry.kind == .command
+                    && (try? Command.decode(payload: entry.payload))?.operation.isUpload == true
+            }
+    }
+
+    /// True while this leader logs no uploads. Behind the change they are judged by the new voters.
+    var isFencingUploads: Bool { membership.current?.copyCheck?.fence != nil || raft.isProvingQuorum }
+}
+
+extension Operation {
+    var isUpload: Bool { if case .put = contentsCommand { true } else { false } }
+}

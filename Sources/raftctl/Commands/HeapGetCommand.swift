@@ -1,0 +1,66 @@
+import ArgumentParser
+import Bytes
+import Console
+import HTTP
+import TLS
+
+/// `raftctl heap get`: reads the contents of a heap, a range at a time, so that any node can go on for another.
+struct HeapGetCommand: ClusterCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "get", abstract: "Reads the contents of a heap, and checks them against their digest.",
+        discussion: "Exit status 2 when the heap has none, 3 when it is written meanwhile.")
+
+    private static let rangeBytes = 4 << 20
+
+    @Argument(help: "The heap.")
+    var heap: String
+
+    @Argument(help: "The file; it must not exist. `-` is standard output.")
+    var file = "-"
+
+    @Flag(help: "Read what the node asked has, which may be old.")
+    var stale = false
+
+    @OptionGroup var cluster: ClusterOptions
+
+    func run(on client: ClusterClient) throws {
+        guard file != "-" else { return try read(client) { Console.write($0) } }
+        let output = try NewFile(file)
+        do {
+            try read(client, output.append)
+            try output.finish()
+        } catch {
+            output.discard()
+            throw error
+        }
+        reportDone("\(heap) is in \(file)")
+    }
+
+    private func read(_ client: ClusterClient, _ take: ([UInt8]) throws -> Void) throws {
+        let target = APIPath.heap(heap) + (stale ? "?consistency=stale" : "")
+        let hasher = SHA256.Hasher()
+        var (offset, size): (Int, Int) = (0, .max)
+        var first: HTTPHeaders?
+        while offset < size {
+            var headers = [HTTPHeader("Range", "bytes=\(offset)-\(offset + Self.rangeBytes - 1)")]
+            if let tag = first?.first("etag") { headers.append(HTTPHeader("If-Match", tag)) }
+            let response = try client.send(HTTPClientRequest(.get, target, headers: headers), effect: .none)
+            switch response.status {
+            case .partialContent where !response.body.isEmpty: break
+            case .rangeNotSatisfiable where offset == 0: return
+            case .notFound: throw ToolFailure("\(heap) has no contents", ToolExit.keyAbsent)
+            case .preconditionFailed:
+                throw ToolFailure("\(heap) was written meanwhile: read it again", ToolExit.compareFailed)
+            default: throw ServerError(response).failure
+            }
+            first = first ?? response.headers
+            size = response.headers.first("content-range")?.split(separator: "/").last.flatMap { Int($0) } ?? .max
+            offset += response.body.count
+            hasher.add(response.body)
+            try take(response.body)
+        }
+        if let digest = first?.first("repr-digest"), digest != "sha-256=:\(Base64.encode(hasher.finish())):" {
+            throw ToolFailure("what came of \(heap) does not have its digest: it was damaged on the way. Read it again")
+        }
+    }
+}

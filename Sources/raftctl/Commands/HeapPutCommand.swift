@@ -1,0 +1,141 @@
+import ArgumentParser
+import Bytes
+import Console
+import Glibc
+import HTTP
+import Reactor
+import Transport
+
+/// `raftctl heap put`: streams a file into a heap.
+struct HeapPutCommand: ClusterCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "put", abstract: "Writes a file as the contents of a heap.",
+        discussion: """
+            If a node fails, the file is sent to the next one; a pipe cannot be. Exit status 3 when --if-revision or --create does not \
+            hold, 75 when it may or may not have happened.
+            """)
+
+    /// The time without progress after which a node counts as failed. It gives up on the others earlier.
+    private static let silenceMilliseconds: UInt64 = 45_000
+
+    @Argument(help: "The heap.")
+    var heap: String
+
+    @Argument(help: "The file; `-` is standard input.")
+    var file = "-"
+
+    @Option(help: ArgumentHelp("The media type that readers are told, such as image/png.", valueName: "type"))
+    var type: String?
+
+    @Flag(help: "Only if the heap has no contents.")
+    var create = false
+
+    @OptionGroup var write: WriteOptions
+    @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+        if create, write.ifRevision != nil { throw ValidationError("--create and --if-revision exclude each other") }
+    }
+
+    func run(on client: ClusterClient) throws {
+        let source = try UploadSource(file)
+        var request = HTTPClientRequest(.put, APIPath.heap(heap), headers: write.headers)
+        if create { request.headers.append(HTTPHeader("If-None-Match", "*")) }
+        if let type { request.headers.append(HTTPHeader("Content-Type", type)) }
+        request.framing = source.size.map(HTTPClientRequest.Framing.parts) ?? .chunked
+        let response = try send(request, source, client)
+        let document = try response.document()
+        guard cluster.output == .table else { return Console.say(JSONValue.object(document).text) }
+        Console.say(
+            """
+            \(heap) \(response.status == .created ? "created" : "written") at revision \(document["revision"]?.uint64 ?? 0): \
+            \(Printable.size(document["size"]?.uint64 ?? 0)), SHA-256 \(document["digest"]?.string ?? "-")
+            """)
+    }
+
+    /// Tries one node after the other, for `--timeout` after all have failed once.
+    private func send(
+        _ request: HTTPClientRequest, _ source: UploadSource, _ client: ClusterClient
+    ) throws(ToolFailure) -> HTTPClientResponse {
+        defer { StandardIO.endProgress() }
+        var attempts = Attempts(effect: .once, access: client.nodes.access)
+        var deadline = UInt64.max
+        repeat {
+            let addresses = try client.findClientAddresses()
+            for address in addresses where !attempts.isDenied(by: address) {
+                guard source.rewind() else { throw attempts.failure(client.endpoints) }
+                let result = try upload(request, source, to: address, client.nodes)
+                if let response = try attempts.judge(result, of: address) { return response }
+            }
+            if !addresses.isEmpty, addresses.allSatisfy({ attempts.isDenied(by: $0) }) { break }
+            deadline = min(deadline, client.nodes.loop.nowNanoseconds + client.timeoutMilliseconds * 1_000_000)
+            client.forgetClientAddresses()
+            client.nodes.pause(milliseconds: 100)
+        } while client.nodes.loop.nowNanoseconds < deadline
+        throw attempts.failure(client.endpoints)
+    }
+
+    private func upload(
+        _ request: HTTPClientRequest, _ source: UploadSource, to address: Endpoint, _ nodes: NodeClients
+    ) throws(ToolFailure) -> Result<HTTPClientResponse, HTTPClientError> {
+        let connection = nodes.client(at: address)
+        defer { connection.close() }
+        var result: Result<HTTPClientResponse, HTTPClientError>?
+        connection.upload(request, silenceMilliseconds: Self.silenceMilliseconds, from: source.next) {
+            result = $0
+            nodes.loop.stop()
+        }
+        nodes.loop.run()
+        if let failure = source.failure { throw failure }
+        return result ?? .failure(.lost("it was interrupted"))
+    }
+}
+
+/// A file or a pipe that is read piece by piece.
+private final class UploadSource {
+    /// In bytes; `nil` if it is not known beforehand.
+    let size: Int?
+    private(set) var failure: ToolFailure?
+    private let name: String
+    private let descriptor: Int32
+    /// Where it stood at first; negative for a pipe.
+    private let start: off_t
+    private var offset = 0
+
+    init(_ path: String) throws(ToolFailure) {
+        name = path == "-" ? "standard input" : path
+        descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
+        var status = stat()
+        guard descriptor >= 0, fstat(descriptor, &status) == 0 else {
+            throw ToolFailure("cannot open \(name): \(String(cString: strerror(errno)))")
+        }
+        start = lseek(descriptor, 0, SEEK_CUR)
+        size = status.st_mode & S_IFMT == S_IFREG && status.st_size > start ? status.st_size - start : nil
+    }
+
+    deinit { close(descriptor) }
+
+    /// - Returns: false if what was read cannot be read again.
+    func rewind() -> Bool {
+        defer { offset = 0 }
+        return offset == 0 || start >= 0 && lseek(descriptor, start, SEEK_SET) == start
+    }
+
+    /// The next bytes: none at the end, `nil` after a failure.
+    func next() -> [UInt8]? {
+        let wanted = min(256 << 10, (size ?? .max) - offset)
+        var count = 0
+        let bytes = [UInt8](unsafeUninitializedCapacity: wanted) { buffer, filled in
+            repeat { count = read(descriptor, buffer.baseAddress, wanted) } while count < 0 && errno == EINTR
+            filled = max(0, count)
+        }
+        guard count > 0 || count == 0 && offset == size ?? offset else {
+            let reason = count < 0 ? String(cString: strerror(errno)) : "it has become shorter meanwhile"
+            failure = ToolFailure("cannot read \(name): \(reason). Nothing was changed")
+            return nil
+        }
+        offset += count
+        StandardIO.progress("\(offset >> 20) MiB sent")
+        return bytes
+    }
+}

@@ -1,0 +1,54 @@
+import Bytes
+import HTTP
+import Raft
+import StateMachine
+import Storage
+import TLS
+
+/// Brings the chunks of all heaps of a state into a folder, as far as it lacks them: for a backup, and for a restore.
+struct ContentsCopy {
+    /// The bytes that were written.
+    private(set) var newBytes: UInt64 = 0
+    /// The heaps of which a chunk could not be had.
+    private(set) var incomplete: [[UInt8]] = []
+
+    /// The chunks that are to be copied. Each is looked for when its turn has come, so none is copied twice.
+    static func chunks(of state: StateMachine, lackedBy folder: ChunkFolder) -> some Sequence<([UInt8], Chunk)> {
+        state.contents.all.lazy.flatMap { heap, stored in stored.manifest.chunks.map { (heap, $0) } }.filter {
+            !folder.has($1)
+        }
+    }
+
+    /// - Parameter bytes: checked here; `nil` if there were none.
+    mutating func add(_ bytes: [UInt8]?, as chunk: Chunk, of heap: [UInt8], to folder: ChunkFolder) throws(DiskFailure)
+    {
+        guard let bytes, SHA256.digest(bytes) == chunk.id.bytes else {
+            if incomplete.last != heap { incomplete.append(heap) }
+            return
+        }
+        try folder.write(bytes, as: chunk)
+        newBytes += UInt64(bytes.count)
+        StandardIO.progress("\(Printable.size(newBytes)) of contents copied")
+    }
+
+    func finish(_ folder: ChunkFolder) throws(DiskFailure) {
+        StandardIO.endProgress()
+        try folder.sync()
+    }
+
+    /// Such as `2 heaps (a, b)`.
+    static func text(_ heaps: [[UInt8]]) -> String {
+        let names = heaps.prefix(10).map { ShownText.shown($0) } + (heaps.count > 10 ? ["…"] : [])
+        return "\(heaps.count) heap\(heaps.count == 1 ? "" : "s") (\(names.joined(separator: ", ")))"
+    }
+}
+
+extension ClusterClient {
+    /// The bytes of a chunk; `nil` if the cluster is there and no member that answers has them.
+    func bytes(of chunk: Chunk) throws(ToolFailure) -> [UInt8]? {
+        let response = try send(HTTPClientRequest(.get, "/v1/chunks/\(chunk.id)"), effect: .none)
+        if response.status == .notFound { return nil }
+        guard response.status == .ok else { throw ServerError(response).failure }
+        return response.body
+    }
+}
