@@ -79,13 +79,15 @@ enum MessagePromises {
     private static func reply(to work: Work, _ state: inout StateMachine) throws(RPCError) -> Reply {
         switch work {
         case .answer(let reply): return reply
+        case .ask(.read(.excerpt(let query), _), let reply): return reply(.excerpt([], of: state.heap(query.heap)))
         case .ask(.read(let query, _), let reply): return reply(state.answer(query))
-        case .ask(.write(let operation, let key), let reply):
+        case .ask(.write(let operation, let key), let reply),
+            .ask(.contents(.store(_, let operation, let key)), let reply):
             let command = Command(operation, idempotencyKey: key)
             let payload = Command.payload(timestamp: 1, commandBytes: command.encode())
             let entry = LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload)
             return reply(state.apply(entry).map { .outcome($0) } ?? .outcomeUnknown(reason: "no outcome"))
-        case .subscribe, .listen: return .done
+        case .subscribe, .listen, .ask(.contents, _): return .done
         }
     }
 }

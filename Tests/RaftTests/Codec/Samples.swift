@@ -14,6 +14,7 @@ enum Samples {
         PeerSpecification(nodeID: "n2", address: "b:2"), PeerSpecification(nodeID: nil, address: "c:3"),
     ]
 
+    static let chunk = Chunk(id: ContentDigest(bytes: Array(0..<32))!, size: 2)
     static let piece = InstallSnapshot(
         position: LogPosition(index: 42, term: 6), size: 300, checksum: 0xE306_9283, offset: 100, bytes: [1, 2, 3])
 
@@ -41,6 +42,11 @@ enum Samples {
         request(header, .timeoutNow),
         request(header, .administer(.join(nodeID: "n4", address: "d:4", asLearner: true))),
         request(header, .administer(.leave(nodeID: "n3"))),
+        request(header, .administer(.leave(nodeID: "n3", losesCopies: true))),
+        request(header, .administer(.replace(nodeID: "n2", instance: recipient, losesCopies: true))),
+        request(header, .chunks(.hold(Hold(chunk, sweep: 3, isRenewal: true, bytes: [1, 2])))),
+        request(header, .chunks(.fetch(chunk.id))),
+        request(header, .chunks(.inventory)),
         request(header, .administer(.transfer(to: "n2"))),
         request(header, .administer(.replace(nodeID: "n2", instance: recipient))),
         request(header, .administer(.replace(nodeID: "n2", instance: .none))),
@@ -86,6 +92,11 @@ enum Samples {
         response(header, .timeoutNow),
         response(header, .administer(.done)),
         response(header, .administer(.refused(AdminRefusal(code: .conflict, message: "n3 is the last voter")))),
+        response(header, .chunks(.held)),
+        response(header, .chunks(.noRoom(reason: "full"))),
+        response(header, .chunks(.missing)),
+        response(header, .chunks(.bytes([1, 2]))),
+        response(header, .chunks(.inventory(applied: 7, missingBytes: 9))),
         response(header, .refused(.wiped)),
         response(
             header,

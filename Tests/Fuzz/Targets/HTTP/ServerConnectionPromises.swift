@@ -4,24 +4,29 @@ import HTTP
 enum ServerConnectionPromises {
     private struct Trace: Equatable {
         var requests: [SeenRequest] = []
+        var parts: [[UInt8]] = []
+        var last: ServerConnection.RequestID?
         var failure: HTTPParseError?
         var output: [UInt8] = []
         var isFinished = false
     }
 
     static func check(_ bytes: [UInt8]) throws {
-        let whole = try trace([bytes[...]])
-        for pieces in Pieces.ways(of: bytes) {
-            try promiseEqual(whole, try trace(pieces), "it matters how the bytes arrive")
+        for inParts in [false, true] {
+            let whole = try trace([bytes[...]], inParts: inParts)
+            for pieces in Pieces.ways(of: bytes) {
+                try promiseEqual(whole, try trace(pieces, inParts: inParts), "it matters how the bytes arrive")
+            }
         }
     }
 
-    /// Every request is answered at once, by a body as long as its own.
-    private static func trace(_ pieces: [ArraySlice<UInt8>]) throws -> Trace {
+    /// Every request is answered at once, by a body as long as its own; one in parts after the last.
+    private static func trace(_ pieces: [ArraySlice<UInt8>], inParts: Bool) throws -> Trace {
         var limits = HTTPLimits()
         limits.pipelinedRequests = 3
-        limits.bodyBytes = 64
-        var connection = ServerConnection(limits: limits, now: 0)
+        var policy = RequestPolicy(bodyBytes: inParts ? 1 : 64)
+        policy.takesParts = inParts
+        var connection = ServerConnection(limits: limits, policy: { _ in policy }, now: 0)
         var trace = Trace()
         for piece in pieces {
             var events = connection.receive(piece.span, now: 0)
@@ -46,7 +51,13 @@ enum ServerConnectionPromises {
             switch event {
             case .request(let id, let request):
                 trace.requests.append(SeenRequest(request))
+                trace.last = id
+                if request.comesInParts, connection.readPart(of: id, count: 3, now: 0) { continue }
                 connection.respond(id, HTTPResponse(.ok, body: request.body), now: 0)
+            case .part(let bytes, let isLast):
+                trace.parts.append(bytes)
+                guard let id = trace.last, isLast || !connection.readPart(of: id, count: 3, now: 0) else { continue }
+                connection.respond(id, HTTPResponse(.ok), now: 0)
             case .rejected(let error): trace.failure = error
             }
         }

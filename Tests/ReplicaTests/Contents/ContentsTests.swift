@@ -1,0 +1,143 @@
+import Raft
+import Simulation
+import StateMachine
+import Testing
+
+@testable import Replica
+
+/// Moments that chance seldom meets. The simulation's five sentences are checked throughout.
+@Suite struct ContentsTests {
+    private let simulation: Simulation
+    private let leader, follower, other: Int
+    private let bytes: [UInt8] = [1, 2, 3]
+    private var id: Chunk.ID { .simulated(bytes) }
+    private let put = Operation.contents(.put(heap: [97], Manifest(), .none))
+
+    init() throws {
+        var settings = SimulationSettings()
+        settings.publishesAttributes = true
+        settings.replica.contents.inlineBytes = 0
+        let simulation = try Simulation.formed(settings)
+        try #require(
+            simulation.run(withinMilliseconds: 5000) {
+                simulation.nodes.allSatisfy { $0.replica?.mayLogNewest == true }
+            })
+        let roles = try simulation.roles()
+        (self.simulation, leader, follower, other) = (simulation, roles.leader, roles.followers[0], roles.followers[1])
+    }
+
+    /// Asks, and lets all members hear of it.
+    private func expect(
+        _ body: ClientRequest.Body, at node: Int, _ text: String, _ location: SourceLocation = #_sourceLocation
+    ) throws {
+        let answer = try simulation.ask(body, at: node)
+        #expect("\(answer)".contains(text), "\(answer)", sourceLocation: location)
+        simulation.run(forMilliseconds: 300)
+        #expect(simulation.violation == nil, sourceLocation: location)
+    }
+
+    private func store(at node: Int, _ text: String = "written") throws {
+        try expect(.contents(.store(bytes, put, key: nil)), at: node, text)
+    }
+
+    private func sweep(_ count: Int) throws {
+        for _ in 0..<count {
+            let last = try simulation.replica(leader).stateMachine.contents.sweep
+            try expect(.write(.contents(.sweep(after: last))), at: leader, "swept")
+        }
+    }
+
+    private var copies: Int { simulation.nodes.count { $0.disk.holds(id) } }
+
+    @Test func aSlowUploadLivesThroughSweepsAndABrokenOneGoesWithTwo() throws {
+        try expect(.contents(.add(bytes, to: 1)), at: follower, "done")
+        try sweep(4)
+        #expect(copies == 3)
+        try expect(.contents(.end(1)), at: follower, "done")
+        try sweep(1)
+        #expect(copies == 3)
+        try sweep(1)
+        #expect(copies == 0)
+    }
+
+    @Test func aPromiseOutlivesARestartThatReplaysTheSweepsBeforeIt() throws {
+        simulation.network.losesRequest = { [other] request, _, recipient in
+            if case .appendEntries = request.body { recipient == other } else { false }
+        }
+        try sweep(3)
+        try expect(.contents(.add(bytes, to: 1)), at: follower, "done")
+        simulation.crash(other)
+        simulation.start(other)
+        simulation.run(forMilliseconds: 300)
+        simulation.network.losesRequest = nil
+        try simulation.converge()
+        simulation.run(forMilliseconds: 2000)
+        #expect(copies == 3 && simulation.violation == nil)
+    }
+
+    @Test func anEntryThatComesAfterTwoSweepsIsRepeated() throws {
+        simulation.network.refuse(.propose, from: follower)
+        let request = simulation.submit(.contents(.store(bytes, put, key: nil)), to: follower)
+        simulation.run(forMilliseconds: 50)
+        try sweep(2)
+        simulation.network.heal()
+        simulation.run(forMilliseconds: 500)
+        #expect("\(simulation.answers[request] as Any)".contains("written"))
+    }
+
+    @Test func whatIsBeingReadIsNotSwept() throws {
+        try store(at: leader)
+        try expect(.contents(.keep([Chunk(id: id, size: 3)], for: 1)), at: other, "done")
+        try expect(.write(.contents(.delete(heap: [97], .none))), at: leader, "deleted")
+        try sweep(3)
+        #expect(copies == 1)
+        try expect(.contents(.read(id)), at: other, "[1, 2, 3]")
+    }
+
+    @Test func aFullNodePassesAnUploadOnAndAFullMajorityRefusesIt() throws {
+        for place in [follower, other] { simulation.nodes[place].hasNoSpace = true }
+        try store(at: leader, "no majority has room")
+        simulation.nodes[other].hasNoSpace = false
+        simulation.run(forMilliseconds: 1500)
+        try store(at: follower)
+        try expect(.contents(.read(id)), at: follower, "[1, 2, 3]")
+        #expect(copies == 2)
+        simulation.nodes[follower].hasNoSpace = false
+        try simulation.awaitEqualContents()
+    }
+
+    @Test func rotEverywhereIsToldAndAnotherUploadMendsIt() throws {
+        try store(at: leader)
+        for place in 0..<3 { simulation.spoil([id], at: place, byRot: true) }
+        try expect(.contents(.read(id)), at: other, "on no member that answers")
+        try store(at: follower)
+        #expect(copies == 3)
+    }
+
+    @Test func aMemberLeavesOnlyWhenThoseThatStayHaveAll() throws {
+        simulation.network.refuse(.fetch, from: other)
+        try store(at: leader)
+        let leave = AdminRequest.leave(nodeID: simulation.nodes[follower].nodeID)
+        let refusal = try simulation.refusal(of: leave, at: leader)
+        #expect(refusal.code == .conflict && refusal.message.contains("\(simulation.nodes[other].nodeID) lacks 3 B"))
+        simulation.network.heal()
+        try simulation.change(leave, at: other)
+        #expect(copies == 3)
+    }
+
+    @Test func noUploadFallsBetweenTheQuestionAndTheChange() throws {
+        try expect(
+            .contents(.store([9], .contents(.put(heap: [98], Manifest(), .none)), key: nil)), at: leader, "written")
+        simulation.network.refuse(.fetch, from: other)
+        for place in [leader, follower] { try expect(.contents(.add(bytes, to: 1)), at: place, "done") }
+        let leave = simulation.administer(.leave(nodeID: simulation.nodes[follower].nodeID), at: leader)
+        let replica = try simulation.replica(leader)
+        try #require(simulation.run(withinMilliseconds: 1000) { replica.raft.isProvingQuorum })
+        for place in [leader, follower] {
+            simulation.submit(.contents(.finish(1, digest: id, put, key: nil)), to: place)
+        }
+        simulation.run(forMilliseconds: 1000)
+        #expect(simulation.adminAnswers[leave] == .done && simulation.violation == nil)
+        #expect(replica.stateMachine.heap([97]).contents == nil)
+    }
+}
