@@ -171,6 +171,7 @@ final class StubReplica: ReplicaAccess {
     private func result(of question: ClientRequest.Body) -> Answer {
         switch question {
         case .read(let query, _): return stateMachine.answer(query)
+        case .contents: return .unavailable(reason: "there is no disk here")
         case .write(let operation, _):
             guard let outcome = stateMachine.perform(operation) else { return .wrong }
             onApplied?()
