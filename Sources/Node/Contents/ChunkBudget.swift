@@ -6,11 +6,11 @@ final class ChunkBudget {
     final class Share {
         fileprivate var count = 0
         fileprivate var isWaiting = false
-        /// The time at which it last got or returned a chunk, in monotonic nanoseconds.
+        /// The time at which it last got or returned a chunk, or began to wait, in monotonic nanoseconds.
         fileprivate var activeAt: UInt64 = 0
         /// Called when its turn has come: it may ask again.
         var onTurn: (() -> Void)?
-        /// Called when it has not moved a chunk for long, and others wait: it must end.
+        /// Called when it has not moved a chunk for long, and others wait; or has itself waited twice as long. It must end.
         var onOverdue: (() -> Void)?
     }
 
@@ -62,7 +62,7 @@ final class ChunkBudget {
 
     private func wait(_ share: Share) {
         guard !share.isWaiting else { return }
-        share.isWaiting = true
+        (share.isWaiting, share.activeAt) = (true, loop.nowNanoseconds)
         waiting.append(share)
         guard timer == nil else { return }
         timer = Timer(on: loop) { [weak self] in self?.endOverdue() }
@@ -84,7 +84,9 @@ final class ChunkBudget {
     }
 
     private func endOverdue() {
-        let overdue = holders.filter { loop.nowNanoseconds - $0.activeAt >= patienceMilliseconds * 1_000_000 }
+        let (now, patience) = (loop.nowNanoseconds, patienceMilliseconds * 1_000_000)
+        for share in waiting where now - share.activeAt >= 2 * patience { share.onOverdue?() }
+        let overdue = holders.filter { now - $0.activeAt >= patience }
         for share in overdue.prefix(waiting.count) { share.onOverdue?() }
     }
 }

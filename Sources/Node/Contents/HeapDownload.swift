@@ -43,7 +43,7 @@ final class HeapDownload {
             transfers.replica.ask(.contents(.keep(plan.extents.map(\.chunk), for: transfer))) { _ in }
         }
         share.onTurn = advance
-        share.onOverdue = { [self] in fail(.overloaded("the contents come too slowly while other downloads wait")) }
+        share.onOverdue = { [self] in fail(.overloaded("too many downloads run at this node; retry later")) }
         handle.onClose(end)
         advance()
     }

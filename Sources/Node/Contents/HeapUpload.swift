@@ -45,7 +45,10 @@ final class HeapUpload {
     func start() {
         share.onTurn = advance
         share.onOverdue = { [self] in
-            guard stage == .reading, unheld == 0 else { return }
+            guard unheld == 0 else { return }
+            guard stage == .reading else {
+                return end(APIError.overloaded("too many uploads run at this node; retry later").response)
+            }
             let message = "the body comes too slowly while other uploads wait; nothing was changed"
             end(.error(.requestTimeout, code: "too_slow", message: message))
         }

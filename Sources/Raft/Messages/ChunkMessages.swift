@@ -12,7 +12,7 @@ public struct Hold: Sendable, Equatable {
     public let chunk: Chunk
     /// The number of a sweep that is committed; 0 before the first.
     public let sweep: UInt64
-    /// True if the member has held the chunk for this upload before, and need not read it again.
+    /// True if the member has held the chunk for this upload before, and neither reads nor fetches it again.
     public let isRenewal: Bool
     /// The bytes of a small chunk; empty if the member is to fetch them.
     public let bytes: [UInt8]

@@ -27,9 +27,8 @@ final class Contents {
     var fetches = Fetches()
     var sweeps = Sweeps()
     var repair = Repair()
-    var scrub = Scrub()
-    /// Those that are to ask for their next chunk.
-    var excerpts = FIFO<Excerpt>()
+    var scrub: Scrub
+    var excerpts = Excerpts()
     /// What is under way, by number; looked up.
     var questions: [UInt64: Question] = [:]
     var jobs: [UInt64: Job] = [:]
@@ -37,7 +36,10 @@ final class Contents {
     var deadline = Instant.zero
     private var nextNumber: UInt64 = 1
 
-    init(_ ledger: ChunkLedger) { self.ledger = ledger }
+    init(_ ledger: ChunkLedger) {
+        self.ledger = ledger
+        scrub = Scrub(isHasty: ledger.count > 0)
+    }
 
     func takeNumber() -> UInt64 {
         defer { nextNumber += 1 }

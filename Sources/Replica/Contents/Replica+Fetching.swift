@@ -135,13 +135,13 @@ extension Replica {
         let isHeld = waiters.contains { if case .hold = $0 { true } else { false } }
         if let bytes, isMissing || isHeld { store(bytes, as: id, now: now) }
         contents.repair.note(id, isLost: bytes == nil && isMissing, silent: fetch.silent.sorted())
-        lazy var failure = Answer.chunkMissing(reason: "\(Trouble.contentsLost(of: [], silent: fetch.silent))")
+        let result =
+            bytes.map(Answer.bytes) ?? .chunkMissing(reason: "\(Trouble.contentsLost(of: [], silent: fetch.silent))")
         for waiter in waiters {
             switch waiter {
             case .hold(let hold): settle(hold, now: now)
-            case .client(let request): answer(bytes.map(Answer.bytes) ?? failure, to: request)
-            case .excerpt(let excerpt):
-                if let bytes { add(bytes, to: excerpt) } else { answer(failure, to: excerpt.request) }
+            case .client(let request): answer(result, to: request)
+            case .excerpt(let excerpt): add(result, to: excerpt)
             case .repair: contents.repair.running -= 1
             case .scrub: contents.scrub.isReading = false
             }

@@ -17,7 +17,7 @@ extension Replica {
     /// Gets a chunk onto this disk, and promises to keep it. A file that is there already is read first: it may be rotten.
     func hold(_ request: Hold, for asker: PendingHold.Asker, now: Instant) {
         let (hold, id) = (PendingHold(request: request, asker: asker), request.chunk.id)
-        if request.isRenewal, contents.ledger.has(id) { return settle(hold, now: now) }
+        if request.isRenewal { return settle(hold, now: now) }
         if let reason = roomRefusal(of: request.chunk, now: now) {
             return answer(hold, .noRoom(reason: reason), now: now)
         }

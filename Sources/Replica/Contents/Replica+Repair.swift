@@ -13,7 +13,9 @@ struct Repair {
     /// The chunks that were tried in this pass. Those that are still missing make up the next one.
     fileprivate var tried: [Chunk.ID] = []
     fileprivate var nextPass = Instant.zero
-    /// The time since which something has been missing.
+    /// The first chunk that the last pass has left missing.
+    fileprivate var leftOver: Chunk.ID?
+    /// The time since which this node has been behind: it lacks more than the newest uploads.
     fileprivate(set) var missingSince: Instant?
     /// The chunks that no source had when they were sought last, and the members that were silent then.
     fileprivate var lost: Set<Chunk.ID> = []
@@ -57,7 +59,11 @@ extension Replica {
     private func beginRepairPass(now: Instant) {
         let pause = settings.stallRetryMilliseconds * UInt64(1 + contents.ledger.count / 100_000)
         contents.repair.nextPass = now.advanced(byMilliseconds: pause)
-        for id in contents.repair.tried { contents.ledger.wanted.append(id) }
+        let left = contents.repair.tried.filter { contents.ledger[$0]?.isMissing == true }
+        let isStuck = contents.repair.leftOver.flatMap { contents.ledger[$0]?.isMissing } ?? false
+        if !isStuck, contents.ledger.wanted.count < Uploads.Window.maximumCount { contents.repair.missingSince = now }
+        for id in left { contents.ledger.wanted.append(id) }
+        contents.repair.leftOver = left.first
         contents.repair.tried = []
         let lost = contents.repair.lost.filter { contents.ledger[$0]?.isMissing == true }
         var heaps: [String] = []

@@ -17,11 +17,13 @@ struct Scrub {
     /// Chunks that were found good since the pass began are passed over.
     fileprivate var passStart = Instant.zero
     fileprivate var next = Instant.zero
-    /// The passes that go at the fastest pace, the present one included: damage seldom comes alone.
-    fileprivate var hastyPasses = 0
+    /// The passes that go at the fastest pace, the present one included: the first after a start, and after damage, which seldom comes alone.
+    fileprivate var hastyPasses: Int
     /// The files that were found damaged or gone since the start.
     fileprivate(set) var damaged: UInt64 = 0
     fileprivate var nextReport = Instant.zero
+
+    init(isHasty: Bool) { hastyPasses = isHasty ? 1 : 0 }
 }
 
 extension Replica {

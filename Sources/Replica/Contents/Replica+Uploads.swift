@@ -13,8 +13,10 @@ extension Replica {
         let known = transfer == nil ? nil : contents.uploads.all.last { $0.transfer == transfer }
         let upload = known ?? Upload(number: contents.takeNumber(), transfer: transfer)
         if known == nil {
-            if contents.uploads.all.count >= Uploads.maximumCount {
-                upload.ending = .overloaded(reason: "\(Uploads.maximumCount) uploads run at this node; retry later")
+            if contents.uploads.all.count >= Uploads.maximumCount || contents.uploads.byteCount >= Uploads.maximumBytes
+            {
+                upload.ending = .overloaded(
+                    reason: "\(contents.uploads.all.count) uploads run at this node; retry later")
             }
             contents.uploads.all.append(upload)
         }
@@ -29,6 +31,7 @@ extension Replica {
     func add(_ bytes: [UInt8], to upload: Upload, for request: ClientRequest.ID?) {
         let part = Upload.Part(bytes, request: request)
         upload.parts.append(part)
+        contents.uploads.byteCount += bytes.count
         start(.digest(bytes), .part(part))
     }
 
@@ -76,17 +79,19 @@ extension Replica {
         let holder = upload.holders[instance] ?? Upload.Holder()
         guard holder.asked < upload.chunks.count, now >= holder.pauseEnd else { return false }
         let (chunk, isRenewal) = (upload.chunks[holder.asked], holder.asked < holder.everHeld)
-        let isSmall = chunk.size <= settings.contents.inlineBytes
+        let weight = isRenewal ? 0 : chunk.size
+        let isSmall = weight <= settings.contents.inlineBytes
         var window = contents.uploads.windows[instance] ?? Uploads.Window()
         guard window.count < Uploads.Window.maximumCount, isSmall || window.bytes < Uploads.Window.maximumBytes else {
             return false
         }
-        (window.count, window.bytes) = (window.count + 1, window.bytes + chunk.size)
+        (window.count, window.bytes) = (window.count + 1, window.bytes + weight)
         if !isSmall || window.count == Uploads.Window.maximumCount { window.last = upload.number }
         contents.uploads.windows[instance] = window
         upload.holders[instance, default: holder].asked += 1
-        let ticket = Upload.Ticket(upload: upload, holder: instance, place: holder.asked, round: holder.round)
-        let bytes = isSmall ? contents.uploads.bytes(of: chunk.id) : nil
+        let ticket = Upload.Ticket(
+            upload: upload, holder: instance, place: holder.asked, round: holder.round, weight: weight)
+        let bytes = isSmall && !isRenewal ? contents.uploads.bytes(of: chunk.id) : nil
         let request = Hold(chunk, sweep: upload.sweep, isRenewal: isRenewal, bytes: bytes ?? [])
         if instance == identity.instance {
             hold(request, for: .upload(ticket), now: now)
@@ -99,13 +104,13 @@ extension Replica {
     func holdAnswered(_ ticket: Upload.Ticket, _ response: ChunkResponse?, now: Instant) {
         let upload = ticket.upload
         contents.uploads.windows[ticket.holder]?.count -= 1
-        contents.uploads.windows[ticket.holder]?.bytes -= upload.chunks[ticket.place].size
+        contents.uploads.windows[ticket.holder]?.bytes -= ticket.weight
         guard var holder = upload.holders[ticket.holder], holder.round == ticket.round else { return }
         defer { upload.holders[ticket.holder] = holder }
         if response == .held { return holder.confirm(ticket.place) }
-        holder.obstacle = if case .noRoom(let reason) = response { .noRoom(reason: reason) } else { .silent }
-        holder.pauseEnd = now.advanced(byMilliseconds: Replica.uploadPauseMilliseconds)
-        holder.restart(at: holder.held)
+        let obstacle: Upload.Holder.Obstacle =
+            if case .noRoom(let reason) = response { .noRoom(reason: reason) } else { .silent }
+        holder.fail(obstacle, until: now.advanced(byMilliseconds: Replica.uploadPauseMilliseconds))
     }
 
     // MARK: Progress
@@ -150,9 +155,11 @@ extension Replica {
     private func failure(of upload: Upload, _ configuration: Configuration, now: Instant) -> Answer? {
         let waited = now.milliseconds(since: upload.waitingSince)
         let isLate = waited >= settings.contents.unreachableMilliseconds
+        // A cluster that has just formed needs a moment to find out that all members are new enough.
+        if !mayLogNewest, isLate || stateMachine.memberAttributes.contains(where: { !$0.isAtLeast(.withUpgrades) }) {
+            return .unavailable(reason: configuration.isEmpty ? unavailability(now: now) : upgradeNeed(.withUpgrades))
+        }
         guard isLate || upload.holders.values.contains(where: { $0.obstacle != nil }) else { return nil }
-        if configuration.isEmpty { return .unavailable(reason: unavailability(now: now)) }
-        if !mayLogNewest { return .unavailable(reason: upgradeNeed(.withUpgrades)) }
         var (full, behind, silentCount): ([String], [String], Int) = ([], [], 0)
         for voter in configuration.voters {
             let holder = voter.instance.flatMap { upload.holders[$0] }

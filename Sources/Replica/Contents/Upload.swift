@@ -45,13 +45,19 @@ final class Upload {
         private var ahead: Set<Int> = []
         /// Answers to questions of earlier rounds do not count.
         private(set) var round = 0
-        var obstacle: Obstacle?
-        var pauseEnd = Instant.zero
+        private(set) var obstacle: Obstacle?
+        private(set) var pauseEnd = Instant.zero
 
         mutating func confirm(_ place: Int) {
             ahead.insert(place)
             while ahead.remove(held) != nil { held += 1 }
             if held > everHeld { (everHeld, obstacle) = (held, nil) }
+        }
+
+        /// It has not confirmed a chunk: from there on it is asked as for the first time.
+        mutating func fail(_ obstacle: Obstacle, until end: Instant) {
+            (self.obstacle, pauseEnd, everHeld) = (obstacle, end, held)
+            restart(at: held)
         }
 
         /// Begins another round at this chunk.
@@ -64,6 +70,8 @@ final class Upload {
         let holder: InstanceID
         let place: Int
         let round: Int
+        /// The bytes that it takes of the window.
+        let weight: Int
     }
 
     /// Rises with every upload of this node.
@@ -120,10 +128,14 @@ struct Uploads {
         var last: UInt64 = 0
     }
 
+    /// No further upload is begun while there are so many, or their parts have so many bytes.
     static let maximumCount = 1024
+    static let maximumBytes = 192 << 20
 
     /// Ascending by number.
     var all: [Upload] = []
+    /// The size of all parts.
+    var byteCount = 0
     /// Looked up.
     var windows: [InstanceID: Window] = [:]
     /// The bytes of all parts, and how many parts have them; looked up.
@@ -144,6 +156,7 @@ struct Uploads {
 
     mutating func removeFirstPart(of upload: Upload) -> Upload.Part {
         let part = upload.parts.removeFirst()
+        byteCount -= part.bytes.count
         if part.end != nil, let digest = part.digest, let (bytes, count) = inMemory[digest] {
             inMemory[digest] = count > 1 ? (bytes, count - 1) : nil
         }

@@ -1,4 +1,5 @@
 import Raft
+import Simulation
 import StateMachine
 
 /// A state that has something of every kind.
@@ -26,6 +27,13 @@ extension Seeds {
                     instance: identity.instance, nodeID: "n1", clientAddress: "a:1", version: "1",
                     maxStateSize: 1 << 20,
                     maxValueSize: 1 << 10))),
+        Command(
+            .contents(
+                .put(
+                    heap: bytes("h"), Manifest(chunks: [Chunk(id: .simulated([1]), size: 1)]), .none,
+                    .init(holders: [identity.instance])))),
+        Command(.contents(.compose(heap: bytes("g"), parts: [bytes("h"), bytes("h")], .absent, maxSize: 9))),
+        Command(.contents(.sweep(after: 0))),
         Command(.compareHashes),
         Command(.reportHash(HashReport(instance: identity.instance, index: 2, hash: .zero))),
         Command(

@@ -1,4 +1,5 @@
 import Raft
+import Simulation
 import StateMachine
 
 /// First inputs for the formats that nobody writes by hand: what the encoders make. Those of text are files of the corpus alone.
@@ -93,6 +94,7 @@ public enum Seeds {
             InstallSnapshot(
                 position: LogPosition(index: 42, term: 6), size: 300, checksum: 9, offset: 100, bytes: [1, 2, 3])),
         .timeoutNow,
+        .chunks(.hold(Hold(Chunk(id: .simulated([1]), size: 1), sweep: 1, isRenewal: false, bytes: [1]))),
         .administer(.join(nodeID: "n4", address: "d:4", asLearner: true)),
     ]
 
@@ -109,6 +111,7 @@ public enum Seeds {
         .propose(ProposeResponse(results: [.applied(outcome: [9]), .unknown, .noSpace(reason: "n2 is full")])),
         .installSnapshot(.received(offset: 103)),
         .timeoutNow,
+        .chunks(.bytes([1])),
         .administer(.refused(AdminRefusal(code: .conflict, message: "n3 is the last voter"))),
         .refused(.wiped),
     ]
