@@ -47,6 +47,7 @@ class Nodes:
 
     def _wait(self, step: Send) -> float:
         if step.request.method == "PUT":
+            assert isinstance(step.request.body, bytes)
             return float(json.loads(step.request.body)["wait"])
         return float(parse_qs(urlsplit(step.request.path).query)["wait"][0])
 

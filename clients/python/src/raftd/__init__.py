@@ -1,7 +1,9 @@
 """The client of raftd, a replicated store of keys and session logs."""
 
-from ._async.client import AsyncClient, AsyncHeap, AsyncSession
+from ._async.client import AsyncClient, AsyncSession
+from ._async.heaps import AsyncHeap, AsyncHeaps
 from ._async.watch import AsyncWatch
+from ._contents import Contents, HeapInfo, ListedHeap
 from ._errors import (
     Compacted,
     Conflict,
@@ -14,13 +16,24 @@ from ._errors import (
     Unauthorized,
     Unavailable,
 )
-from ._events import Event, HeapTags, KeyChange, SessionAppend, SessionDelete, SessionFork, SessionTrim
+from ._events import (
+    Event,
+    HeapDelete,
+    HeapTags,
+    HeapWrite,
+    KeyChange,
+    SessionAppend,
+    SessionDelete,
+    SessionFork,
+    SessionTrim,
+)
 from ._heaps import TaggedHeap
 from ._keys import KeyValue
 from ._lease import Claim, Lease
 from ._leases import Holder
 from ._sessions import UNSET, Entry, Origin, SessionInfo
-from ._sync.client import Client, Heap, Session
+from ._sync.client import Client, Session
+from ._sync.heaps import Heap, Heaps
 from ._sync.watch import Watch
 from ._transactions import (
     Condition,
@@ -40,6 +53,7 @@ __all__ = [
     "__version__",
     "AsyncClient",
     "AsyncHeap",
+    "AsyncHeaps",
     "AsyncSession",
     "AsyncWatch",
     "Claim",
@@ -47,6 +61,7 @@ __all__ = [
     "Compacted",
     "Condition",
     "Conflict",
+    "Contents",
     "Delete",
     "Entry",
     "Event",
@@ -54,7 +69,11 @@ __all__ = [
     "Forbidden",
     "Get",
     "Heap",
+    "HeapDelete",
+    "HeapInfo",
+    "Heaps",
     "HeapTags",
+    "HeapWrite",
     "Holder",
     "InvalidRequest",
     "KeyChange",
@@ -62,6 +81,7 @@ __all__ = [
     "Lease",
     "LeaseHeld",
     "LeaseLost",
+    "ListedHeap",
     "Missing",
     "NotFound",
     "Operation",

@@ -19,6 +19,8 @@ RETRIED = {408, 429, 500, 502, 503, 504}
 """Another node, or the same one later, may answer otherwise."""
 NOTHING_DONE = {429, 503}
 """Of these, the ones that say for certain that nothing was changed."""
+MOST_BROKEN_TRANSFERS = 5
+"""A call gets back the time in which its bytes moved only so often, so that it ends."""
 
 
 @dataclass(frozen=True)
@@ -44,6 +46,8 @@ class Failure:
     reason: str
     was_sent: bool
     """False if the node has certainly not seen the request."""
+    moving_seconds: float = 0.0
+    """How long the bytes of a transfer moved."""
 
 
 Reply = Answer | Failure | None
@@ -59,6 +63,7 @@ def attempts(call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], fl
         request = replace(request, headers={"Idempotency-Key": str(uuid4()), **request.headers})
     deadline = clock() + timeout + call.wait
     is_unknown = False
+    broken_transfers = 0
     reason = said = ""
     while (time_left := deadline - clock()) > 0:
         node = nodes.next()
@@ -70,10 +75,13 @@ def attempts(call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], fl
             yield Wait(pause)
             continue
         reply = yield Send(node, request, min(time_left, timeout / len(nodes) + call.wait))
-        if isinstance(reply, Answer) and reply.status not in RETRIED:
+        if isinstance(reply, Answer) and (reply.status not in RETRIED or call.accepts(reply)):
             nodes.succeeded(node)
             return _result(call, reply, is_unknown)
         nodes.failed(node, clock(), _retry_after(reply))
+        if reply is not None and reply.moving_seconds and broken_transfers < MOST_BROKEN_TRANSFERS:
+            broken_transfers += 1
+            deadline += reply.moving_seconds
         if isinstance(reply, Answer):
             reason = said = f"{node.url} says: {reply.error['error']}"
             is_unknown |= request.is_write and reply.status not in NOTHING_DONE
@@ -91,7 +99,7 @@ def attempts(call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], fl
 
 def _result(call: Call[T], answer: Answer, is_unknown: bool) -> T:
     is_missing = answer.status == 404 and answer.error["code"] == "not_found"
-    if answer.status < 300 or (is_missing and call.is_optional):
+    if answer.status < 300 or (is_missing and call.is_optional) or call.accepts(answer):
         return call.read(answer)
     raise refusal(call.request, answer, is_unknown)
 

@@ -21,6 +21,21 @@ def within(seconds: float) -> Iterator[None]:
         _deadline.reset(before)
 
 
+class Progress:
+    """Keeps the attempt under way alive while its bytes move."""
+
+    def __init__(self, silence: float):
+        self._silence = silence
+        self._start = time.monotonic()
+        self.seconds = 0.0
+        """From the start until bytes last moved."""
+
+    def note(self) -> None:
+        now = time.monotonic()
+        self.seconds = now - self._start
+        _deadline.set(now + self._silence)
+
+
 def time_left(timeout: float | None, error: type[httpcore.TimeoutException]) -> float | None:
     """The seconds that a wait may take which could take `timeout`. Raises `error` if there are none."""
     left = _deadline.get() - time.monotonic()

@@ -77,7 +77,24 @@ class HeapTags(Change):
     revision: int
 
 
-Event = KeyChange | SessionAppend | SessionFork | SessionTrim | SessionDelete | HeapTags
+@dataclass(frozen=True)
+class HeapWrite(Change):
+    """A heap has got new contents."""
+
+    heap: str
+    size: int
+    revision: int
+
+
+@dataclass(frozen=True)
+class HeapDelete(Change):
+    """A heap was deleted with its contents and tags."""
+
+    heap: str
+    revision: int
+
+
+Event = KeyChange | SessionAppend | SessionFork | SessionTrim | SessionDelete | HeapTags | HeapWrite | HeapDelete
 
 E = TypeVar("E", bound=Event)
 Readers = Mapping[str, Callable[[dict[str, Any]], E]]
@@ -108,5 +125,7 @@ ALL: Readers[Event] = {
     "session_fork": _fork,
     "session_trim": lambda members: SessionTrim(members["session"], members["first_index"], members["revision"]),
     "session_delete": lambda members: SessionDelete(members["session"], members["revision"]),
+    "heap_write": lambda members: HeapWrite(members["heap"], members["size"], members["revision"]),
+    "heap_delete": lambda members: HeapDelete(members["heap"], members["revision"]),
     "heap_tags": lambda members: HeapTags(members["heap"], members.get("tags"), members["revision"]),
 }

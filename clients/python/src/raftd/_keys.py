@@ -20,7 +20,7 @@ def get(key: str) -> Call[KeyValue | None]:
     def read(answer: Answer) -> KeyValue | None:
         if answer.status == 404:
             return None
-        return KeyValue(key, answer.body, int(answer.headers["etag"].strip('"')))
+        return KeyValue(key, answer.body, answer.revision)
 
     return Call(Request(f"get {key}", "GET", f"/v1/kv/{segment(key)}"), read, is_optional=True)
 
@@ -32,13 +32,12 @@ def lifetime(ttl: float | None, ends_with: Lease | str | None) -> str:
 
 def put(key: str, value: bytes | str, expected_revision: int | None, lifetime: str = "") -> Call[int]:
     body = value.encode() if isinstance(value, str) else value
-    condition = {"If-None-Match": "*"} if expected_revision == 0 else _if_match(expected_revision)
-    request = Request(f"put {key}", "PUT", f"/v1/kv/{segment(key)}{lifetime}", condition, body)
+    request = Request(f"put {key}", "PUT", f"/v1/kv/{segment(key)}{lifetime}", if_revision(expected_revision), body)
     return Call(request, lambda answer: int(answer.json()["revision"]))
 
 
 def delete(key: str, expected_revision: int | None) -> Call[bool]:
-    request = Request(f"delete {key}", "DELETE", f"/v1/kv/{segment(key)}", _if_match(expected_revision))
+    request = Request(f"delete {key}", "DELETE", f"/v1/kv/{segment(key)}", if_match(expected_revision))
     return Call(request, lambda answer: bool(answer.json()["deleted"]))
 
 
@@ -74,5 +73,10 @@ def revisions(prefix: str, limit: int, start_after: str | None = None) -> Call[P
     return Call(Request(f"list {prefix}*", "GET", path), read)
 
 
-def _if_match(revision: int | None) -> dict[str, str]:
+def if_revision(revision: int | None) -> dict[str, str]:
+    """The condition of a write. 0: nothing must be there."""
+    return {"If-None-Match": "*"} if revision == 0 else if_match(revision)
+
+
+def if_match(revision: int | None) -> dict[str, str]:
     return {} if revision is None else {"If-Match": f'"{revision}"'}

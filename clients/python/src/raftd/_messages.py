@@ -8,6 +8,8 @@ from math import inf
 from typing import Any, Generic, TypeVar
 from urllib.parse import quote, urlencode
 
+from ._files import Source
+
 T = TypeVar("T")
 
 LONGEST_KEY = 255
@@ -24,11 +26,13 @@ class Request:
     path: str
     """Percent-encoded, with the query."""
     headers: Mapping[str, str] = field(default_factory=dict)
-    body: bytes = b""
+    body: bytes | Source = b""
+    is_transfer: bool = False
+    """True if it may take any time while its bytes move."""
 
     @property
     def is_write(self) -> bool:
-        return self.method != "GET"
+        return self.method not in ("GET", "HEAD")
 
 
 @dataclass(frozen=True)
@@ -37,6 +41,12 @@ class Answer:
     headers: Mapping[str, str] = field(default_factory=dict)
     """Their names are in lower case."""
     body: bytes = b""
+    moving_seconds: float = 0.0
+    """How long the bytes of a transfer moved."""
+
+    @property
+    def revision(self) -> int:
+        return int(self.headers["etag"].strip('"'))
 
     def json(self) -> Any:
         return json.loads(self.body)
@@ -69,6 +79,8 @@ class Call(Generic[T]):
     """The seconds that a node may take on purpose before it answers."""
     is_done: Callable[[T], bool] = lambda _: True
     """Whether the result says that it was done. A transaction may find that its conditions are not met."""
+    accepts: Callable[[Answer], bool] = lambda _: False
+    """Whether `read` takes an answer that would otherwise be an error, or be tried again."""
 
 
 @dataclass(frozen=True)

@@ -1,12 +1,12 @@
 """What can be asked of a cluster."""
 
-from collections.abc import AsyncIterator, Callable, Iterable, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
+from functools import cached_property
 from pathlib import Path
 from typing import Any, Self
 
 from .. import _changes as changes
-from .. import _heaps as heaps
 from .. import _keys as keys
 from .. import _leases as leases
 from .. import _sessions as sessions
@@ -15,12 +15,12 @@ from .. import _waits as waits
 from .._access import Token
 from .._cluster import Cluster
 from .._events import Event, KeyChange
-from .._heaps import TaggedHeap
 from .._keys import KeyValue, lifetime
 from .._lease import Claim, Lease
 from .._leases import Holder, Terms, this_process
 from .._sessions import UNSET, Entry, SessionInfo, Unset
 from .._transactions import Condition, Operation, TransactionResult
+from .heaps import AsyncHeap, AsyncHeaps
 from .holding import holding
 from .transport import AsyncTransport
 from .watch import AsyncWatch
@@ -135,7 +135,7 @@ class AsyncClient:
         from_revision: int | None = None,
         after: str | None = None,
     ) -> AsyncWatch[Event]:
-        """The changes of keys, session logs and tags of heaps in one order. Give a prefix for each kind that you want,
+        """The changes of keys, session logs and heaps in one order. Give a prefix for each kind that you want,
         or none for everything. `from_revision` and `after` are those of `watch`."""
         return AsyncWatch(self._transport, changes.of_all(keys, sessions, heaps, from_revision, after))
 
@@ -178,13 +178,14 @@ class AsyncClient:
         """The names of the sessions with this prefix."""
         return self._transport.items(sessions.names(prefix))
 
-    def heap(self, name: str) -> "AsyncHeap":
-        """The heap snapshot with this name, of which raftd keeps the tags."""
-        return AsyncHeap(self._transport, name)
+    def heap(self, name: str) -> AsyncHeap:
+        """The same as `heaps[name]`."""
+        return self.heaps[name]
 
-    def heaps(self, tags: Mapping[str, str] | None = None, *, prefix: str = "") -> AsyncIterator[TaggedHeap]:
-        """The heaps that have all these tags."""
-        return self._transport.items(heaps.tagged(tags or {}, prefix))
+    @cached_property
+    def heaps(self) -> AsyncHeaps:
+        """`heaps[name]` is a heap, `heaps.list()` lists those with contents, and `heaps(tags)` finds them by tags."""
+        return AsyncHeaps(self._transport)
 
 
 class AsyncSession:
@@ -262,36 +263,3 @@ class AsyncSession:
     async def delete(self, *, lease: Claim | str | None = None, idempotency_key: str | None = None) -> bool:
         """Returns whether there were entries."""
         return await self._transport.call(sessions.delete(self.name), lease, idempotency_key)
-
-
-class AsyncHeap:
-    """The tags of one heap snapshot. What changes them returns what they are then."""
-
-    def __init__(self, transport: AsyncTransport, name: str):
-        self._transport = transport
-        self.name = name
-
-    def __repr__(self) -> str:
-        return f"{type(self).__name__}({self.name!r})"
-
-    async def tags(self) -> dict[str, str]:
-        """All that it has."""
-        return await self._transport.call(heaps.tags(self.name))
-
-    async def replace(
-        self, tags: Mapping[str, str], *, lease: Claim | str | None = None, idempotency_key: str | None = None
-    ) -> dict[str, str]:
-        """Takes all tags away that are not among these."""
-        return await self._transport.call(heaps.replace(self.name, tags), lease, idempotency_key)
-
-    async def merge(
-        self, changes: Mapping[str, str | None], *, lease: Claim | str | None = None, idempotency_key: str | None = None
-    ) -> dict[str, str]:
-        """Sets these tags and keeps the others. None takes one away."""
-        return await self._transport.call(heaps.merge(self.name, changes), lease, idempotency_key)
-
-    async def delete(
-        self, keys: str | Iterable[str], *, lease: Claim | str | None = None, idempotency_key: str | None = None
-    ) -> dict[str, str]:
-        """Takes the tags with these names away."""
-        return await self._transport.call(heaps.delete(self.name, keys), lease, idempotency_key)

@@ -6,10 +6,13 @@ from typing import TypeVar
 
 from .._attempts import Attempts, Reply, Send, Wait
 from .._cluster import Cluster
-from .._deadlines import within
+from .._deadlines import Progress, within
+from .._files import Source
 from .._lease import Claim, claim_of
 from .._messages import Call, Page, named
 from .._wire import FAILURES, answer_of, failure_of, request_of
+from .blocking import run_blocking
+from .connections import PIECE_SIZE
 from .pools import Pools
 
 T = TypeVar("T")
@@ -66,11 +69,28 @@ class AsyncTransport:
 
     async def send(self, step: Send) -> Reply:
         pool = self.pools.get()
+        progress = Progress(step.timeout)
+        pieces = _pieces(step.request.body, progress) if isinstance(step.request.body, Source) else None
         try:
-            response = await pool.handle_async_request(request_of(step, self.cluster.access.headers))
+            response = await pool.handle_async_request(request_of(step, self.cluster.access.headers, pieces=pieces))
             try:
-                return answer_of(response, await response.aread())
+                parts = []
+                async for part in response.aiter_stream():
+                    parts.append(part)
+                    if step.request.is_transfer and response.status < 300:
+                        progress.note()
+                return answer_of(response, b"".join(parts), progress.seconds)
             finally:
                 await response.aclose()
         except FAILURES as error:
-            return failure_of(error)
+            return failure_of(error, progress.seconds)
+
+
+async def _pieces(source: Source, progress: Progress) -> AsyncIterator[bytes]:
+    offset = 0
+    while offset < len(source):
+        piece = await run_blocking(source.piece, offset)
+        offset += len(piece)
+        for start in range(0, len(piece), PIECE_SIZE):
+            progress.note()
+            yield piece[start : start + PIECE_SIZE]

@@ -2,13 +2,13 @@
 
 """What can be asked of a cluster."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
+from functools import cached_property
 from pathlib import Path
 from typing import Any, Self
 
 from .. import _changes as changes
-from .. import _heaps as heaps
 from .. import _keys as keys
 from .. import _leases as leases
 from .. import _sessions as sessions
@@ -17,12 +17,12 @@ from .. import _waits as waits
 from .._access import Token
 from .._cluster import Cluster
 from .._events import Event, KeyChange
-from .._heaps import TaggedHeap
 from .._keys import KeyValue, lifetime
 from .._lease import Claim, Lease
 from .._leases import Holder, Terms, this_process
 from .._sessions import UNSET, Entry, SessionInfo, Unset
 from .._transactions import Condition, Operation, TransactionResult
+from .heaps import Heap, Heaps
 from .holding import holding
 from .transport import Transport
 from .watch import Watch
@@ -137,7 +137,7 @@ class Client:
         from_revision: int | None = None,
         after: str | None = None,
     ) -> Watch[Event]:
-        """The changes of keys, session logs and tags of heaps in one order. Give a prefix for each kind that you want,
+        """The changes of keys, session logs and heaps in one order. Give a prefix for each kind that you want,
         or none for everything. `from_revision` and `after` are those of `watch`."""
         return Watch(self._transport, changes.of_all(keys, sessions, heaps, from_revision, after))
 
@@ -180,13 +180,14 @@ class Client:
         """The names of the sessions with this prefix."""
         return self._transport.items(sessions.names(prefix))
 
-    def heap(self, name: str) -> "Heap":
-        """The heap snapshot with this name, of which raftd keeps the tags."""
-        return Heap(self._transport, name)
+    def heap(self, name: str) -> Heap:
+        """The same as `heaps[name]`."""
+        return self.heaps[name]
 
-    def heaps(self, tags: Mapping[str, str] | None = None, *, prefix: str = "") -> Iterator[TaggedHeap]:
-        """The heaps that have all these tags."""
-        return self._transport.items(heaps.tagged(tags or {}, prefix))
+    @cached_property
+    def heaps(self) -> Heaps:
+        """`heaps[name]` is a heap, `heaps.list()` lists those with contents, and `heaps(tags)` finds them by tags."""
+        return Heaps(self._transport)
 
 
 class Session:
@@ -264,36 +265,3 @@ class Session:
     def delete(self, *, lease: Claim | str | None = None, idempotency_key: str | None = None) -> bool:
         """Returns whether there were entries."""
         return self._transport.call(sessions.delete(self.name), lease, idempotency_key)
-
-
-class Heap:
-    """The tags of one heap snapshot. What changes them returns what they are then."""
-
-    def __init__(self, transport: Transport, name: str):
-        self._transport = transport
-        self.name = name
-
-    def __repr__(self) -> str:
-        return f"{type(self).__name__}({self.name!r})"
-
-    def tags(self) -> dict[str, str]:
-        """All that it has."""
-        return self._transport.call(heaps.tags(self.name))
-
-    def replace(
-        self, tags: Mapping[str, str], *, lease: Claim | str | None = None, idempotency_key: str | None = None
-    ) -> dict[str, str]:
-        """Takes all tags away that are not among these."""
-        return self._transport.call(heaps.replace(self.name, tags), lease, idempotency_key)
-
-    def merge(
-        self, changes: Mapping[str, str | None], *, lease: Claim | str | None = None, idempotency_key: str | None = None
-    ) -> dict[str, str]:
-        """Sets these tags and keeps the others. None takes one away."""
-        return self._transport.call(heaps.merge(self.name, changes), lease, idempotency_key)
-
-    def delete(
-        self, keys: str | Iterable[str], *, lease: Claim | str | None = None, idempotency_key: str | None = None
-    ) -> dict[str, str]:
-        """Takes the tags with these names away."""
-        return self._transport.call(heaps.delete(self.name, keys), lease, idempotency_key)

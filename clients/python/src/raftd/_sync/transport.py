@@ -8,10 +8,13 @@ from typing import TypeVar
 
 from .._attempts import Attempts, Reply, Send, Wait
 from .._cluster import Cluster
-from .._deadlines import within
+from .._deadlines import Progress, within
+from .._files import Source
 from .._lease import Claim, claim_of
 from .._messages import Call, Page, named
 from .._wire import FAILURES, answer_of, failure_of, request_of
+from .blocking import run_blocking
+from .connections import PIECE_SIZE
 from .pools import Pools
 
 T = TypeVar("T")
@@ -65,11 +68,28 @@ class Transport:
 
     def send(self, step: Send) -> Reply:
         pool = self.pools.get()
+        progress = Progress(step.timeout)
+        pieces = _pieces(step.request.body, progress) if isinstance(step.request.body, Source) else None
         try:
-            response = pool.handle_request(request_of(step, self.cluster.access.headers))
+            response = pool.handle_request(request_of(step, self.cluster.access.headers, pieces=pieces))
             try:
-                return answer_of(response, response.read())
+                parts = []
+                for part in response.iter_stream():
+                    parts.append(part)
+                    if step.request.is_transfer and response.status < 300:
+                        progress.note()
+                return answer_of(response, b"".join(parts), progress.seconds)
             finally:
                 response.close()
         except FAILURES as error:
-            return failure_of(error)
+            return failure_of(error, progress.seconds)
+
+
+def _pieces(source: Source, progress: Progress) -> Iterator[bytes]:
+    offset = 0
+    while offset < len(source):
+        piece = run_blocking(source.piece, offset)
+        offset += len(piece)
+        for start in range(0, len(piece), PIECE_SIZE):
+            progress.note()
+            yield piece[start : start + PIECE_SIZE]

@@ -1,0 +1,134 @@
+"""The contents of heaps: `/v1/heaps/HEAP`."""
+
+from base64 import b64decode, b64encode
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from hashlib import sha256
+
+from ._errors import Conflict, RaftdError
+from ._files import Source
+from ._keys import if_match, if_revision
+from ._messages import Answer, Call, Page, Request, json_request, query, segment
+
+RANGE_SIZE = 8 * 1024 * 1024
+"""The bytes that one request of a download asks for."""
+LONGEST_STORING_SECONDS = 30
+"""A node waits so long for the other members. An upload allows it a second for each whole MiB, up to this."""
+
+
+@dataclass(frozen=True)
+class Contents:
+    """What a write has stored in a heap."""
+
+    revision: int
+    size: int
+    digest: str | None
+    """SHA-256 in hex. None for a heap that was joined of several."""
+
+
+@dataclass(frozen=True)
+class HeapInfo(Contents):
+    """A heap that has contents."""
+
+    heap: str
+    content_type: str | None
+
+
+@dataclass(frozen=True)
+class ListedHeap(HeapInfo):
+    """A heap that has contents, with its tags."""
+
+    tags: dict[str, str]
+
+
+def write(heap: str, source: Source, content_type: str | None, expected_revision: int | None) -> Call[Contents]:
+    headers = {"Repr-Digest": f"sha-256=:{b64encode(source.digest).decode()}:", **if_revision(expected_revision)}
+    if content_type is not None:
+        headers["Content-Type"] = content_type
+    request = Request(f"write heap {heap}", "PUT", _path(heap), headers, source, is_transfer=True)
+    return Call(request, _contents, wait=min(len(source) >> 20, LONGEST_STORING_SECONDS))
+
+
+def compose(heap: str, parts: Sequence[str], expected_revision: int | None) -> Call[Contents]:
+    request = json_request(f"compose heap {heap}", "POST", _path(heap) + "/compose", {"parts": list(parts)})
+    return Call(replace(request, headers={**request.headers, **if_revision(expected_revision)}), _contents)
+
+
+def delete(heap: str, expected_revision: int | None) -> Call[bool]:
+    request = Request(f"delete heap {heap}", "DELETE", _path(heap), if_match(expected_revision))
+    return Call(request, lambda answer: bool(answer.json()["deleted"]))
+
+
+def info(heap: str) -> Call[HeapInfo | None]:
+    def read(answer: Answer) -> HeapInfo | None:
+        if answer.status == 404:
+            return None
+        size = int(answer.headers["content-length"])
+        return HeapInfo(answer.revision, size, _digest(answer), heap, answer.headers.get("content-type"))
+
+    return Call(Request(f"read heap {heap}", "HEAD", _path(heap)), read, accepts=lambda answer: answer.status == 404)
+
+
+def page(prefix: str, start_after: str | None = None) -> Call[Page[ListedHeap]]:
+    def read(answer: Answer) -> Page[ListedHeap]:
+        document = answer.json()
+        items = [
+            ListedHeap(each["revision"], each["size"], each["digest"], each["heap"], each["type"], each["tags"])
+            for each in document["results"]
+        ]
+        return Page(items, None if document["next"] is None else page(prefix, document["next"]))
+
+    path = "/v1/heaps" + query(contents="true", prefix=prefix, start_after=start_after)
+    return Call(Request(f"list heaps {prefix}*", "GET", path), read)
+
+
+class Download:
+    """Reads one revision of a heap range by range, so any node can serve the next one."""
+
+    def __init__(self, heap: str, start: int = 0, stop: int | None = None):
+        if start < 0 or (stop is not None and stop < start):
+            raise ValueError(f"start is {start} and stop is {stop}: give 0 <= start <= stop")
+        self._heap = heap
+        self._offset = start
+        self._stop = stop
+        self._revision: int | None = None
+        self._hashed = sha256() if start == 0 else None
+
+    def call(self) -> Call[Page[bytes]]:
+        """Asks for the next range. HTTP has no empty one."""
+        length = RANGE_SIZE if self._stop is None else max(1, min(RANGE_SIZE, self._stop - self._offset))
+        headers = {"Range": f"bytes={self._offset}-{self._offset + length - 1}", **if_match(self._revision)}
+        request = Request(f"read heap {self._heap}", "GET", _path(self._heap), headers, is_transfer=True)
+        return Call(request, self._read, accepts=lambda answer: answer.status in (412, 416))
+
+    def _read(self, answer: Answer) -> Page[bytes]:
+        if answer.status == 412:
+            raise Conflict(f"read heap {self._heap}: it was written or deleted meanwhile. Read it again.")
+        if answer.status == 416 or self._offset == self._stop:
+            return Page([], None)
+        if answer.status == 206:
+            piece, size = answer.body, int(answer.headers["content-range"].rpartition("/")[2])
+        else:
+            # HTTP lets a proxy ignore the range.
+            piece, size = answer.body[self._offset : self._stop], len(answer.body)
+        self._revision = answer.revision
+        self._offset += len(piece)
+        if self._hashed is not None:
+            self._hashed.update(piece)
+            if self._offset == size and _digest(answer) not in (None, self._hashed.hexdigest()):
+                raise RaftdError(f"read heap {self._heap}: the bytes that came do not have its digest. Read it again.")
+        return Page([piece], None if self._offset >= size or self._offset == self._stop else self.call())
+
+
+def _path(heap: str) -> str:
+    return f"/v1/heaps/{segment(heap)}"
+
+
+def _contents(answer: Answer) -> Contents:
+    document = answer.json()
+    return Contents(document["revision"], document["size"], document["digest"])
+
+
+def _digest(answer: Answer) -> str | None:
+    field = answer.headers.get("repr-digest")
+    return None if field is None else b64decode(field.split(":")[1]).hex()

@@ -1,0 +1,85 @@
+"""Contents on a way that is slow, breaks, or changes them."""
+
+import time
+from base64 import b64encode
+from collections.abc import Iterator
+from hashlib import sha256
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from io import BytesIO
+from pathlib import Path
+from random import Random
+from threading import Thread
+
+import pytest
+from raftd import Client, RaftdError, Unavailable
+from raftd._attempts import MOST_BROKEN_TRANSFERS, Failure, Reply, Send, attempts
+from raftd._contents import Download
+from raftd._nodes import Nodes
+from virtual import Clock, carry_out
+
+CONTENT = b"twelve bytes"
+PAUSE_SECONDS = 0.1
+
+
+class Way(BaseHTTPRequestHandler):
+    """The name of the heap says what happens to it."""
+
+    def do_GET(self) -> None:
+        self.send_response(200)
+        self.send_header("ETag", '"1"')
+        self.send_header("Repr-Digest", f"sha-256=:{b64encode(sha256(CONTENT).digest()).decode()}:")
+        self.end_headers()
+        for byte in CONTENT.upper() if "changed" in self.path else CONTENT:
+            time.sleep(PAUSE_SECONDS if "slow" in self.path else 0)
+            self.wfile.write(bytes([byte]))
+
+    def do_PUT(self) -> None:
+        size = len(self.rfile.read(int(self.headers["Content-Length"])))
+        self.send_response(201)
+        self.end_headers()
+        self.wfile.write(b'{"revision": 1, "size": %d, "digest": null}' % size)
+
+
+class SlowFile(BytesIO):
+    def seek(self, offset: int, whence: int = 0) -> int:
+        time.sleep(PAUSE_SECONDS)
+        return super().seek(offset, whence)
+
+
+@pytest.fixture(scope="module")
+def client() -> Iterator[Client]:
+    with ThreadingHTTPServer(("127.0.0.1", 0), Way) as server:
+        Thread(target=server.serve_forever, daemon=True).start()
+        with Client(f"http://127.0.0.1:{server.server_port}", timeout=10 * PAUSE_SECONDS) as client:
+            yield client
+        server.shutdown()
+
+
+def test_bytes_that_move_outlast_the_timeout(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftd._files.PIECE_SIZE", 1)
+    assert client.heaps["slow"].write(SlowFile(CONTENT)).size == len(CONTENT)
+    assert client.heaps["slow"].read() == CONTENT
+
+
+def test_only_checked_contents_replace_a_file(client: Client, tmp_path: Path) -> None:
+    (file := tmp_path / "state").write_bytes(b"old")
+    file.chmod(0o600)
+    with pytest.raises(RaftdError, match="digest"):
+        client.heaps["changed"].save(file)
+    assert (list(tmp_path.iterdir()), file.read_bytes()) == ([file], b"old")
+    client.heaps["whole"].save(file)
+    assert (file.read_bytes(), file.stat().st_mode & 0o777) == (CONTENT, 0o600)
+
+
+def test_a_long_transfer_is_tried_again_but_not_for_ever(random: Random) -> None:
+    clock, sent = Clock(), []
+
+    def send(step: Send) -> Reply:
+        sent.append(step)
+        assert len(sent) < 100
+        clock.now += 60
+        return Failure("reset", was_sent=True, moving_seconds=60)
+
+    with pytest.raises(Unavailable):
+        carry_out(attempts(Download("heap").call(), Nodes(("a", "b"), random), 10, clock), clock, send)
+    assert len(sent) == MOST_BROKEN_TRANSFERS + 1
