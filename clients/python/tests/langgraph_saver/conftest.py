@@ -5,6 +5,17 @@ from types import SimpleNamespace
 
 import pytest
 from raftd._attempts import Wait
+from raftd._messages import Answer
+
+from .memory import MemoryClient
+
+
+@pytest.fixture(scope="module", params=["heaps", "parts"])
+def large_values(request):
+    """Each MemoryClient allows heaps, and then none does."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(MemoryClient, "heap_refusal", None if request.param == "heaps" else Answer(403))
+        yield
 
 
 @pytest.fixture

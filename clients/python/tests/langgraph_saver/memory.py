@@ -8,20 +8,28 @@ from urllib.parse import parse_qsl, unquote
 
 from raftd import AsyncClient, Client, KeyValue
 from raftd._messages import Answer, value_members, value_of
+from raftd._refusals import refusal
 
 
 class Cut(Exception):
     """The program ends here."""
 
 
+HEAPS = "/v1/heaps/"
+"""Heaps are among the entries, under their paths."""
+
+
 class MemoryClient(Client):
     """Only what the checkpointer and the store use. It has no connection, so the client's `__init__` is left out."""
+
+    heap_refusal: Answer | None = None
+    """The answer to every request for a heap."""
 
     def __init__(self, entries=None, page_size=1000):
         self.entries = dict(entries or {})
         self.revision = max((entry.revision for entry in self.entries.values()), default=0)
         self.changes_left = None
-        """The transactions until Cut is raised."""
+        """The writes until Cut is raised."""
         self.before_change = self.before_call = lambda: None
         self.calls = self.bytes_read = self.bytes_written = 0
         self._page_size = page_size
@@ -56,6 +64,10 @@ class MemoryClient(Client):
             path, _, query = call.request.path.partition("?")
             if path == "/v1/txn":
                 answer = _json(self._transaction(json.loads(call.request.body), "ttl" in query))
+            elif path.startswith(HEAPS):
+                answer = self.heap_refusal or self._heap(unquote(path.removesuffix("/compose")), call.request)
+                if answer.status >= 300 and not call.accepts(answer):
+                    raise refusal(call.request, answer, False)
             elif path == "/v1/kv":
                 answer = _json(self._page(**dict(parse_qsl(query))))
             else:
@@ -74,12 +86,33 @@ class MemoryClient(Client):
         entry = self.entries.get(key)
         return entry and {"key": key, "revision": entry.revision, **(value_members(entry.value) if has_value else {})}
 
-    def _transaction(self, document, has_ttl):
+    def _heap(self, key, request):
+        if request.is_write:
+            self._begin_change()
+            self.revision += 1
+        found = self.entries.get(HEAPS + json.loads(request.body)["parts"][0] if request.method == "POST" else key)
+        if request.headers.get("If-Match") not in (None, found and f'"{found.revision}"'):
+            return Answer(412)
+        if request.method == "DELETE":
+            return _json({"deleted": bool(self.entries.pop(key, None))})
+        if request.method != "PUT" and not found:
+            return Answer(404)
+        if not request.is_write:
+            return Answer(200, {"etag": str(found.revision), "content-length": str(len(found.value))}, found.value)
+        value = request.body.piece(0) if request.method == "PUT" else found.value
+        self.bytes_written += len(request.body)
+        self.entries[key] = KeyValue(key, value, self.revision)
+        return _json({"revision": self.revision, "size": len(value), "digest": None})
+
+    def _begin_change(self):
         self.before_change()
         if self.changes_left is not None:
             if self.changes_left == 0:
                 raise Cut
             self.changes_left -= 1
+
+    def _transaction(self, document, has_ttl):
+        self._begin_change()
         assert all(len(part) <= 128 for part in document.values())
         succeeded = all(map(self._is_met, document["compare"]))
         operations = [pair for each in document["then" if succeeded else "else"] for pair in each.items()]

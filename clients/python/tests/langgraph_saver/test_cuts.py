@@ -11,15 +11,15 @@ from raftd.langgraph import RaftdSaver
 from .memory import Cut, MemoryClient
 from .threads import config, latest, put
 
-pytestmark = pytest.mark.usefixtures("no_pauses")
+pytestmark = pytest.mark.usefixtures("no_pauses", "large_values")
 
 LARGE = "x" * 1000
 PART_SIZE = 300
 
 
 @pytest.fixture(scope="module")
-def entries() -> dict[str, KeyValue]:
-    """A thread of three checkpoints in parts. One has more writes than a transaction can delete."""
+def entries(large_values: None) -> dict[str, KeyValue]:
+    """A thread of three large checkpoints. One has more writes than a transaction can delete."""
     saver = RaftdSaver(client := MemoryClient(), part_size=PART_SIZE)
     place = config()
     for id, tasks in [("1", 1), ("2", 130), ("3", 1)]:

@@ -10,7 +10,7 @@ from raftd.langgraph import RaftdSaver
 from .memory import DawdlingClient, MemoryClient
 from .threads import config, ids, versioned
 
-pytestmark = pytest.mark.usefixtures("no_pauses")
+pytestmark = pytest.mark.usefixtures("no_pauses", "large_values")
 
 DELTA = {"counters_since_delta_snapshot": {"log": (1, 1)}}
 

@@ -4,6 +4,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from .. import NotFound, Put
+from . import _heaps as heaps
 from . import _keys as keys
 from ._expiry import written
 from ._reading import read_index, read_part, read_stored
@@ -36,10 +37,17 @@ def copy_thread(source: str, expiry: float | None, turn: Turn) -> Steps[None]:
         if stored is None:
             raise Overtaken
         summary, state = stored.summary, stored.state
-        for key in sorted(set(summary.value_keys) - copied):
-            yield from turn.apply(copies([(key, (yield from read_part(key)))]))
+        for key in sorted({*summary.value_keys, *stored.attached_heaps} - copied):
+            if keys.is_marker(key):
+                yield from heaps.copy(key, keys.moved_key(key, turn.thread))
+            else:
+                yield from turn.apply(copies([(key, (yield from read_part(key)))]))
             copied.add(key)
-        attachments = copies((key, entry.value) for key, entry in stored.attachments.items() if entry is not state)
+        attachments = copies(
+            (key, entry.value)
+            for key, entry in stored.attachments.items()
+            if entry is not state and not keys.is_marker(key)
+        )
         # A whole checkpoint has one key for both.
         checkpoint = copies(({keys.checkpoint_key(summary.address): bytes(summary)} | {state.key: state.value}).items())
         moved = replace(summary, address=replace(summary.address, thread=turn.thread))

@@ -58,11 +58,11 @@ class Inventory:
                 # Writes go before their parts. The state goes last: it shows that the checkpoint will not come.
                 state = keys.state_key(address)
                 for key in sorted(attached, key=lambda key: (key != state, key), reverse=True):
-                    yield Change([Delete(key)])
+                    yield _deletion(key, attached[key])
         used = {key for each in kept for key in each.value_keys}
         for key, revision in self.values.items():
             if key not in used and self._is_settled(key, revision):
-                yield Change([Delete(key)])
+                yield _deletion(key, revision)
         yield from removals
 
     def _heads(self, doomed: Collection[Address], newest: Mapping[str, Summary]) -> tuple[list[Change], list[Change]]:
@@ -103,3 +103,8 @@ class Inventory:
     def _is_settled(self, key: str, revision: int) -> bool:
         upload = keys.uploads_prefix(self.turn.thread) + keys.upload_of_part(key)
         return revision <= self.turn.revision and upload not in self.uploads
+
+
+def _deletion(key: str, revision: int) -> Change:
+    """A marker that was put again stays: its heap may have arrived since."""
+    return Change([Delete(key)], [RevisionIs(key, revision)] if keys.is_marker(key) else [])

@@ -12,17 +12,20 @@
     expiries/{thread}                            when the thread may be swept, in seconds since 1970
     runs/{run}/ADDRESS                           empty: the run made the checkpoint
 
+A part whose {number} is `heap` is an empty marker: all the bytes are in the heap that is named like this key.
 Release 0.3 stored a whole checkpoint in the place of its summary, and beside it only writes, parts and runs.
 Threads, namespaces, tasks and runs are percent-encoded. Checkpoints are encoded so that the greatest id comes first.
 """
 
 from dataclasses import dataclass
+from hashlib import sha256
 from urllib.parse import quote, unquote
 
 from langchain_core.runnables import RunnableConfig
 
 LONGEST_KEY = 1024
 """The bytes that raftd allows."""
+LONGEST_HEAP_NAME = 512
 
 HEAD = "\U0010ffff"
 """What a head has in the place of a checkpoint's id: greater than any."""
@@ -100,16 +103,28 @@ def state_key(address: Address) -> str:
     return _key("attachments", *_segments(address), "state")
 
 
-def part_key(address: Address, name: str, number: int) -> str:
-    return _key("attachments", *_segments(address), "parts", name, f"{number:06}")
+def part_keys(address: Address, name: str, count: int | None) -> list[str]:
+    return [_key("attachments", *_segments(address), "parts", name, number) for number in _numbers(count)]
 
 
-def value_key(thread: str, name: str, number: int) -> str:
-    return _key("threads", _encoded(thread), "values", name, f"{number:06}")
+def value_keys(thread: str, name: str, count: int | None) -> list[str]:
+    return [_key("threads", _encoded(thread), "values", name, number) for number in _numbers(count)]
+
+
+def is_marker(key: str) -> bool:
+    """Whether the key stands for a heap."""
+    *_, kind, _, number = key.split("/")
+    return kind in ("parts", "values") and number == "heap"
 
 
 def values_prefix(thread: str) -> str:
     return _key("threads", _encoded(thread), "values", "")
+
+
+def heap_of(marker: str) -> str:
+    """The name of the marker's heap: its key, shortened by a hash if it must be."""
+    digest = sha256(marker.encode()).hexdigest()
+    return marker if len(marker) <= LONGEST_HEAP_NAME else marker[: LONGEST_HEAP_NAME - len(digest)] + digest
 
 
 def upload_key(thread: str, upload: str) -> str:
@@ -163,6 +178,11 @@ def _key(*segments: str) -> str:
             "choose a shorter thread_id, or nest fewer subgraphs"
         )
     return key
+
+
+def _numbers(count: int | None) -> list[str]:
+    """The ends of the keys of so many parts. None: of the marker of a heap."""
+    return ["heap"] if count is None else [f"{number:06}" for number in range(count)]
 
 
 def _segments(address: Address) -> tuple[str, str, str]:

@@ -20,7 +20,7 @@ def needed(serde: SerializerProtocol, summaries: Sequence[Summary]) -> Steps[set
         channels: set[str] | None = None
         while address not in kept and (stored := (yield from read_stored(address))):
             kept.add(address)
-            saved = stored.saved(serde)
+            saved = yield from stored.saved(serde)
             channels = rebuilt_channels(saved) if channels is None else channels
             channels -= {*saved["checkpoint"]["channel_values"], *stored.summary.values}
             if not channels or not saved["parent"]:

@@ -8,6 +8,7 @@ from langgraph.checkpoint.base import CheckpointTuple, PendingWrite
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from .. import KeyValue, NotFound
+from . import _heaps as heaps
 from . import _keys as keys
 from ._keys import Address
 from ._records import Head, Record, SavedCheckpoint, SharedValue, Summary, head_or_summary
@@ -27,18 +28,30 @@ class Stored:
     state: KeyValue
     attachments: Mapping[str, KeyValue]
 
-    def saved(self, serde: SerializerProtocol) -> SavedCheckpoint:
-        saved: SavedCheckpoint = unpacked(serde, self.state, self.attachments)
+    def saved(self, serde: SerializerProtocol) -> Steps[SavedCheckpoint]:
+        saved: SavedCheckpoint = yield from unpacked(serde, self.state, self.attachments)
         if self.summary.metadata is not None:
             saved["metadata"] = serde.loads_typed(self.summary.metadata)
         if self.summary.is_whole:
             convert_numbers(saved["checkpoint"])
         return saved
 
-    def writes(self, serde: SerializerProtocol) -> list[PendingWrite]:
+    def writes(self, serde: SerializerProtocol) -> Steps[list[PendingWrite]]:
+        writes: list[Write] = []
+        for task in self._tasks:
+            writes += map(Write._make, (yield from unpacked(serde, task, self.attachments)))
+        return pending(writes)
+
+    @property
+    def attached_heaps(self) -> list[str]:
+        """The heaps of the state and of the writes."""
+        records = [Record.read(entry.value) for entry in (self.state, *self._tasks)]
+        return [key for record in records for key in record.keys(self.summary.address) if keys.is_marker(key)]
+
+    @property
+    def _tasks(self) -> list[KeyValue]:
         prefix = keys.writes_prefix(self.summary.address)
-        tasks = [entry for key, entry in self.attachments.items() if key.startswith(prefix)]
-        return pending(Write(*write) for task in tasks for write in unpacked(serde, task, self.attachments))
+        return [entry for key, entry in self.attachments.items() if key.startswith(prefix)]
 
 
 def read_stored(address: Address) -> Steps[Stored | None]:
@@ -63,18 +76,22 @@ def read_index(prefix: str) -> Steps[tuple[list[Head], list[Summary]]]:
 
 def read_part(key: str) -> Steps[bytes]:
     """Raises Overtaken if the part is gone."""
+    if keys.is_marker(key):
+        return (yield from heaps.load(key))
     part = yield from read(key)
     if part is None:
         raise Overtaken
     return part.value
 
 
-def unpacked(serde: SerializerProtocol, entry: KeyValue, attachments: Mapping[str, KeyValue]) -> Any:
-    """What a Record holds. Raises Overtaken if one of its parts is not among the attachments."""
+def unpacked(serde: SerializerProtocol, entry: KeyValue, attachments: Mapping[str, KeyValue]) -> Steps[Any]:
+    """What a Record holds. Raises Overtaken if its heap is gone, or a part is not among the attachments."""
     record = Record.read(entry.value)
     if record.upload is None:
         return serde.loads_typed((record.format, record.content))
-    parts = [keys.part_key(Address.of_key(entry.key), record.upload, number) for number in range(record.part_count)]
+    parts = record.keys(Address.of_key(entry.key))
+    if record.part_count is None:
+        return serde.loads_typed((record.format, (yield from heaps.load(parts[0]))))
     if not attachments.keys() >= set(parts):
         raise Overtaken
     return serde.loads_typed((record.format, b"".join(attachments[key].value for key in parts)))
@@ -110,7 +127,7 @@ class Reader:
         stored = yield from read_stored(address)
         if stored is None:
             return None
-        saved = stored.saved(self._serde)
+        saved = yield from stored.saved(self._serde)
         for channel in stored.summary.values:
             saved["checkpoint"]["channel_values"][channel] = yield from self._value(stored.summary, channel)
         return CheckpointTuple(
@@ -118,7 +135,7 @@ class Reader:
             checkpoint=saved["checkpoint"],
             metadata=saved["metadata"],
             parent_config=address.at(saved["parent"]).config if saved["parent"] else None,
-            pending_writes=stored.writes(self._serde),
+            pending_writes=(yield from stored.writes(self._serde)),
         )
 
     def _value(self, summary: Summary, channel: str) -> Steps[Any]:
@@ -136,11 +153,12 @@ class Reader:
         if address is None or not channels:
             return histories
         stored = yield from read_stored(address)
-        parent = stored.saved(self._serde)["parent"] if stored else None
+        parent = (yield from stored.saved(self._serde))["parent"] if stored else None
         wanted, visited = set(channels), {address.checkpoint}
         while wanted and parent and parent not in visited and (stored := (yield from read_stored(address.at(parent)))):
             visited.add(parent)
-            saved, writes = stored.saved(self._serde), stored.writes(self._serde)
+            saved = yield from stored.saved(self._serde)
+            writes = yield from stored.writes(self._serde)
             for channel in wanted:
                 histories[channel]["writes"][:0] = [write for write in writes if write[1] == channel]
                 if channel in stored.summary.values:

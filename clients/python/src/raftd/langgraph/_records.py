@@ -36,7 +36,11 @@ class Record:
     """Empty if it is stored in parts."""
     upload: str | None = None
     """The name of its parts."""
-    part_count: int = 0
+    part_count: int | None = 0
+    """None if it is stored as a heap."""
+
+    def keys(self, address: Address) -> list[str]:
+        return [] if self.upload is None else keys.part_keys(address, self.upload, self.part_count)
 
     def __bytes__(self) -> bytes:
         parts = {"upload": self.upload, "part_count": self.part_count} if self.upload else {}
@@ -54,10 +58,11 @@ class SharedValue(NamedTuple):
     version: str | int | float | None
     format: str
     name: str
-    part_count: int
+    part_count: int | None
+    """None if it is stored as a heap."""
 
     def keys(self, thread: str) -> list[str]:
-        return [keys.value_key(thread, self.name, number) for number in range(self.part_count)]
+        return keys.value_keys(thread, self.name, self.part_count)
 
 
 @dataclass(frozen=True)

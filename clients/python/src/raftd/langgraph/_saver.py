@@ -49,7 +49,8 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     With `ttl` a thread expires `default_ttl` minutes after its last write, with `refresh_on_read` also read. It is
     deleted by `sweep_ttl`, which runs by itself every `sweep_interval_minutes`.
 
-    `part_size` is the bytes of one write: at most the `--max-value-size` of the nodes. A state may be larger."""
+    `part_size` is the bytes of one write: at most the `--max-value-size` of the nodes. A larger value is stored
+    as a heap, or in parts if the token or the cluster allows none."""
 
     def __init__(
         self,

@@ -48,11 +48,11 @@ def repeated(operation: Callable[[], Steps[T]], failure: RaftdError) -> Steps[T]
 
 
 def read(key: str) -> Steps[KeyValue | None]:
-    return _answer(kv.get(key))
+    return answer_to(kv.get(key))
 
 
 def read_first(prefix: str) -> Steps[KeyValue | None]:
-    page = yield from _answer(kv.page(prefix, 1))
+    page = yield from answer_to(kv.page(prefix, 1))
     return page.items[0] if page.items else None
 
 
@@ -73,13 +73,13 @@ def scan(prefix: str, pick: Callable[[KeyValue], T | None]) -> Steps[list[T]]:
 def _pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Steps[list[T]]:
     picked: list[T] = []
     while call is not None:
-        page = yield from _answer(call)
+        page = yield from answer_to(call)
         picked += [item for item in map(pick, page.items) if item is not None]
         call = page.next
     return picked
 
 
-def _answer(call: Call[T]) -> Steps[T]:
+def answer_to(call: Call[T]) -> Steps[T]:
     answer: T = yield call
     return answer
 
@@ -109,7 +109,7 @@ class Change:
 
 
 def attempt(change: Change, otherwise: Sequence[Operation] = (), ttl: float | None = None) -> Steps[TransactionResult]:
-    return _answer(transaction(change.conditions, change.operations, otherwise, kv.lifetime(ttl, None)))
+    return answer_to(transaction(change.conditions, change.operations, otherwise, kv.lifetime(ttl, None)))
 
 
 def apply(change: Change) -> Steps[int]:

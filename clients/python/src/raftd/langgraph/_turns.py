@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from .. import Conflict, Delete, Put, RevisionIs
+from . import _heaps as heaps
 from . import _keys as keys
 from ._steps import Change, Steps, apply, apply_all, attempt, repeated
 
@@ -28,8 +29,17 @@ class Turn:
         return RevisionIs(keys.turn_key(self.thread), self.revision)
 
     def apply(self, changes: Iterable[Change]) -> Steps[None]:
-        """Applies them in order. Raises Overtaken once the turn is over."""
-        return apply_all(changes, self.part_size, [self.condition])
+        """Applies them in order, and deletes each heap before its marker. Raises Overtaken once the turn is over."""
+        waiting: list[Change] = []
+        for change in changes:
+            for operation in change.operations:
+                if isinstance(operation, Delete) and keys.is_marker(operation.key):
+                    # What refers to the heap goes first.
+                    yield from apply_all(waiting, self.part_size, [self.condition])
+                    waiting = []
+                    yield from heaps.delete(operation.key, Change(conditions=[self.condition, *change.conditions]))
+            waiting.append(change)
+        yield from apply_all(waiting, self.part_size, [self.condition])
 
 
 def in_turn(thread: str, part_size: int, operation: Callable[[Turn], Steps[T]]) -> Steps[T]:

@@ -60,7 +60,7 @@ class Writer:
         def merge() -> Steps[None]:
             attachments = yield from read_all(keys.attachments_prefix(self.place))
             found = attachments.get(key)
-            stored = [Write(*write) for write in unpacked(self.serde, found, attachments)] if found else []
+            stored = [Write(*write) for write in (yield from unpacked(self.serde, found, attachments))] if found else []
             yield from self._put_writes(key, merged(stored, new), found.revision if found else None)
 
         try:
@@ -70,7 +70,7 @@ class Writer:
 
     def _put_writes(self, key: str, writes: list[Write], revision: int | None) -> Steps[None]:
         upload = Upload(self.place, self.part_size)
-        record = upload.record(*self.serde.dumps_typed([list(write) for write in writes]))
+        record = yield from upload.record(*self.serde.dumps_typed([list(write) for write in writes]))
         change = self._written + Change([Put(key, record)], [RevisionIs(key, revision) if revision else Missing(key)])
         yield from self._apply(change + (yield from upload.send(change)))
 
@@ -78,7 +78,7 @@ class Writer:
         address = self.place.at(saved["checkpoint"]["id"])
         parent = yield from self._parent(saved)
         upload = Upload(address, self.part_size)
-        summary, state = self._packed(saved, changed, parent, upload)
+        summary, state = yield from self._packed(saved, changed, parent, upload)
         key, head = keys.checkpoint_key(address), keys.head_key(address)
         entries = {key: bytes(summary), keys.state_key(address): state, head: bytes(Head(address))}
         change = self._written + Change(
@@ -114,7 +114,7 @@ class Writer:
 
     def _packed(
         self, saved: SavedCheckpoint, changed: ChannelVersions, parent: Summary | None, upload: Upload
-    ) -> tuple[Summary, bytes]:
+    ) -> Steps[tuple[Summary, bytes]]:
         """The summary and the state. A value that the parent shares in the same version is not even serialized."""
         checkpoint = saved["checkpoint"]
         small, shared = {}, {}
@@ -124,7 +124,7 @@ class Writer:
             if known and version is not None and known.version == version and channel not in changed:
                 shared[channel] = known
             elif len((typed := self.serde.dumps_typed(value))[1]) >= SMALLEST_SHARED:
-                shared[channel] = upload.share(version, *typed)
+                shared[channel] = yield from upload.share(version, *typed)
             else:
                 small[channel] = value
         state: SavedCheckpoint = {**saved, "checkpoint": {**checkpoint, "channel_values": small}}
@@ -133,7 +133,7 @@ class Writer:
         metadata = self.serde.dumps_typed(saved["metadata"])
         if len(metadata[1]) <= min(LARGEST_METADATA, self.part_size // 8):
             summary, state["metadata"] = replace(summary, metadata=metadata), {}
-        return summary, upload.record(*self.serde.dumps_typed(state))
+        return summary, (yield from upload.record(*self.serde.dumps_typed(state)))
 
     def _permit_branch(self, saved: SavedCheckpoint) -> Steps[Change]:
         """An exclusive write of no known run is judged by its parent: Conflict unless that is the newest checkpoint."""

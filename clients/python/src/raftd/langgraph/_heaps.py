@@ -1,0 +1,88 @@
+"""Large values as heaps.
+
+Each heap has a marker: an empty key of the same name, which is put before the heap and deleted after it. So the keys
+of a thread name all its heaps, and a thread without heaps needs no right to them.
+"""
+
+from collections.abc import Callable
+from io import BytesIO
+from typing import TypeVar
+
+from .. import Put
+from .. import _contents as contents
+from .._files import Source
+from .._messages import Answer, Call, Page
+from ._keys import heap_of
+from ._steps import Change, Overtaken, Steps, answer_to, apply
+
+T = TypeVar("T")
+
+
+def is_allowed(marker: str) -> Steps[bool]:
+    """Whether the token and the cluster allow this new heap. To delete it tells that without sending its bytes."""
+    return (yield from _unless(_is_refused, contents.delete(heap_of(marker), None))) is not None
+
+
+def store(marker: str, content: bytes) -> Steps[bool]:
+    """False if the heap is refused."""
+    write = _unless(_is_refused, contents.write(heap_of(marker), Source(BytesIO(content)), None, None))
+    return (yield from _marked(marker, write)) is not None
+
+
+def copy(source: str, target: str) -> Steps[None]:
+    """Moves no bytes. Raises Overtaken if the source is gone."""
+    yield from _marked(target, _unchanged(contents.compose(heap_of(target), [heap_of(source)], None)))
+
+
+def load(marker: str) -> Steps[bytes]:
+    """Raises Overtaken if the heap is gone."""
+    content = BytesIO()
+    call: Call[Page[bytes]] | None = contents.Download(heap_of(marker)).call()
+    while call is not None:
+        page = yield from _unchanged(call)
+        content.writelines(page.items)
+        call = page.next
+    return content.getvalue()
+
+
+def delete(marker: str, check: Change) -> Steps[None]:
+    """Deletes the heap only as it was while `check` held: a later copy may need it again. Else raises Overtaken."""
+    if found := (yield from answer_to(contents.info(heap_of(marker)))):
+        yield from apply(check)
+        yield from _unchanged(contents.delete(heap_of(marker), found.revision))
+
+
+def _marked(marker: str, write: Steps[T]) -> Steps[T]:
+    put = Change([Put(marker, b"")])
+    yield from apply(put)
+    result = yield from write
+    # Somebody may have deleted the marker while it had no heap.
+    yield from apply(put)
+    return result
+
+
+def _is_refused(answer: Answer) -> bool:
+    """By the token, an older node, a limit, or a cluster in the middle of its upgrade."""
+    is_upgrading = answer.status == 503 and "needs release" in answer.error["error"]
+    return is_upgrading or answer.status in (403, 404, 413, 507)
+
+
+def _unchanged(call: Call[T]) -> Steps[T]:
+    def is_changed(answer: Answer) -> bool:
+        return answer.status in (404, 412) and answer.error["code"] != "lease_lost"
+
+    result = yield from _unless(is_changed, call)
+    if result is None:
+        raise Overtaken
+    return result
+
+
+def _unless(is_failure: Callable[[Answer], bool], call: Call[T]) -> Steps[T | None]:
+    """The result of the call, or None after such an answer."""
+
+    def read(answer: Answer) -> T | None:
+        return None if is_failure(answer) else call.read(answer)
+
+    return answer_to(
+        Call(call.request, read, wait=call.wait, accepts=lambda each: is_failure(each) or call.accepts(each))
+    )
