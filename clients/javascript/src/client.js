@@ -1,0 +1,202 @@
+// What can be asked of a cluster.
+
+import { Feed } from "./feed.js";
+import { Heap } from "./heap.js";
+import { acquire, holderOf, nextHolder } from "./lease.js";
+import { Session } from "./session.js";
+import { Transport } from "./transport.js";
+import { bytesOf, ifRevision, keyValueOf, segment, valueMembers } from "./wire.js";
+
+/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./wire.js").KeyValue} KeyValue */
+/** @typedef {string | Uint8Array} Value */
+/** @typedef {import("./transport.js").CallOptions} CallOptions */
+/** @typedef {import("./transport.js").WriteOptions} WriteOptions */
+/** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Conflict at any other; 0: none. */
+/** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime In seconds, or that of a lease. */
+/** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
+/** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
+
+/** A cluster, through any of its nodes. A call goes on at another node when one fails. All times are seconds. */
+export class Client {
+  #transport;
+
+  /** @param {...(string | import("./transport.js").ClientOptions)} nodes Their addresses, and then the options. */
+  constructor(...nodes) {
+    if (nodes.some(Array.isArray)) throw new TypeError("give the addresses one by one: new Client(...addresses)");
+    const last = nodes.at(-1);
+    const [addresses, options] = typeof last === "object" ? [nodes.slice(0, -1), last] : [nodes, {}];
+    this.#transport = new Transport(addresses.map(String), options);
+  }
+
+  /**
+   * Null if there is no such key.
+   * @param {string} key @param {CallOptions} [options]
+   */
+  async get(key, options) {
+    const answer = await this.#transport.find(keyRequest("GET", key), options);
+    return answer && keyValueOf({ key, value: answer.bytes, revision: answer.revision });
+  }
+
+  /**
+   * @param {string} key @param {Value} value @param {ConditionalOptions & Lifetime} options
+   * @returns {Promise<Integer>} The revision.
+   */
+  async put(key, value, options = {}) {
+    const request = { ...keyRequest("PUT", key, options.expectedRevision), query: lifetime(options) };
+    return (await this.#transport.write({ ...request, body: bytesOf(value) }, options)).json.revision;
+  }
+
+  /**
+   * Returns whether the key was there.
+   * @param {string} key @param {ConditionalOptions} [options]
+   */
+  async delete(key, options) {
+    const request = keyRequest("DELETE", key, options?.expectedRevision);
+    return Boolean((await this.#transport.write(request, options)).json.deleted);
+  }
+
+  /**
+   * Returns how many keys it deleted. If it fails some may be left.
+   * @param {string} prefix @param {WriteOptions} options
+   */
+  async deletePrefix(prefix, options = {}) {
+    const request = { subject: `delete ${prefix}*`, method: "DELETE", path: "/v1/kv", query: { prefix } };
+    for (let page = 0, count = 0;; page++) {
+      const idempotencyKey = options.idempotencyKey && `${options.idempotencyKey}/${page}`;
+      const { json } = await this.#transport.write(request, { ...options, idempotencyKey });
+      count += json.deleted;
+      if (json.next === null) return count;
+    }
+  }
+
+  /**
+   * The keys with this prefix, in order.
+   * @param {CallOptions & { limitPerPage?: number }} [options]
+   */
+  list(prefix = "", options) {
+    const request = listRequest("kv", prefix, { limit: options?.limitPerPage ?? 100 });
+    return this.#transport.items(request, (page) => Array.from(page.entries, keyValueOf), options);
+  }
+
+  /**
+   * Does all `operations` if all conditions are met, else all of `otherwise`. Each has a result: whether a put made a
+   * new key, whether a delete found one, what a get found.
+   * @param {Condition[]} conditions @param {Operation[]} operations
+   * @param {WriteOptions & Lifetime & { otherwise?: Operation[] }} options
+   * @returns {Promise<{ succeeded: boolean, revision: Integer, results: (KeyValue | boolean | null)[] }>}
+   */
+  async transaction(conditions, operations, { otherwise = [], ...options } = {}) {
+    const compare = conditions.map((each) => "value" in each ? { key: each.key, ...valueMembers(each.value) } : each);
+    const json = { compare, then: operations.map(documentOf), else: otherwise.map(documentOf) };
+    const request = { subject: "transaction", method: "POST", path: "/v1/txn", query: lifetime(options), json };
+    const { succeeded, revision, results: documents } = (await this.#transport.write(request, options)).json;
+    const results = (succeeded ? operations : otherwise).map((operation, index) => {
+      const result = documents[index];
+      if ("get" in operation) return result.get && keyValueOf({ ...result.get, key: operation.get });
+      return Boolean(result.put?.created ?? result.delete.deleted);
+    });
+    return { succeeded, revision, results };
+  }
+
+  /**
+   * The changes of the keys with this prefix.
+   * @param {import("./feed.js").FeedOptions} options @returns {Feed<import("./feed.js").KeyChange>}
+   */
+  watch(prefix = "", options = {}) {
+    return new Feed(this.#transport, { prefix }, options);
+  }
+
+  /**
+   * The changes of keys, session logs and heaps in one order. Give a prefix for each kind, or none for everything.
+   * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, heaps?: string }} options
+   */
+  feed({ keys, sessions, heaps, ...options } = {}) {
+    if ((keys ?? sessions ?? heaps) === undefined) keys = sessions = heaps = "";
+    return new Feed(this.#transport, { prefix: keys, sessions, heaps }, options);
+  }
+
+  /**
+   * Throws LeaseHeld if somebody else has the lease for longer than `wait`. It ends `ttl` seconds after the last
+   * renewal: 15 unless given, and more than 5 to survive the loss of a node.
+   * @param {string} name @param {import("./lease.js").Terms} terms
+   */
+  lease(name, terms = {}) {
+    return acquire(this.#transport, name, terms);
+  }
+
+  /**
+   * Who holds the lease, or null. Waits up to `wait` for a holder whose token is not `after`.
+   * @param {string} name @param {CallOptions & { after?: Integer, wait?: number }} options
+   */
+  holder(name, options = {}) {
+    return nextHolder(this.#transport, name, options);
+  }
+
+  /**
+   * Who holds the leases with this prefix.
+   * @param {CallOptions} [options]
+   */
+  holders(prefix = "", options) {
+    return this.#transport.items(listRequest("leases", prefix), (page) => Array.from(page.leases, holderOf), options);
+  }
+
+  /** @param {string} name */
+  session(name) {
+    return new Session(this.#transport, name);
+  }
+
+  /**
+   * The names of the sessions with this prefix.
+   * @param {CallOptions} [options] @returns {AsyncGenerator<string, void>}
+   */
+  sessions(prefix = "", options) {
+    return this.#transport.items(listRequest("sessions", prefix), (page) => page.sessions, options);
+  }
+
+  /** @param {string} name */
+  heap(name) {
+    return new Heap(this.#transport, name);
+  }
+
+  /**
+   * The heaps with this prefix that have contents.
+   * @param {CallOptions} [options]
+   * @returns {AsyncGenerator<import("./heap.js").HeapInfo & { tags: Record<string, string> }, void>}
+   */
+  heaps(prefix = "", options) {
+    return this.#transport.items(listRequest("heaps", prefix, { contents: true }), (page) => page.results, options);
+  }
+
+  /**
+   * The heaps that have all these tags.
+   * @param {Record<string, string>} tags @param {CallOptions & { prefix?: string }} options
+   * @returns {AsyncGenerator<{ heap: string, tags: Record<string, string> }, void>}
+   */
+  taggedHeaps(tags = {}, { prefix = "", signal } = {}) {
+    const tag = Object.entries(tags).map((pair) => pair.join("="));
+    return this.#transport.items(listRequest("heaps", prefix, { tag }), (page) => page.results, { signal });
+  }
+}
+
+/** @param {string} method @param {string} key @param {Integer} [revision] */
+function keyRequest(method, key, revision) {
+  const subject = `${method.toLowerCase()} ${key}`;
+  return { subject, method, path: `/v1/kv/${segment(key)}`, headers: ifRevision(revision) };
+}
+
+/** @param {string} kind @param {string} prefix */
+function listRequest(kind, prefix, query = {}) {
+  return { subject: `list ${kind}/${prefix}*`, path: `/v1/${kind}`, query: { prefix, ...query } };
+}
+
+/** @param {Lifetime} options */
+function lifetime({ ttl, endsWith }) {
+  return { ttl, lease: typeof endsWith === "object" ? endsWith.claim : endsWith };
+}
+
+/** @param {Operation} operation */
+function documentOf(operation) {
+  if ("put" in operation) return { put: { key: operation.put, ...valueMembers(operation.value) } };
+  return "get" in operation ? { get: { key: operation.get } } : { delete: { key: operation.delete } };
+}

@@ -1,0 +1,111 @@
+// Changes as they happen: the server-sent events of `/v1/watch`.
+
+import { entryOf } from "./session.js";
+import { sleep } from "./time.js";
+import { keyValueOf, parse } from "./wire.js";
+
+/** @typedef {{ id: string, revision: import("./wire.js").Integer }} Place A feed with `after: id` goes on behind it. */
+/**
+ * @typedef {Place & ({ type: "put" } & import("./wire.js").KeyValue
+ *   | { type: "delete", key: string, expired: boolean })} KeyChange
+ * @typedef {KeyChange | Place & (
+ *   | { type: "session_append", session: string, index: number, entry: import("./session.js").Entry | null }
+ *   | { type: "session_fork", session: string, forkedFrom: import("./session.js").Origin }
+ *   | { type: "session_trim", session: string, firstIndex: number }
+ *   | { type: "session_delete", session: string }
+ *   | { type: "heap_tags", heap: string, tags: Record<string, string> | null }
+ *   | { type: "heap_write", heap: string, size: number }
+ *   | { type: "heap_delete", heap: string })} Change `entry` and `tags` are null if they are gone since.
+ * @typedef {{ fromRevision?: import("./wire.js").Integer, after?: string, signal?: AbortSignal }} FeedOptions
+ */
+
+/** raftd says something every ten seconds. */
+const SILENCE_SECONDS = 15;
+const REOPENING_PAUSE_SECONDS = 0.05;
+
+/** @type {Record<string, ((members: any) => object) | undefined>} */
+const READERS = {
+  put: keyValueOf,
+  delete: ({ key, expired = false }) => ({ key, expired }),
+  session_append: (all) => ({ session: all.session, index: all.index, entry: all.dropped ? null : entryOf(all) }),
+  session_fork: ({ session, forked_from }) => ({ session, forkedFrom: forked_from }),
+  session_trim: ({ session, first_index }) => ({ session, firstIndex: first_index }),
+  session_delete: ({ session }) => ({ session }),
+  heap_tags: ({ heap, tags = null }) => ({ heap, tags }),
+  heap_write: ({ heap, size }) => ({ heap, size }),
+  heap_delete: ({ heap }) => ({ heap }),
+};
+
+/**
+ * Changes in order, each once, for one loop at a time. When its node fails it goes on at another one.
+ * After a `break`, or Unavailable, the next loop goes on where the last one ended.
+ * @template {Change} T
+ */
+export class Feed {
+  #transport;
+  #request;
+  #lastId;
+  #signal;
+  #isClosed = false;
+  /** @type {import("./transport.js").Stream | undefined} */
+  #stream;
+
+  /** @param {import("./transport.js").Transport} transport @param {object} prefixes @param {FeedOptions} options */
+  constructor(transport, prefixes, { fromRevision, after, signal }) {
+    const query = { ...prefixes, from_revision: fromRevision };
+    this.#request = { subject: "watch", path: "/v1/watch", query, isStream: true, needsReadiness: true };
+    this.#transport = transport;
+    this.#lastId = after;
+    this.#signal = signal;
+  }
+
+  /** Fixes its beginning now, and not at the first loop: no later change is missed. */
+  async start() {
+    if (this.#lastId !== undefined || this.#request.query.from_revision !== undefined) return this;
+    // A node first tells the place, in an event without a change.
+    for await (const _ of this.#events()) break;
+    return this;
+  }
+
+  /** Ends the loop that runs, and all later ones. */
+  close() {
+    this.#isClosed = true;
+    this.#stream?.close(false);
+  }
+
+  /** @returns {AsyncGenerator<T, void>} */
+  async *[Symbol.asyncIterator]() {
+    for await (const { event: type, id, data } of this.#events()) {
+      const read = READERS[type];
+      if (!read) continue;
+      const members = parse(data);
+      yield /** @type {T} */ (Object.assign(read(members), { type, id, revision: members.revision }));
+    }
+  }
+
+  /** The events that have an id. After an `error` the node ends the stream, and tells why when it is asked again. */
+  async *#events() {
+    while (!this.#isClosed) {
+      const headers = this.#lastId === undefined ? undefined : { "Last-Event-ID": this.#lastId };
+      const { stream } = await this.#transport.call({ ...this.#request, headers }, { signal: this.#signal });
+      this.#stream = stream;
+      const decoder = new TextDecoder();
+      let piece;
+      try {
+        for (let rest = ""; !this.#isClosed && (piece = await stream?.read(SILENCE_SECONDS));) {
+          const blocks = (rest + decoder.decode(piece, { stream: true })).split("\n\n");
+          rest = blocks.pop() ?? "";
+          for (const block of blocks) {
+            const fields = Object.fromEntries(block.split("\n").map((line) => line.split(/: (.*)/s)));
+            if (!fields.id || this.#isClosed || this.#signal?.aborted) continue;
+            this.#lastId = fields.id;
+            yield fields;
+          }
+        }
+      } finally {
+        stream?.close(!piece);
+      }
+      await sleep(REOPENING_PAUSE_SECONDS, this.#signal);
+    }
+  }
+}

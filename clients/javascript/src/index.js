@@ -1,0 +1,15 @@
+// The client of raftd, a replicated store of keys, session logs and heaps.
+
+export * from "./client.js";
+export * from "./errors.js";
+export { Feed } from "./feed.js";
+export { Heap } from "./heap.js";
+export { Lease } from "./lease.js";
+export { Session } from "./session.js";
+
+/** @typedef {import("./feed.js").Change} Change */
+/** @typedef {import("./feed.js").KeyChange} KeyChange */
+/** @typedef {import("./heap.js").HeapInfo} HeapInfo */
+/** @typedef {import("./lease.js").Holder} Holder */
+/** @typedef {import("./session.js").Entry} Entry */
+/** @typedef {import("./transport.js").ClientOptions} ClientOptions */

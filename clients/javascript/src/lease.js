@@ -1,0 +1,193 @@
+// Leases: rights that one client has at a time, for as long as it renews them.
+
+import { AbortError, LeaseHeld, LeaseLost, RaftdError } from "./errors.js";
+import { uniqueId } from "./runtime.js";
+import { Deadline, sleep } from "./time.js";
+import { segment } from "./wire.js";
+
+/** @typedef {import("./transport.js").Transport} Transport */
+/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {{ lease: string, owner: string, value: string, token: Integer, ttl: number }} Holder */
+/** @typedef {{ wait?: number, signal?: AbortSignal }} Waiting */
+/** @typedef {Waiting & { owner?: string, ttl?: number, value?: string }} Terms */
+
+const SHORTEST_PAUSE_SECONDS = 0.05;
+/** A machine that has slept does not say so: the time is looked at so often. */
+const LONGEST_SLEEP_SECONDS = 1;
+
+/** A lease as its holder has it. It renews itself until it is released or lost. */
+export class Lease {
+  #transport;
+  #deadline;
+  #loss = new AbortController();
+  #renewal = new AbortController();
+  /** While a write is under way that ends the lease, only that write can tell why a renewal is refused. */
+  #isEnding = false;
+
+  /** @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline */
+  constructor(transport, name, token, deadline) {
+    this.#transport = transport;
+    this.#deadline = deadline;
+    this.name = name;
+    /** It grows from grant to grant, so another service can refuse a former holder. */
+    this.token = token;
+    /** The lease as text, which the option `lease` takes too: for another thread or process. */
+    this.claim = `${segment(name)};${token}`;
+    this.#keep();
+  }
+
+  /** Aborts with LeaseLost once somebody else may hold the lease, though its holder did not end it. */
+  get signal() {
+    if (this.#deadline.left === 0) this.#lose();
+    return this.#loss.signal;
+  }
+
+  /** False once it is lost or ended. */
+  get isHeld() {
+    return !this.signal.aborted && !this.#renewal.signal.aborted;
+  }
+
+  /** Throws LeaseLost if it is lost. Call it before you do what raftd does not see. */
+  check() {
+    this.signal.throwIfAborted();
+  }
+
+  /**
+   * Takes the place of the lease in its last write: both the write is done and the lease ends, or neither.
+   * @returns {import("./transport.js").Claim}
+   */
+  get ending() {
+    return {
+      _guard: async (write) => {
+        this.#isEnding = true;
+        const answer = await this._guard(() => write({ "End-Lease": this.claim })).finally(() =>
+          this.#isEnding = false
+        );
+        const { succeeded = true, outcome = "forked" } = answer.json;
+        if (succeeded && outcome === "forked") this.#renewal.abort();
+        return answer;
+      },
+    };
+  }
+
+  /** Gives it back. If no node answers, it ends by itself. */
+  async release() {
+    if (!this.isHeld) return;
+    this.#renewal.abort();
+    const request = { ...about(this.name, "release"), method: "DELETE", query: { token: this.token } };
+    await this.#transport.write({ ...request, timeLimit: this.#deadline.left }).catch(() => {});
+  }
+
+  [Symbol.asyncDispose]() {
+    return this.release();
+  }
+
+  /**
+   * Not for programs.
+   * @param {Parameters<import("./transport.js").Claim["_guard"]>[0]} write
+   */
+  async _guard(write) {
+    this.check();
+    try {
+      return await write({ "If-Lease": this.claim });
+    } catch (error) {
+      if (error instanceof LeaseLost) this.#lose(error);
+      throw error;
+    }
+  }
+
+  async #keep() {
+    const { signal } = this.#renewal;
+    while (this.isHeld) {
+      // A third of what is left, so that there is time to try again.
+      const due = new Deadline(Math.max(this.#deadline.left / 3, SHORTEST_PAUSE_SECONDS));
+      while (this.isHeld && due.left > 0) await sleep(Math.min(due.left, LONGEST_SLEEP_SECONDS), signal);
+      try {
+        const { seconds, left } = this.#deadline;
+        const renewed = await renew(this.#transport, this.name, this.token, seconds, left, signal);
+        if (this.isHeld) this.#deadline = renewed;
+      } catch (error) {
+        if (this.#deadline.left === 0 || (error instanceof LeaseLost && !this.#isEnding)) this.#lose(error);
+      }
+    }
+  }
+
+  /** @param {unknown} [cause] */
+  #lose(cause) {
+    if (this.#renewal.signal.aborted) return;
+    this.#renewal.abort();
+    this.#loss.abort(new LeaseLost(`lease ${this.name}: somebody else may hold it now. Stop the work.`, { cause }));
+  }
+}
+
+/** @param {Transport} transport @param {string} name @param {Terms} terms */
+export async function acquire(transport, name, { owner, ttl = 15, wait = 0, value = "", signal }) {
+  owner ??= `js-${await uniqueId()}`;
+  for (const patience = new Deadline(wait);;) {
+    // The lease is counted from the request on: a longer wait would leave little of it.
+    const json = { owner, ttl, value, wait: Math.min(nextWait(transport, patience), ttl / 3) };
+    const request = { ...about(name, "acquire"), method: "PUT", json, wait: json.wait };
+    const idempotencyKey = await uniqueId();
+    const ask = async (/** @type {AbortSignal=} */ signal) => {
+      let deadline = new Deadline(ttl);
+      const { token } = (await transport.write(request, { idempotencyKey, signal })).json;
+      // A silent node may have used up the time. The lease counts anew if the cluster still renews it.
+      if (deadline.left < ttl / 3) deadline = await renew(transport, name, token, ttl);
+      return new Lease(transport, name, token, deadline);
+    };
+    try {
+      return await ask(signal);
+    } catch (error) {
+      if (error instanceof RaftdError && error.outcomeUnknown) {
+        // The same request again tells the token. What cannot be given back ends by itself.
+        const givenBack = nextHolder(transport, name, {}).then(async (holder) => {
+          if (!holder || holder.owner === owner) await (await ask()).release();
+        }).catch(() => {});
+        if (error instanceof AbortError) await givenBack;
+      }
+      if (!(error instanceof LeaseHeld) || patience.left === 0) throw error;
+    }
+  }
+}
+
+/**
+ * The new end of the lease. It is counted from before the request, so the cluster never counts less.
+ * @param {Transport} transport @param {string} name @param {Integer} token @param {number} ttl
+ * @param {number} timeLimit @param {AbortSignal} [signal]
+ */
+async function renew(transport, name, token, ttl, timeLimit = ttl, signal) {
+  const deadline = new Deadline(ttl);
+  await transport.write({ ...about(name, "renew", "/renew"), method: "POST", json: { token }, timeLimit }, { signal });
+  return deadline;
+}
+
+/** @param {Transport} transport @param {string} name @param {Waiting & { after?: Integer }} options */
+export async function nextHolder(transport, name, options) {
+  for (const patience = new Deadline(options.wait ?? 0);;) {
+    const wait = nextWait(transport, patience);
+    const answer = await transport.find(
+      { ...about(name, "read"), query: { after: options.after, wait }, wait },
+      options,
+    );
+    const holder = answer && holderOf({ ...answer.json, name });
+    if ((holder && String(holder.token) !== String(options.after)) || patience.left === 0) return holder;
+  }
+}
+
+/** @param {any} members @returns {Holder} */
+export function holderOf({ name, owner, value, token, ttl }) {
+  return { lease: name, owner, value, token, ttl };
+}
+
+/**
+ * A node waits only briefly, so a silent one costs little.
+ * @param {Transport} transport @param {Deadline} patience
+ */
+function nextWait(transport, patience) {
+  return Math.ceil(1000 * Math.min(patience.left, transport.timeout / 4)) / 1000;
+}
+
+/** @param {string} name @param {string} verb */
+function about(name, verb, rest = "") {
+  return { subject: `${verb} lease ${name}`, path: `/v1/leases/${segment(name)}${rest}` };
+}

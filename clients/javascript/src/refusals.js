@@ -1,0 +1,29 @@
+// The error for an answer that is final.
+
+import * as errors from "./errors.js";
+
+/** @type {Record<number, [typeof errors.RaftdError, string]>} */
+const KINDS = {
+  401: [errors.Unauthorized, "Give the client a valid token; `raftctl token list` shows them."],
+  403: [errors.Forbidden, "`raftctl token create` makes a token that may do more."],
+  404: [errors.NotFound, "Check the name, and that the address is that of a raftd."],
+  507: [errors.RaftdError, "Delete something, or give the cluster more room."],
+};
+
+/**
+ * @param {string} subject @param {import("./wire.js").Answer} answer
+ * @param {boolean} outcomeUnknown Whether an earlier attempt may have carried out the write.
+ */
+export function refusal(subject, { status, failure }, outcomeUnknown) {
+  const { error, code, owner, revision } = failure;
+  const what = `${subject}: ${error}.`;
+  if (code === "lease_held") return Object.assign(new errors.LeaseHeld(`${what} Wait for it.`, { code }), { owner });
+  if (code === "lease_lost") return new errors.LeaseLost(`${what} Stop the work: the next holder goes on.`, { code });
+  if (status === 410) return Object.assign(new errors.Compacted(what, { code }), { revision });
+  if ((status === 409 || status === 412) && code !== "too_many_keys") {
+    return new errors.Conflict(`${what} Nothing was changed: read again, then decide anew.`, { code });
+  }
+  const [Kind, advice] = KINDS[status] ?? [errors.InvalidRequest, "Correct the request: it would be refused again."];
+  const doubt = outcomeUnknown ? " An earlier attempt may have happened." : "";
+  return new Kind(`${what} ${advice}${doubt}`, { code, outcomeUnknown });
+}

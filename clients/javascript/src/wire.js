@@ -1,0 +1,129 @@
+// How names, values and numbers are written in requests and answers.
+
+/** @typedef {number | bigint} Integer A revision or a token: a bigint only beyond 2^53. */
+/** @typedef {{ key: string, value: Uint8Array, readonly text: string, revision: Integer }} KeyValue */
+
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/**
+ * JSON whose large integers stay whole.
+ * @param {string} text @returns {any}
+ */
+export function parse(text) {
+  if (!/\d{16}/.test(text)) return JSON.parse(text);
+  const mark = newMark();
+  const isLarge = (/** @type {string} */ token) => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
+  const marked = text.replace(STRING_OR_NUMBER, (token) => isLarge(token) ? `{"${mark}":"${token}"}` : token);
+  return JSON.parse(marked, (_, value) => value?.[mark] ? BigInt(value[mark]) : value);
+}
+
+/**
+ * JSON that takes a bigint.
+ * @param {unknown} document
+ */
+export function stringify(document) {
+  const mark = newMark();
+  const text = JSON.stringify(document, (_, value) => typeof value === "bigint" ? `${mark}:${value}` : value);
+  return text.includes(mark) ? text.replace(new RegExp(`"${mark}:(-?\\d+)"`, "g"), "$1") : text;
+}
+
+/** Text that no document has by chance. */
+function newMark() {
+  return `bigint${Math.random()}${Math.random()}`;
+}
+
+/**
+ * A name as one part of a path.
+ * @param {string} name
+ */
+export function segment(name) {
+  if (typeof name !== "string") throw new TypeError(`a name is a string, not ${typeof name}`);
+  if (["", ".", ".."].includes(name)) throw new RangeError(`a URL cannot have the name "${name}": choose another`);
+  return encodeURIComponent(name);
+}
+
+/**
+ * Leaves out what is undefined. An array repeats its parameter.
+ * @param {Record<string, unknown>} parameters
+ */
+export function query(parameters) {
+  const pairs = Object.entries(parameters).flatMap(([name, values]) =>
+    [values ?? []].flat().map((value) => `${name}=${encodeURIComponent(String(value))}`)
+  );
+  return pairs.length ? `?${pairs.join("&")}` : "";
+}
+
+/** @param {Integer} [revision] 0: nothing must be there. @returns {Record<string, string>} */
+export function ifRevision(revision) {
+  if (revision === undefined) return {};
+  return revision === 0 || revision === 0n ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
+}
+
+/** @param {string | Uint8Array} value */
+export function bytesOf(value) {
+  if (typeof value === "string") return new TextEncoder().encode(value);
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  throw new TypeError("a value is a string or a Uint8Array: serialize anything else first");
+}
+
+/** @param {Uint8Array} bytes */
+export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+/** @param {string} text */
+export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+
+/**
+ * A value in a JSON object.
+ * @param {string | Uint8Array} value
+ */
+export function valueMembers(value) {
+  if (typeof value === "string") return { value };
+  return { value_base64: btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")) };
+}
+
+/** @param {any} members @returns {KeyValue} */
+export function keyValueOf({ key, revision, value, value_base64 }) {
+  return {
+    key,
+    revision,
+    value: value === undefined ? fromBase64(value_base64) : bytesOf(value),
+    get text() {
+      return decoder.decode(this.value);
+    },
+  };
+}
+
+/** What a node has answered. */
+export class Answer {
+  /** @type {any} */
+  #json;
+
+  /** @param {Response} response @param {Uint8Array} bytes @param {import("./transport.js").Stream} [stream] */
+  constructor(response, bytes, stream) {
+    this.status = response.status;
+    this.headers = response.headers;
+    this.bytes = bytes;
+    this.stream = stream;
+  }
+
+  get json() {
+    return this.#json ??= parse(decoder.decode(this.bytes));
+  }
+
+  /** @returns {Integer} */
+  get revision() {
+    return parse(String(this.headers.get("ETag")).replace(/\D/g, ""));
+  }
+
+  /** `{ error, code }` and more. */
+  get failure() {
+    try {
+      if (this.json.error) return this.json;
+    } catch {
+      // A proxy, or a port with TLS, does not answer in JSON.
+    }
+    const line = this.headers.get("Content-Type")?.startsWith("text/plain") &&
+      decoder.decode(this.bytes).split("\n")[0];
+    return { error: line || `HTTP status ${this.status}` };
+  }
+}

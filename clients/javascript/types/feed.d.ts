@@ -1,0 +1,66 @@
+/**
+ * Changes in order, each once, for one loop at a time. When its node fails it goes on at another one.
+ * After a `break`, or Unavailable, the next loop goes on where the last one ended.
+ * @template {Change} T
+ */
+export class Feed<T extends Change> {
+    /** @param {import("./transport.js").Transport} transport @param {object} prefixes @param {FeedOptions} options */
+    constructor(transport: import("./transport.js").Transport, prefixes: object, { fromRevision, after, signal }: FeedOptions);
+    /** Fixes its beginning now, and not at the first loop: no later change is missed. */
+    start(): Promise<Feed<T>>;
+    /** Ends the loop that runs, and all later ones. */
+    close(): void;
+    /** @returns {AsyncGenerator<T, void>} */
+    [Symbol.asyncIterator](): AsyncGenerator<T, void>;
+    #private;
+}
+/**
+ * A feed with `after: id` goes on behind it.
+ */
+export type Place = {
+    id: string;
+    revision: import("./wire.js").Integer;
+};
+export type KeyChange = Place & ({
+    type: "put";
+} & import("./wire.js").KeyValue | {
+    type: "delete";
+    key: string;
+    expired: boolean;
+});
+/**
+ * `entry` and `tags` are null if they are gone since.
+ */
+export type Change = KeyChange | (Place & ({
+    type: "session_append";
+    session: string;
+    index: number;
+    entry: import("./session.js").Entry | null;
+} | {
+    type: "session_fork";
+    session: string;
+    forkedFrom: import("./session.js").Origin;
+} | {
+    type: "session_trim";
+    session: string;
+    firstIndex: number;
+} | {
+    type: "session_delete";
+    session: string;
+} | {
+    type: "heap_tags";
+    heap: string;
+    tags: Record<string, string> | null;
+} | {
+    type: "heap_write";
+    heap: string;
+    size: number;
+} | {
+    type: "heap_delete";
+    heap: string;
+}));
+export type FeedOptions = {
+    fromRevision?: import("./wire.js").Integer;
+    after?: string;
+    signal?: AbortSignal;
+};

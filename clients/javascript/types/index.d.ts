@@ -1,0 +1,12 @@
+export * from "./client.js";
+export * from "./errors.js";
+export { Feed } from "./feed.js";
+export { Heap } from "./heap.js";
+export { Lease } from "./lease.js";
+export { Session } from "./session.js";
+export type Change = import("./feed.js").Change;
+export type KeyChange = import("./feed.js").KeyChange;
+export type HeapInfo = import("./heap.js").HeapInfo;
+export type Holder = import("./lease.js").Holder;
+export type Entry = import("./session.js").Entry;
+export type ClientOptions = import("./transport.js").ClientOptions;

@@ -1,0 +1,98 @@
+/** A transfer may break only so often without running out of time, so that it ends. */
+export const MOST_BROKEN_TRANSFERS: 5;
+export class Transport {
+    /** @param {string[]} addresses @param {ClientOptions} options */
+    constructor(addresses: string[], { token, authority, timeout }: ClientOptions);
+    timeout: number;
+    /**
+     * Null if there is no such thing.
+     * @param {Request} request @param {CallOptions} [options]
+     */
+    find(request: Request, options?: CallOptions | undefined): Promise<Answer | null>;
+    /**
+     * The items of all pages. A page is read when it is needed.
+     * @template T @param {Request} request @param {(page: any) => T[]} itemsOf @param {CallOptions} [options]
+     * @returns {AsyncGenerator<T, void>}
+     */
+    items<T>(request: Request, itemsOf: (page: any) => T[], options?: CallOptions | undefined): AsyncGenerator<T, void, any>;
+    /**
+     * All attempts have one idempotency key, so it happens once.
+     * @param {Request} request @param {WriteOptions} options
+     */
+    write(request: Request, { lease, idempotencyKey, signal }?: WriteOptions): Promise<Answer>;
+    /**
+     * Asks node after node.
+     * @param {Request} request @param {CallOptions} options @returns {Promise<Answer>}
+     */
+    call(request: Request, { signal }?: CallOptions): Promise<Answer>;
+    #private;
+}
+export type ClientOptions = {
+    /**
+     * A function is asked at each attempt.
+     */
+    token?: string | (() => string | Promise<string>) | undefined;
+    /**
+     * The certificate to trust, as PEM text. Not for browsers.
+     */
+    authority?: string | undefined;
+    /**
+     * The seconds of a whole call, beside a `wait` and moving contents: 10, at most 50.
+     */
+    timeout?: number | undefined;
+};
+export type CallOptions = {
+    signal?: AbortSignal;
+};
+export type Claim = {
+    _guard(write: (headers: Record<string, string>) => Promise<Answer>): Promise<Answer>;
+};
+export type WriteOptions = CallOptions & {
+    lease?: Claim | string;
+    idempotencyKey?: string;
+};
+export type Request = {
+    /**
+     * What it does to what, for messages.
+     */
+    subject: string;
+    path: string;
+    method?: string | undefined;
+    query?: Record<string, unknown> | undefined;
+    headers?: Record<string, string> | undefined;
+    json?: unknown;
+    body?: Uint8Array | undefined;
+    upload?: import("./upload.js").Upload | undefined;
+    /**
+     * Whether a refusal is a result.
+     */
+    accepts?: ((answer: Answer) => boolean) | undefined;
+    /**
+     * The seconds that a node may take on purpose.
+     */
+    wait?: number | undefined;
+    /**
+     * Ends the call before the client's timeout.
+     */
+    timeLimit?: number | undefined;
+    /**
+     * The body of a good answer is left to the caller.
+     */
+    isStream?: boolean | undefined;
+    /**
+     * Only a node that is ready is asked.
+     */
+    needsReadiness?: boolean | undefined;
+};
+export type Stream = {
+    /**
+     * Undefined once it ends, breaks or is silent.
+     */
+    read: (seconds: number) => Promise<Uint8Array | undefined>;
+    /**
+     * After a failure other nodes are asked first.
+     */
+    close: (hasFailed: boolean) => void;
+};
+export type ClusterNode = import("./nodes.js").ClusterNode;
+import { Answer } from "./wire.js";

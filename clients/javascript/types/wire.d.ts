@@ -1,0 +1,64 @@
+/**
+ * JSON whose large integers stay whole.
+ * @param {string} text @returns {any}
+ */
+export function parse(text: string): any;
+/**
+ * JSON that takes a bigint.
+ * @param {unknown} document
+ */
+export function stringify(document: unknown): string;
+/**
+ * A name as one part of a path.
+ * @param {string} name
+ */
+export function segment(name: string): string;
+/**
+ * Leaves out what is undefined. An array repeats its parameter.
+ * @param {Record<string, unknown>} parameters
+ */
+export function query(parameters: Record<string, unknown>): string;
+/** @param {Integer} [revision] 0: nothing must be there. @returns {Record<string, string>} */
+export function ifRevision(revision?: Integer | undefined): Record<string, string>;
+/** @param {string | Uint8Array} value */
+export function bytesOf(value: string | Uint8Array): Uint8Array;
+/**
+ * A value in a JSON object.
+ * @param {string | Uint8Array} value
+ */
+export function valueMembers(value: string | Uint8Array): {
+    value: string;
+    value_base64?: undefined;
+} | {
+    value_base64: string;
+    value?: undefined;
+};
+/** @param {any} members @returns {KeyValue} */
+export function keyValueOf({ key, revision, value, value_base64 }: any): KeyValue;
+export function toHex(bytes: Uint8Array): string;
+export function fromBase64(text: string): Uint8Array;
+/** What a node has answered. */
+export class Answer {
+    /** @param {Response} response @param {Uint8Array} bytes @param {import("./transport.js").Stream} [stream] */
+    constructor(response: Response, bytes: Uint8Array, stream?: import("./transport.js").Stream | undefined);
+    status: number;
+    headers: Headers;
+    bytes: Uint8Array;
+    stream: import("./transport.js").Stream | undefined;
+    get json(): any;
+    /** @returns {Integer} */
+    get revision(): Integer;
+    /** `{ error, code }` and more. */
+    get failure(): any;
+    #private;
+}
+/**
+ * A revision or a token: a bigint only beyond 2^53.
+ */
+export type Integer = number | bigint;
+export type KeyValue = {
+    key: string;
+    value: Uint8Array;
+    readonly text: string;
+    revision: Integer;
+};
