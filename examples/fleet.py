@@ -1,6 +1,6 @@
 """Twenty workers share 300 tasks, though one of them is killed every two seconds.
 
-Usage: python examples/fleet.py [--seed SEED] [NODE...]
+Usage: python examples/fleet.py [--mixed] [--seed SEED] [NODE...]
 
 Start three nodes with scripts/cluster first. A worker holds the lease of a task while it is at it, and records each
 step in the log of the task. When it is killed, the lease ends, and another worker goes on after the last step. At the
@@ -8,9 +8,11 @@ end all logs are read: exit status 1 if a task is not done, or a step was done t
 """
 
 import argparse
+import os
 import sys
 import time
-from multiprocessing import Process, connection
+from multiprocessing import Process
+from pathlib import Path
 from random import Random, SystemRandom
 
 from raftd import Client, LeaseHeld, LeaseLost, Session, Unavailable
@@ -38,6 +40,11 @@ def work(nodes: list[str], tasks: list[str]) -> None:
                 tasks.append(task)
 
 
+def work_in_javascript(nodes: list[str], tasks: list[str]) -> None:
+    """The same: this process becomes worker.js."""
+    os.execvp("node", ["node", str(Path(__file__).with_name("worker.js")), ",".join(nodes), *tasks])
+
+
 def finish(client: Client, task: str) -> None:
     """Does the steps that are left."""
     log = client.session(task)
@@ -59,23 +66,26 @@ def progress(log: Session) -> tuple[int, int]:
     return (0, 0) if last is None else (last.index + 1, int(last.output_heap.removeprefix("total=")))
 
 
-def run(nodes: list[str], tasks: list[str], random: Random) -> int:
+def run(nodes: list[str], tasks: list[str], random: Random, is_mixed: bool) -> int:
     """Lets the fleet do the tasks, and returns how many workers were killed."""
 
-    def start() -> Process:
-        worker = Process(target=work, args=(nodes, random.sample(tasks, len(tasks))), daemon=True)
+    def start(number: int) -> Process:
+        target = work_in_javascript if is_mixed and number % 2 else work
+        worker = Process(target=target, args=(nodes, random.sample(tasks, len(tasks))), daemon=True)
         worker.start()
         return worker
 
-    workers = [start() for _ in range(WORKERS)]
+    workers = [start(number) for number in range(WORKERS)]
     killed = 0
+    time.sleep(SECONDS_BETWEEN_KILLS)
     # The first that ends by itself has seen that all tasks are done.
-    while not connection.wait([worker.sentinel for worker in workers], SECONDS_BETWEEN_KILLS):
-        victim = workers.pop(random.randrange(WORKERS))
-        victim.kill()
-        victim.join()
-        workers.append(start())
+    while all(worker.is_alive() for worker in workers):
+        victim = random.randrange(WORKERS)
+        workers[victim].kill()
+        workers[victim].join()
+        workers[victim] = start(victim)
         killed += 1
+        time.sleep(SECONDS_BETWEEN_KILLS)
     for worker in workers:
         worker.join()
     if any(worker.exitcode for worker in workers):
@@ -94,14 +104,19 @@ def faults(nodes: list[str], tasks: list[str]) -> list[str]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=SystemRandom().randrange(1_000_000), help="chooses who is killed")
+    parser.add_argument("--mixed", action="store_true", help="half of the workers are worker.js, in Node.js")
     parser.add_argument("nodes", nargs="*", default=NODES, metavar="NODE", help="default: those of scripts/cluster")
     options = parser.parse_args()
     print(f"seed {options.seed}", flush=True)
     fleet = f"fleet-{time.time_ns()}"
     tasks = [f"{fleet}/task-{number}" for number in range(TASKS)]
-    killed = run(options.nodes, tasks, Random(options.seed))
+    killed = run(options.nodes, tasks, Random(options.seed), options.mixed)
     found = faults(options.nodes, tasks)
     print(f"{killed} workers were killed; {TASKS - len(found)} of {TASKS} tasks are done, each step once")
+    if options.mixed:
+        with Client(*options.nodes) as client:
+            steps = sum(entry.meta == {"by": "js"} for task in tasks for entry in client.session(task).entries())
+        print(f"{steps} of {TASKS * STEPS} steps were done in JavaScript")
     print("\n".join(found[:10]))
     return 1 if found else 0
 
