@@ -32,6 +32,7 @@ PARTS = [
     Part("proxy", Lane.ALONE, "prove/proxy --clients 20 --period 1 --listeners 6 --seconds 18"),
     Part("restarts", Lane.ALONE, "prove/restarts --clients 8 --rounds 1"),
     Part("processes", Lane.WAITING, "prove/processes"),
+    Part("javascript", Lane.WAITING, "prove/javascript"),
     Part("released", Lane.WAITING, "prove/released"),
     Part("upgrade", Lane.WAITING, "prove/upgrade --from $RAFTD_BIN_DIR/raftd --rounds 1"),
     Part("close", Lane.WAITING, "prove/close --seconds 3"),
@@ -49,12 +50,13 @@ PARTS = [
     Part("mutants", Lane.BACKGROUND, "prove/processes long/test_mutants.py"),
 ]
 
-DEBIAN_PACKAGES = ["chromium", "e2fsprogs", "iproute2", "nginx", "prometheus", "strace", "valgrind"]
+DEBIAN_PACKAGES = ["chromium", "e2fsprogs", "iproute2", "nginx", "nodejs", "prometheus", "strace", "valgrind"]
 ENVIRONMENTS = {
     "processes": "Tests/Process",
     "page": "Tests/Page",
     "openapi-check": "Tests/OpenAPI",
     "mcp-sdk": "Tests/SDK",
+    "javascript": "clients/javascript",
     "python-client": "clients/python",
 }
 """With the folders of their requirements. Each part installs what it needs; a whole run does so during the build."""

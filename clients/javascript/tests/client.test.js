@@ -1,0 +1,89 @@
+// Keys, session logs and the feed on a healthy cluster.
+
+import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
+import { test } from "node:test";
+import { AbortError, Client, Conflict, InvalidRequest, NotFound } from "raftd";
+import { startCluster, take } from "./cluster.js";
+
+const client = new Client(...(await startCluster()).urls);
+const BYTES = Uint8Array.of(0, 255, 128);
+
+test("keys with conditions, odd names and pages", async () => {
+  const keys = ["k/../a", "k/b c+?#%", "k/ü"];
+  for (const key of keys) await client.put(key, BYTES, { expectedRevision: 0 });
+  const listed = await take(client.list("k/", { limitPerPage: 1 }));
+  assert.deepEqual(listed.map(({ key, value }) => [key, value]), keys.map((key) => [key, BYTES]));
+  assert.deepEqual(await client.get(keys[1]), listed[1]);
+  await assert.rejects(client.put(keys[0], "", { expectedRevision: 0 }), Conflict);
+  await assert.rejects(client.delete(keys[0], { expectedRevision: listed[1].revision }), Conflict);
+  assert.equal(await client.delete(keys[0], { expectedRevision: listed[0].revision }), true);
+  assert.equal(await client.get(keys[0]), null);
+  assert.equal(await client.deletePrefix("k/"), 2);
+});
+
+test("a transaction takes one branch", async () => {
+  await client.put("t", BYTES);
+  const operations = [{ put: "t", value: "grün" }, { delete: "none" }, { put: "new", value: BYTES }];
+  const run = () => client.transaction([{ key: "t", value: BYTES }], operations, { otherwise: [{ get: "t" }] });
+  assert.deepEqual((await run()).results, [false, false, true]);
+  const { succeeded, results } = await run();
+  assert.deepEqual([succeeded, results[0].text], [false, "grün"]);
+});
+
+test("a log is appended to, forked, trimmed and deleted", async () => {
+  const log = client.session("s/1");
+  assert.deepEqual([await log.latest(), await log.info()], [null, null]);
+  await log.append("a", "h0", { expectedHead: null, tags: { kind: "first" } });
+  await assert.rejects(log.append("b", "h1", { expectedHead: null }), Conflict);
+  await assert.rejects(log.append("b", "h1", { expectedIndex: 0 }), Conflict);
+  for (const _ of [1, 2]) assert.equal(await log.append("b", "h1", { inputHeap: "h0", idempotencyKey: "job" }), 1);
+  assert.deepEqual((await take(log.entries({ newestFirst: true }))).map((entry) => entry.inputHeap), ["h0", null]);
+  const fork = await log.fork("s/2", { through: 0 });
+  assert.deepEqual(await fork.info(), { firstIndex: 0, nextIndex: 1, forkedFrom: { session: "s/1", through: 0 } });
+  await assert.rejects(log.fork("s/2"), Conflict);
+  await assert.rejects(log.fork("s/3", { through: 9 }), NotFound);
+  assert.deepEqual([await log.trim(1), await fork.delete(), await take(client.sessions("s/"))], [1, true, ["s/1"]]);
+  assert.deepEqual(await take(client.taggedHeaps({ kind: "first" })), [{ heap: "h0", tags: { kind: "first" } }]);
+});
+
+test("integers beyond 2^53 come back whole, and nothing else changes", async () => {
+  const meta = { large: 2n ** 63n - 1n, low: [-(2n ** 53n) - 1n], safe: 2 ** 53 - 1, text: '\\"12345678901234567890' };
+  await client.session("numbers").append("", "h", { meta: { ...meta, third: 1 / 3 } });
+  assert.deepEqual((await client.session("numbers").latest()).meta, { ...meta, third: 1 / 3 });
+});
+
+test("a feed has all kinds in order, and goes on in the middle of a revision", async () => {
+  const feed = await client.feed().start();
+  await client.transaction([], [{ put: "f/1", value: "a: b\n\n" }, { put: "f/2", value: "" }]);
+  await client.session("f").append("x", "h");
+  await client.session("f").fork("g");
+  await client.heap("f").replaceTags({ a: "b" });
+  const [first] = await take(feed, 1);
+  const rest = await take(feed, 4);
+  assert.deepEqual([first.text, rest[1].entry.code], ["a: b\n\n", "x"]);
+  assert.deepEqual(rest.map(({ type }) => type), ["put", "session_append", "session_fork", "heap_tags"]);
+  assert.deepEqual(await take(client.feed({ after: first.id }), 4), rest);
+});
+
+test("a waiting feed ends when it is closed or aborted, and leaves no listener", async () => {
+  const [fromRevision, caller] = [await client.put("quiet", ""), new AbortController()];
+  const follow = async (end) => {
+    const feed = client.watch("quiet", { fromRevision, signal: caller.signal });
+    for await (const _ of feed) setTimeout(end, 0, feed);
+  };
+  await follow((feed) => feed.close());
+  await assert.rejects(follow(() => caller.abort()), AbortError);
+  assert.deepEqual(getEventListeners(caller.signal, "abort"), []);
+});
+
+test("mistakes are named", async () => {
+  assert.throws(() => new Client(), /at least one/);
+  assert.throws(() => new Client("127.0.0.1:1"), /no address/);
+  assert.throws(() => new Client(["http://127.0.0.1:1"]), /one by one/);
+  assert.throws(() => new Client("http://127.0.0.1:1", { timeout: 5000 }), /seconds/);
+  await assert.rejects(client.delete(".."), RangeError);
+  await assert.rejects(client.put("k", { an: "object" }), /serialize/);
+  await assert.rejects(client.put("k", "", { lease: "two\nlines" }), TypeError);
+  await assert.rejects(client.put("k".repeat(2000), ""), InvalidRequest);
+});

@@ -1,0 +1,95 @@
+// Nodes for the tests of one file. scripts/prove/javascript names programs and ports, and ends what is started here.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createServer, request as forward } from "node:http";
+import { tmpdir } from "node:os";
+import { env } from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+
+if (!env.TEST_PORTS) throw new Error("run these tests with scripts/prove/javascript");
+const ports = env.TEST_PORTS.split(" ");
+const peers = [0, 1, 2].map((number) => `n${number}@127.0.0.1:${ports[number]}`);
+
+class Node {
+  constructor(number, flags) {
+    this.address = `127.0.0.1:${ports[number]}`;
+    this.url = `http://127.0.0.1:${ports[3 + number]}`;
+    this.flags = [
+      `--node-id=n${number}`,
+      `--cluster-host=127.0.0.1`,
+      `--cluster-port=${ports[number]}`,
+      `--advertise-addr=${this.address}`,
+      `--http-port=${ports[3 + number]}`,
+      `--peers=${peers}`,
+      `--session-db-path=${tmpdir()}/n${number}`,
+      `--log-level=critical`,
+      ...flags,
+    ];
+    this.start();
+  }
+
+  start() {
+    this.process = spawn(`${env.RAFTD_BIN_DIR}/raftd`, this.flags, { stdio: ["ignore", "ignore", "inherit"] });
+    this.process.unref();
+  }
+
+  ready() {
+    return until(() => fetch(`${this.url}/readyz`, { method: "HEAD" }).then(({ ok }) => ok, () => false));
+  }
+
+  /** Kills or stops the node while the action runs. */
+  async without(signal, action) {
+    this.process.kill(signal);
+    try {
+      return await action();
+    } finally {
+      if (signal === "SIGSTOP") this.process.kill("SIGCONT");
+      else await until(() => this.process.signalCode).then(() => this.start());
+      await this.ready();
+    }
+  }
+}
+
+export const startNodes = (...flags) => [0, 1, 2].map((number) => new Node(number, flags));
+
+export async function startCluster(...flags) {
+  const nodes = startNodes(...flags);
+  await Promise.all(nodes.map((node) => node.ready()));
+  return { nodes, urls: nodes.map((node) => node.url) };
+}
+
+export async function until(condition) {
+  for (let round = 0; !await condition(); round++) {
+    if (round === 1000) throw new Error(`never true: ${condition}`);
+    await sleep(30);
+  }
+}
+
+/** The first `count` items, or all. */
+export async function take(items, count = Infinity) {
+  const taken = [];
+  for await (const item of items) if (taken.push(item) === count) break;
+  return taken;
+}
+
+/** The address of a server that does not keep the process alive. */
+export async function serve(handler) {
+  const server = createServer(handler).on("connection", (socket) => socket.unref()).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  return `http://127.0.0.1:${server.unref().address().port}`;
+}
+
+/** A way to the node on which `spoil(response, answer)` gets the first answer to such a method. */
+export function spoiling(url, method, spoil) {
+  let isDone = false;
+  return serve((request, response) => {
+    const onward = forward(url + request.url, { method: request.method, headers: request.headers }, (answer) => {
+      response.writeHead(answer.statusCode, answer.headers).on("close", () => answer.destroy());
+      if (isDone || request.method !== method) return answer.pipe(response);
+      isDone = true;
+      spoil(response, answer);
+    });
+    request.pipe(onward).on("error", () => response.destroy());
+  });
+}

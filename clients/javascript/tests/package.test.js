@@ -1,0 +1,124 @@
+// The package as users get it, outside the checkout and without a registry, and the programs of the manual.
+
+import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
+import { EventEmitter, once } from "node:events";
+import { cpSync, existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { env, getuid } from "node:process";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { Client } from "raftd";
+import { serve, startCluster, until } from "./cluster.js";
+
+const REPOSITORY = fileURLToPath(new URL("../../..", import.meta.url));
+const CLIENT = `${REPOSITORY}clients/javascript`;
+const TOLD = "worker-1 state 64 free";
+const DENO = ["run", "--quiet", "--allow-net=127.0.0.1"];
+
+Object.assign(env, {
+  npm_config_offline: true,
+  npm_config_update_notifier: false,
+  npm_config_cache: `${tmpdir()}/npm`,
+});
+const run = async (cwd, program, ...words) => (await promisify(execFile)(program, words, { cwd })).stdout.trim();
+
+const reports = new EventEmitter();
+const origin = await serve(async (request, response) => {
+  const file = project + new URL(request.url, origin).pathname;
+  if (request.method === "POST") reports.emit("told", await text(request));
+  response.setHeader("Content-Type", file.endsWith(".js") ? "text/javascript" : "text/html");
+  response.end(existsSync(file) ? readFileSync(file) : "");
+});
+const { urls } = await startCluster(`--allowed-origins=${origin}`);
+const project = await install(`${tmpdir()}/${await run(tmpdir(), "npm", "pack", "--silent", CLIENT)}`);
+cpSync(`${CLIENT}/tests/program.ts`, `${project}/program.ts`);
+
+async function install(address) {
+  const folder = mkdtempSync(`${tmpdir()}/project-`);
+  writeFileSync(`${folder}/package.json`, '{ "type": "module" }');
+  await run(folder, "npm", "install", "--no-audit", "--no-save", address);
+  return folder;
+}
+
+/** The JavaScript of a page, with the nodes of the test. */
+function programs(page) {
+  const pointed = readFileSync(page, "utf8").replace(/http:\/\/127.0.0.1:800(\d)/g, (_, number) => urls[number - 1]);
+  return Array.from(pointed.matchAll(/^```js\n(.*?)^```/gms), (match) => match[1]);
+}
+
+/** The first program of the README follows the tasks until it is ended. */
+async function checkExample(folder) {
+  const client = new Client(...urls);
+  writeFileSync(`${folder}/example.js`, programs(`${CLIENT}/README.md`)[0]);
+  const example = spawn("deno", [...DENO, "example.js"], { cwd: folder, stdio: ["ignore", "pipe", "inherit"] });
+  let printed = "";
+  example.stdout.on("data", (data) => printed += data);
+  const hasPrinted = () => printed || example.exitCode !== null;
+  await until(() => client.session("task-8").append("y = 2", "h").then(hasPrinted)).finally(() => example.kill());
+  assert.match(printed, /^y = 2/);
+  const { token } = await client.holder("task-7");
+  await fetch(`${urls[0]}/v1/leases/task-7?token=${token}`, { method: "DELETE" });
+  assert.ok(await client.session("task-7").delete());
+}
+
+test("the tarball runs the example", () => checkExample(project));
+
+test("a git address runs the example, and is the same package", async () => {
+  const copy = mkdtempSync(`${tmpdir()}/git-`);
+  for (const path of ["package.json", "clients/javascript"]) {
+    cpSync(REPOSITORY + path, `${copy}/${path}`, { recursive: true });
+  }
+  await run(copy, "sh", "-c", "git init && git add . && git -c user.name=t -c user.email=t commit --no-gpg-sign -m t");
+  await checkExample(await install(`git+file://${copy}`));
+  const [outer, inner] = [REPOSITORY, CLIENT].map((folder) => readFileSync(`${folder}/package.json`, "utf8"));
+  assert.equal(outer.replaceAll("clients/javascript/", ""), inner);
+});
+
+test("a program in TypeScript passes a strict check, and runs in Deno", async () => {
+  const main = `import { main } from "./program.ts"; console.log(await main(Deno.args, "deno"));`;
+  writeFileSync(`${project}/main.ts`, main);
+  assert.equal(await run(project, "deno", ...DENO, "--check", "main.ts", ...urls), TOLD);
+});
+
+test("the same program runs in Chromium", async (t) => {
+  await run(project, "deno", "transpile", "program.ts", "--output=program.js");
+  const page = `<script type="importmap">{ "imports": { "raftd": "/node_modules/raftd/src/index.js" } }</script>
+    <script>import("/program.js").then(({ main }) => main(${JSON.stringify(urls)}, "page")).catch(String)
+      .then((body) => fetch("/told", { method: "POST", body }))</script>`;
+  writeFileSync(`${project}/page.html`, page);
+  const flags = [
+    "--headless",
+    "--disable-background-networking",
+    "--no-proxy-server",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+    `--user-data-dir=${tmpdir()}/chromium`,
+    // Chromium's sandbox does not work for root.
+    ...getuid() === 0 ? ["--no-sandbox"] : [],
+  ];
+  const browser = spawn("chromium", [...flags, `${origin}/page.html`], { stdio: "ignore" });
+  t.after(() => browser.kill());
+  assert.deepEqual(await once(reports, "told"), [TOLD]);
+});
+
+test("the agent of the manual resumes", async () => {
+  const [agent] = programs(`${REPOSITORY}docs/AGENTS.md`);
+  assert.ok(agent.split("\n").filter(Boolean).length <= 10);
+  writeFileSync(`${project}/agent.mjs`, agent);
+  for (const notes of ["[ 0 ]", "[ 0, 1 ]"]) assert.equal(await run(project, "node", "agent.mjs"), notes);
+});
+
+test("the pieces of the manual print what their comments say", async () => {
+  for (const page of [`${REPOSITORY}docs/AGENTS.md`, `${CLIENT}/README.md`]) {
+    const pieces = programs(page).slice(1).join("");
+    const head = `import { Client } from "raftd"; const client = new Client(...Deno.args);`;
+    writeFileSync(`${project}/pieces.js`, head + pieces);
+    const printed = await run(project, "deno", ...DENO, "--allow-read=.", "--allow-write=.", "pieces.js", ...urls);
+    assert.deepEqual(
+      printed.split("\n"),
+      Array.from(pieces.matchAll(/console\.log.* \/\/ (.*)/g), (match) => match[1]),
+    );
+  }
+});
