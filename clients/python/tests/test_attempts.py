@@ -163,3 +163,14 @@ def test_a_conflict_is_certain_after_a_broken_connection(trial: Trial) -> None:
 def test_a_missing_page_of_a_proxy_is_no_missing_key(trial: Trial) -> None:
     with pytest.raises(NotFound, match="HTTP status 404"):
         trial.run(_keys.get("key"), [Answer(404, {}, b"<html>")])
+
+
+def test_an_attempt_that_is_cut_short_hides_no_reason(random: Random) -> None:
+    clock, first = Clock(), [REFUSED]
+
+    def send(step: Send) -> Reply:
+        clock.now += 0.0 if first else TIMEOUT
+        return first.pop() if first else Failure("no connection in time", was_sent=False)
+
+    with pytest.raises(Unavailable, match="connection refused"):
+        carry_out(attempts(PUT, Nodes(URLS, random), TIMEOUT, clock), clock, send)

@@ -86,7 +86,9 @@ def attempts(call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], fl
             reason = said = f"{node.url} says: {reply.error['error']}"
             is_unknown |= request.is_write and reply.status not in NOTHING_DONE
         elif reply is not None:
-            reason = f"{node.url}: {reply.reason}"
+            # An attempt that the end of the call has cut short tells less than the one before it.
+            if not reason or clock() < deadline:
+                reason = f"{node.url}: {reply.reason}"
             is_unknown |= request.is_write and reply.was_sent
     # What a node says tells more than the silence of others.
     reason = said or reason
