@@ -20,7 +20,7 @@ test("while each node is killed in turn, no write is lost or done twice, nor any
     for (; !isOver; written++) {
       assert.equal(await client.session("steps").append(`${written}`, "h", { lease }), written);
     }
-    await until(() => seen.length >= written).finally(() => feed.close());
+    await until(() => seen.length >= written);
   }
   async function follow() {
     for await (const { entry } of feed) seen.push(Number(entry.code));
@@ -31,7 +31,8 @@ test("while each node is killed in turn, no write is lost or done twice, nor any
       await node.without("SIGKILL", () => until(() => seen.length > goal));
     }
   }
-  await Promise.all([write(), follow(), kill().finally(() => isOver = true)]);
+  const tasks = [write().finally(() => feed.close()), follow(), kill().finally(() => isOver = true)];
+  await Promise.all(tasks).finally(() => Promise.allSettled(tasks));
   assert.deepEqual(seen, [...Array(written).keys()]);
 });
 
