@@ -1,0 +1,1 @@
+"""What the proof and the measurements of heap contents are made of."""
