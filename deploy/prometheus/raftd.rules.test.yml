@@ -284,3 +284,47 @@ tests:
             exp_annotations:
               summary: 'The certificate of the client port of node1 expires in 13d 23h 59m 0s'
               cure: 'Replace its file, which is read again by itself'
+
+  # All begins at 10m. Until then most of the folder is garbage.
+  - name: contents of heaps
+    interval: 1m
+    input_series:
+      - {series: 'raftd_contents_lost_heaps{job="raftd", instance="node1"}', values: '0x9 2x30'}
+      - {series: 'raftd_contents_missing_bytes{job="raftd", instance="node1"}', values: '0x9 1073741824x30'}
+      - {series: 'raftd_contents_size_bytes{job="raftd", instance="node1"}', values: '900x40'}
+      - {series: 'raftd_contents_garbage_bytes{job="raftd", instance="node1"}', values: '800x9 0x30'}
+      - {series: 'raftd_contents_limit_bytes{job="raftd", instance="node1"}', values: '1000x40'}
+      - {series: 'raftd_contents_damaged_total{job="raftd", instance="node1"}', values: '0x9 1x30'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: RaftdContentsLost, exp_alerts: []}
+      - eval_time: 11m
+        alertname: RaftdContentsLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd}
+            exp_annotations:
+              summary: 'Contents of 2 heaps of raftd are on no member that answers'
+              cure: 'Start the silent members; else copy the files of a backup into contents/ of any member, write the heaps again, or delete them'
+      - {eval_time: 24m, alertname: RaftdContentsMissing, exp_alerts: []}
+      - eval_time: 25m
+        alertname: RaftdContentsMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: node1}
+            exp_annotations:
+              summary: 'node1 lacks 1GiB of heap contents'
+              cure: 'Wait, and take no other member away; raftctl status tells if it has no room'
+      - {eval_time: 24m, alertname: RaftdContentsNearLimit, exp_alerts: []}
+      - eval_time: 25m
+        alertname: RaftdContentsNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: node1}
+            exp_annotations:
+              summary: 'Heap contents take 90% of --max-contents-size on node1'
+              cure: 'Delete heaps, give it space, or raise its --max-contents-size'
+      - {eval_time: 9m, alertname: RaftdContentsDamaged, exp_alerts: []}
+      - eval_time: 10m
+        alertname: RaftdContentsDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: node1}
+            exp_annotations:
+              summary: 'node1 has found files of heap contents damaged or gone'
+              cure: 'Check the disk; the files are fetched from another member'

@@ -163,3 +163,34 @@ groups:
         annotations:
           summary: 'The certificate of the {{ $labels.port }} port of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
           cure: 'Replace its file, which is read again by itself'
+
+      - alert: RaftdContentsLost
+        expr: max by (job) (raftd_contents_lost_heaps) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Contents of {{ $value }} heaps of {{ $labels.job }} are on no member that answers'
+          cure: 'Start the silent members; else copy the files of a backup into contents/ of any member, write the heaps again, or delete them'
+
+      - alert: RaftdContentsMissing
+        expr: raftd_contents_missing_bytes > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} lacks {{ $value | humanize1024 }}B of heap contents'
+          cure: 'Wait, and take no other member away; raftctl status tells if it has no room'
+
+      - alert: RaftdContentsNearLimit
+        expr: (raftd_contents_size_bytes - raftd_contents_garbage_bytes) / raftd_contents_limit_bytes > 0.8
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Heap contents take {{ $value | humanizePercentage }} of --max-contents-size on {{ $labels.instance }}'
+          cure: 'Delete heaps, give it space, or raise its --max-contents-size'
+
+      - alert: RaftdContentsDamaged
+        expr: increase(raftd_contents_damaged_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has found files of heap contents damaged or gone'
+          cure: 'Check the disk; the files are fetched from another member'
