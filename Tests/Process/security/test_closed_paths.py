@@ -8,7 +8,17 @@ from support.nodes import roles
 from support.tokens import new_caller, operator_token
 
 METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"]
-MESSAGES = ["hello", "request-vote", "append-entries", "read-index", "propose", "install-snapshot", "message", "report"]
+MESSAGES = [
+    "hello",
+    "request-vote",
+    "append-entries",
+    "read-index",
+    "propose",
+    "install-snapshot",
+    "chunks",
+    "message",
+    "report",
+]
 OF_NODES = {f"/raft/{name}" for name in MESSAGES}
 """Only other nodes talk here, with a certificate (docs/PROTOCOL.md)."""
 OPEN = ("/livez", "/readyz", "/openapi.json", "/.well-known/", "/ui")
