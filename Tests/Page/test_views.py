@@ -16,6 +16,16 @@ def test_verdict_and_members(world: World) -> None:
     expect(page).to_have_title("Healthy – raftd")
 
 
+def test_members_show_the_size_of_their_contents(world: World) -> None:
+    node = world.cluster.nodes[0]
+    with node.client(node.client_port, 30) as client:
+        assert client.put("/v1/heaps/shown", bytes(300 << 10)).status == 201
+        rows = world.open().locator(".members tbody")
+        expect(rows.filter(has_text="300 KiB")).to_have_count(3)
+        client.request("DELETE", "/v1/heaps/shown")
+    expect(rows.filter(has_text="300 KiB garbage")).to_have_count(3)
+
+
 def test_one_level_of_keys_at_a_time(world: World) -> None:
     page = world.open("keys")
     rows = page.locator("main tbody")

@@ -31,6 +31,8 @@ TOOLS = [
     "merge_heap_tags",
     "delete_heap_tags",
     "query_heaps_by_tags",
+    "write_heap",
+    "read_heap",
 ]
 READ_SECONDS = 20
 EVENT_SECONDS = 10

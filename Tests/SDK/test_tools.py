@@ -65,6 +65,7 @@ async def test_tools_are_described(world: World) -> None:
             "get_lease",
             "get_heap_tags",
             "query_heaps_by_tags",
+            "read_heap",
         }
 
 
