@@ -16,6 +16,9 @@ public final class DiskWorker {
         case bulk
         /// Writing, reading and hashing the chunks of heaps.
         case contents, contentReads, digests
+
+        /// Where cores are short, chunks give way to the loop and the log.
+        fileprivate var niceness: Int32 { [.contents, .contentReads, .digests].contains(self) ? 10 : 0 }
     }
 
     private let loop: EventLoop
@@ -55,7 +58,7 @@ public final class DiskWorker {
 
     @discardableResult
     private func startThread(_ jobClass: JobClass) -> WorkerThread {
-        let thread = threads[jobClass.rawValue] ?? WorkerThread()
+        let thread = threads[jobClass.rawValue] ?? WorkerThread(niceness: jobClass.niceness)
         threads[jobClass.rawValue] = thread
         return thread
     }

@@ -1,4 +1,5 @@
 import CLibUV
+import Glibc
 import Synchronization
 
 /// A thread that runs one job at a time for an event loop.
@@ -12,14 +13,16 @@ final class WorkerThread {
         var filled = uv_sem_t()
         /// Nil ends the thread.
         var job: Unmanaged<Job>?
+        let niceness: Int32
     }
 
     private let mailbox = UnsafeMutablePointer<Mailbox>.allocate(capacity: 1)
     private var thread = uv_thread_t()
 
     /// The process must be allowed another thread.
-    init() {
-        mailbox.initialize(to: Mailbox())
+    /// - Parameter niceness: added to that of the process, as by nice(2).
+    init(niceness: Int32) {
+        mailbox.initialize(to: Mailbox(niceness: niceness))
         let initialised = uv_sem_init(&mailbox.pointee.filled, 0)
         precondition(initialised == 0, "a semaphore of 0 is always made, but: \(initialised)")
         let status = uv_thread_create(
@@ -44,6 +47,8 @@ final class WorkerThread {
 
     private static func run(_ mailbox: UnsafeMutablePointer<Mailbox>?) {
         guard let mailbox else { preconditionFailure("a thread without its mailbox") }
+        // On Linux this concerns one thread. Where it is forbidden, the thread runs like the others.
+        if mailbox.pointee.niceness > 0 { nice(mailbox.pointee.niceness) }
         while true {
             uv_sem_wait(&mailbox.pointee.filled)
             guard let job = mailbox.pointee.job else { return }

@@ -22,7 +22,7 @@ struct HeapTagsTests {
         repeat {
             let query = HeapQuery.heaps(
                 with: tags, prefix: bytes(prefix), startAfter: next, limit: limit, maxBytes: .max)
-            guard case .heaps(let found, let after) = heaps.answer(query) else { return ([], 0) }
+            guard case .heaps(let found, let after) = query.answer(heaps, HeapContents()) else { return ([], 0) }
             names += found.map { String(decoding: $0.name, as: UTF8.self) }
             next = after
             pages += 1
@@ -126,7 +126,7 @@ struct HeapTagsTests {
         #expect(never.names.isEmpty && never.pages == 1, "the rare tag decides")
         let alternating = HeapQuery.heaps(
             with: [Self.tag("side", "even"), Self.tag("all", "n")], startAfter: nil, limit: 9, maxBytes: .max)
-        #expect(heaps.answer(alternating) == .heaps([], next: nil))
+        #expect(alternating.answer(heaps, HeapContents()) == .heaps([], next: nil))
         for number in stride(from: 0, to: 20_000, by: 2) {
             heaps.put(Self.bytes("h\(100_000 + number)"), Self.set(["left": "y"]))
             heaps.put(Self.bytes("h\(100_001 + number)"), Self.set(["right": "y"]))

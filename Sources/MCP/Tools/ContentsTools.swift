@@ -76,8 +76,12 @@ enum ContentsTools {
     }
 
     /// The bytes if they are UTF-8, without a last character that the cut has broken.
+    /// Control characters make them binary: JSON needs six bytes for each.
     private static func text(in bytes: [UInt8], isCut: Bool) -> [UInt8]? {
-        (0...(isCut && bytes.count > 3 ? 3 : 0)).lazy.map { Array(bytes.dropLast($0)) }.first { UTF8Text.isValid($0) }
+        guard bytes.allSatisfy({ $0 >= UInt8(ascii: " ") || "\t\n\r".utf8.contains($0) }) else { return nil }
+        return (0...(isCut && bytes.count > 3 ? 3 : 0)).lazy.map { Array(bytes.dropLast($0)) }.first {
+            UTF8Text.isValid($0)
+        }
     }
 
     static func path(of heap: [UInt8]) -> String { "/v1/heaps/\(RequestTarget.percentEncoded(heap))" }

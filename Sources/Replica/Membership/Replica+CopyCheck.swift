@@ -5,7 +5,8 @@ import StateMachine
 /// The check before a voter's disk is taken out: a majority of the voters that stay must have the contents of all heaps.
 struct CopyCheck {
     /// The time for which the members may still fetch, and that between two questions, in milliseconds.
-    static let timeoutMilliseconds: UInt64 = 5_000
+    /// The refusal must come before `raftctl` asks the next node, which it does after three seconds.
+    static let timeoutMilliseconds: UInt64 = 2_000
     static let pauseMilliseconds: UInt64 = 50
     /// With no more than this missing, uploads wait: the rest takes a moment.
     static let lastBytes: UInt64 = 32 << 20

@@ -44,6 +44,7 @@ PARTS = [
     Part("python-client", Lane.BUSY, "prove/python-client"),
     Part("langgraph", Lane.BUSY, "prove/langgraph"),
     Part("mcp-sdk", Lane.BUSY, "prove/mcp-sdk"),
+    Part("contents", Lane.BUSY, "prove/contents --uploads 30 --mb 3 --large-mb 30"),
     Part("fleet", Lane.BUSY, "prove/fleet"),
     Part("langgraph-fleet", Lane.BUSY, "prove/langgraph-fleet --seconds 15"),
     Part("torture", Lane.BUSY, "prove/processes long/test_torture.py"),
