@@ -45,20 +45,21 @@ let package = Package(
         .target(name: "CCRC32C"),
         .target(name: "Bytes", dependencies: ["CCRC32C"], swiftSettings: pure),
         .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: pure),
-        .target(name: "StateMachine", dependencies: ["Bytes", "Raft"], swiftSettings: pure),
-        .target(name: "Replica", dependencies: ["Bytes", "Raft", "StateMachine"], swiftSettings: pure),
+        .target(name: "Etcd", dependencies: ["Bytes"], swiftSettings: pure),
+        .target(name: "StateMachine", dependencies: ["Bytes", "Raft", "Etcd"], swiftSettings: pure),
+        .target(name: "Replica", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], swiftSettings: pure),
         .target(name: "HTTP", dependencies: ["Bytes"], swiftSettings: pure),
         // The operator's page, as bytes.
         .target(name: "Page", exclude: ["page.html"]),
         .target(
-            name: "API", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Page"],
+            name: "API", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Page", "Etcd"],
             swiftSettings: pure),
 
         .target(
             name: "MCP", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API"], swiftSettings: pure),
 
         // What clients saw, judged: knows nothing of how raftd works.
-        .target(name: "History", dependencies: ["Bytes"], swiftSettings: pure),
+        .target(name: "History", dependencies: ["Bytes", "Etcd"], swiftSettings: pure),
 
         // The rim: the only targets that touch the world.
         .target(name: "CArguments"),
@@ -66,14 +67,16 @@ let package = Package(
         .systemLibrary(name: "CLibUV", pkgConfig: "libuv", providers: [.apt(["libuv1-dev"])]),
         .systemLibrary(name: "CLibSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
         .target(name: "TLS", dependencies: ["CLibSSL"], swiftSettings: strict),
+        .systemLibrary(name: "CNGHTTP2", pkgConfig: "libnghttp2", providers: [.apt(["libnghttp2-dev"])]),
+        .target(name: "HTTP2", dependencies: ["CNGHTTP2"], swiftSettings: strict),
         .target(name: "Reactor", dependencies: ["CLibUV", "TLS"], swiftSettings: strict),
-        .target(name: "Transport", dependencies: ["HTTP", "Reactor", "TLS"], swiftSettings: strict),
+        .target(name: "Transport", dependencies: ["HTTP", "HTTP2", "Reactor", "TLS"], swiftSettings: strict),
         .target(name: "Storage", dependencies: ["Raft", "StateMachine"], swiftSettings: strict),
         .target(
             name: "Node",
             dependencies: [
                 "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "MCP", "Reactor", "Transport",
-                "Storage", "Console", "TLS",
+                "Storage", "Console", "TLS", "Etcd", "HTTP2",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
             ],
@@ -83,7 +86,7 @@ let package = Package(
         .executableTarget(
             name: "raftctl",
             dependencies: [
-                "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "Console",
+                "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "Console", "Etcd",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
             swiftSettings: strict
@@ -91,7 +94,7 @@ let package = Package(
 
         // The same Replica under a virtual clock, network and disk.
         .target(
-            name: "Simulation", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "History"],
+            name: "Simulation", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd"],
             swiftSettings: pure),
         .executableTarget(name: "raftsim", dependencies: ["Simulation", "Console"], swiftSettings: strict),
 
@@ -142,7 +145,9 @@ let package = Package(
         // What must hold for any bytes from outside, and the bytes that were found to matter.
         .target(
             name: "Fuzzing",
-            dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "MCP", "Simulation", "TLS"],
+            dependencies: [
+                "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "MCP", "Simulation", "TLS", "Etcd", "HTTP2",
+            ],
             path: "Tests/Fuzz/Targets", swiftSettings: fuzzer.isEmpty ? tests : strict),
         .testTarget(
             name: "FuzzTests", dependencies: ["Fuzzing"], path: "Tests/Fuzz/Replay", swiftSettings: tests),

@@ -49,13 +49,13 @@ enum KeyValue {
             return .object { json in
                 json.pair("revision", revision)
                 json.pair("deleted", count)
-                json.pair("next", optional: next)
+                json.pair(nextKey: next)
             }
         }
     }
 
     static func list(_ request: APIRequest) throws(APIError) -> APICall {
-        let (prefix, startAfter) = (request.parameters.first("prefix") ?? [], request.parameters.first("start_after"))
+        let (prefix, startAfter) = (request.parameters.first("prefix") ?? [], request.startAfterKey)
         let (limit, consistency) = (try request.limit(), try request.consistency())
         let delimiter = try delimiter(request)
         guard try request.flag("values") ?? (delimiter == nil) else {
@@ -114,12 +114,14 @@ enum KeyValue {
         return .object(reserving: bytes) { json in
             json.pair("revision", level.revision)
             json.list("entries", level.entries) { entry, json in
-                json.pair("key", utf8: entry.key)
+                json.pair(key: entry.key)
                 json.pair("size", UInt64(entry.size))
                 json.pair("revision", entry.revision)
             }
-            json.list("prefixes", utf8: level.prefixes)
-            json.pair("next", optional: level.next)
+            json.list("prefixes", utf8: level.prefixes.filter(Key.isText))
+            let binary = level.prefixes.filter { !Key.isText($0) }
+            if !binary.isEmpty { json.list("prefixes_base64", binary.map(Base64.encode)) }
+            json.pair(nextKey: level.next)
         }
     }
 
@@ -129,11 +131,11 @@ enum KeyValue {
         return .object(reserving: bytes) { json in
             json.pair("revision", page.revision)
             json.list("entries", page.entries) { entry, json in
-                json.pair("key", utf8: entry.key)
+                json.pair(key: entry.key)
                 json.pair(value: entry.value)
                 json.pair("revision", entry.revision)
             }
-            json.pair("next", optional: page.next)
+            json.pair(nextKey: page.next)
         }
     }
 }

@@ -40,13 +40,24 @@ enum OpenAPISchemas {
         "Keys": [
             "oneOf": [
                 object([
-                    "revision": count, "entries": list(value(["key": text], and: ["revision": count])),
+                    "revision": count,
+                    "entries": list([
+                        "oneOf": [
+                            value(["key": text], and: ["revision": count]),
+                            value(["key_base64": base64], and: ["revision": count]),
+                        ]
+                    ]),
                     "next": nullable("string"),
                 ]),
-                object([
-                    "revision": count, "entries": list(object(["key": text, "size": count, "revision": count])),
-                    "prefixes": list(text), "next": nullable("string"),
-                ]),
+                object(
+                    [
+                        "revision": count,
+                        "entries": list(
+                            object(
+                                ["key": text, "key_base64": base64, "size": count, "revision": count],
+                                required: ["size", "revision"])),
+                        "prefixes": list(text), "prefixes_base64": list(base64), "next": nullable("string"),
+                    ], required: ["revision", "entries", "prefixes", "next"]),
             ]
         ],
         "DeletedKeys": object(["revision": count, "deleted": count, "next": nullable("string")]),

@@ -19,7 +19,7 @@ public enum PeerPath: String, CaseIterable, Sendable {
         case .hello: self = .hello
         case .requestVote, .timeoutNow: self = .requestVote
         case .appendEntries, .heartbeat: self = .appendEntries
-        case .readIndex, .renewLeases: self = .readIndex
+        case .readIndex, .renewLeases, .leaseTime: self = .readIndex
         case .propose, .administer: self = .propose
         case .installSnapshot: self = .installSnapshot
         case .chunks: self = .chunks

@@ -32,6 +32,8 @@ public final class Route: Sendable {
         case joiningNode
         /// Another node, which forwards a client's request with the client's token.
         case relay
+        /// As each call of etcd's API has it.
+        case etcd
     }
 
     /// The size limit of a request's body.
@@ -65,6 +67,8 @@ public final class Route: Sendable {
         case watch, backup, metrics
         /// The contents of a heap.
         case upload, download
+        /// A call of etcd's JSON gateway.
+        case etcd
         /// See ``OperatorPage``.
         case page
         /// The health of the cluster, for which all members are asked.
@@ -113,7 +117,8 @@ public final class Route: Sendable {
     /// True if the response may be a stream.
     public var mayStream: Bool {
         guard case .handler(let handler) = action else { return false }
-        return handler == .watch || handler == .backup || handler == .download || handler == .mcp || handler == .sse
+        return handler == .watch || handler == .etcd || handler == .backup || handler == .download || handler == .mcp
+            || handler == .sse
     }
 }
 

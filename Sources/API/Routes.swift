@@ -52,6 +52,12 @@ extension Routes {
                 id: "watch", summary: "Changes of keys, session logs and heaps, in one order, as they happen.",
                 answer: .events)),
 
+        // etcd's JSON gateway, whose calls stand in EtcdMethods.swift of Node
+        Route([.post], "/v3/{call...}", .etcd, .handler(.etcd), parameters: nil),
+        Route([.post], "/v3beta/{call...}", .etcd, .handler(.etcd), parameters: nil),
+        Route(read, "/version", .everybody, .tell { _ in Gateway.version }, parameters: nil),
+        Route(read, "/health", .everybody, .tell(Gateway.health), parameters: nil),
+
         // Session logs
         Route(
             read, "/v1/sessions", .permitted, .ask(Sessions.list),

@@ -125,7 +125,7 @@ public final class Watch: EventSource {
     private static func write(_ content: FeedEvent.Content, to json: inout JSONWriter) {
         switch content {
         case .key(let key, let kind):
-            json.pair("key", utf8: key)
+            json.pair(key: key)
             if case .put(let value) = kind { json.pair(value: value) }
             if case .expire = kind { json.pair("expired", true) }
         case .entry(let session, let index, let entry):

@@ -47,6 +47,8 @@ extension TCPConnection {
 
     /// The names in the peer's certificate, which was verified; empty without one.
     public var peerNames: [String] { tls?.session.peerNames ?? [] }
+    /// See `TLSSession.peerCommonName`.
+    public var peerCommonName: String? { tls?.session.peerCommonName }
 
     // MARK: Receiving
 

@@ -33,6 +33,9 @@ extension Replica {
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             forwards.arrived.append((propose, request.header, token: token, at: now))
         case .installSnapshot(let chunk): handleInstallSnapshot(chunk, header: request.header, token: token, now: now)
+        case .leaseTime(let lease):
+            if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
+            tellLeaseTime(of: lease, to: request.header, token: token, now: now)
         case .chunks(let question):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             handle(question, header: request.header, token: token, now: now)
@@ -115,6 +118,7 @@ extension Replica {
             receiveSnapshotAnswer(answer, header: response.header, member: member, transfer: transfer, now: now)
         case (.refused, .snapshot(let member, let transfer)):
             snapshotSendFailed(member, transfer: transfer, now: now)
+        case (.leaseTime(let milliseconds), .leaseTime(let request)): answer(.leaseTime(milliseconds), to: request)
         case (.chunks(let answer), .chunks(let number)): chunksAnswered(number, answer, now: now)
         case (.administer(let answer), .administer(let id)): receiveAdminAnswer(answer, id: id, now: now)
         case (.propose(let answer), .forward(let batch)):
@@ -152,6 +156,8 @@ extension Replica {
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
         case .administer(let id): adminSendFailed(id, now: now)
+        case .leaseTime(let request):
+            answer(.unavailable(reason: "the leader did not answer: \(failure.reason)"), to: request)
         case .chunks(let number): chunksAnswered(number, nil, now: now)
         case .dial(let id): dialFailed(id, failure, now: now)
         }
@@ -182,7 +188,7 @@ extension Replica {
         case .consensus(let number), .append(let number), .snapshot(let number, _):
             member(number).map { address(of: $0) }
         case .hello(let address), .search(let address), .greeting(let address), .namesake(let address): address
-        case .forward, .readIndex, .administer, .dial, .knock, .chunks: nil
+        case .forward, .readIndex, .administer, .dial, .knock, .chunks, .leaseTime: nil
         }
     }
 }

@@ -148,3 +148,29 @@ extension Replica {
                     ?? "knows no leader in term \(raft.currentTerm)")
     }
 }
+
+/// The little that every answer of etcd's API tells of its node.
+public struct ReplicaStanding: Sendable {
+    public var clusterID = ClusterID.none
+    /// 0 for a node that is no member.
+    public var member: Member.Number = 0
+    public var term: Term = 0
+    public var hasLeader = true
+    /// False if to wait at this node is of no use: it stops, was taken out, or has a wrong state.
+    public var mayRecover = true
+    /// The revision of etcd's API.
+    public var revision: Int64 = 1
+
+    public init() {}
+}
+
+extension Replica {
+    public var standing: ReplicaStanding {
+        var standing = ReplicaStanding()
+        (standing.clusterID, standing.term, standing.hasLeader) = (raft.clusterID, raft.currentTerm, raft.leader != nil)
+        standing.member = raft.configuration.member(of: identity.instance)?.number ?? 0
+        standing.mayRecover = !isStopping && !admission.isRemoved && !isCorrupt
+        standing.revision = stateMachine.etcdRevision
+        return standing
+    }
+}

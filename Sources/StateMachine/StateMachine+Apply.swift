@@ -21,6 +21,7 @@ extension StateMachine {
         case .command:
             let outcome = applyCommand(entry.payload, index: entry.index)
             history.trim(keeping: entry.index)
+            if history.revisions.isCounting { trimRevisions() }
             return outcome
         }
     }

@@ -23,6 +23,7 @@ extension StateMachine {
         case .session(let command): return perform(command, index: index)
         case .heap(let command): return .heap(heapTags.perform(command, revision: index, history: &history))
         case .contents(let command): return .contents(perform(command, index: index))
+        case .etcd(let command): return .etcd(perform(command))
         case .mcpSession(let command):
             return .mcpSession(mcpSessions.perform(command, now: clock.now, index: index))
         case .token(let command): return .token(tokens.perform(command, timestamp: lastTimestamp, index: index))
@@ -70,13 +71,14 @@ extension StateMachine {
     }
 
     /// Changes the leases, and deletes the keys that end with them.
-    private mutating func perform(_ command: LeaseCommand) -> LeaseOutcome {
+    mutating func perform(_ command: LeaseCommand) -> LeaseOutcome {
         var ended: [LeasedKey] = []
         let outcome = leases.perform(command, at: position, ended: &ended)
         for key in ended where keys.get(key.key)?.revision == key.revision {
             // discarded: nobody asks for the value
             _ = keys.remove(key.key, at: history.position(at: position.index), history: &history, isExpiry: true)
         }
+        removeKeys(after: command)
         return outcome
     }
 
@@ -105,7 +107,7 @@ extension StateMachine {
         case .lease: Name.maximumCount + Lease.maximumValueCount
         case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
         case .deleteAll: Key.maximumCount
-        case .put, .delete, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade: 0
+        case .put, .delete, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade, .etcd: 0
         }
     }
 

@@ -19,6 +19,10 @@ extension StateMachine {
         // Of nodes that are no members here.
         state.retries = RetryTable()
         state.history.restart(keysFrom: position.index + 1, resourcesFrom: position.index + 1)
+        if history.revisions.isCounting {
+            state.history.revisions = KeyRevisions(at: etcdRevision + Int64(position.index - lastApplied))
+        }
+        state.alarms = EtcdAlarms()
         return state
     }
 }

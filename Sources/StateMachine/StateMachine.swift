@@ -48,6 +48,7 @@ public struct StateMachine: Sendable {
     var mcpSessions: MCPSessions
     var tokens = AccessTokens()
     var leases = Leases()
+    var alarms = EtcdAlarms()
     /// The contents that the log may have, as far as it has told that.
     public internal(set) var logContents = FormatFile.LogContents.first
 
@@ -90,6 +91,9 @@ extension StateMachine {
         case leases = 14
         case logContents = 15
         case heapContents = 16
+        case keyLives = 17
+        case keyRevisions = 18
+        case alarms = 19
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -107,7 +111,9 @@ extension StateMachine {
         case .mcpSessions: mcpSessions.bytes
         case .tokens: tokens.bytes
         case .leases: leases.bytes
-        case .logContents: 0
+        case .logContents, .alarms: 0
+        case .keyLives: 0  // Counted with their keys.
+        case .keyRevisions: history.revisions.bytes
         case .heapContents: contents.bytes
         }
     }
@@ -129,6 +135,9 @@ extension StateMachine {
         case .leases: leases.hash
         case .logContents: logContents.hash
         case .heapContents: contents.hash
+        case .keyLives: .zero  // Hashed with their keys.
+        case .keyRevisions: history.revisions.hash
+        case .alarms: alarms.hash
         }
     }
 
@@ -145,7 +154,7 @@ extension StateMachine {
         case .heapTags: [heapTags.count]
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
-        case .tokens, .leases, .logContents, .heapContents: []
+        case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms: []
         }
     }
 
@@ -167,6 +176,11 @@ extension StateMachine {
         case .tokens: return tokens.encode(from: &cursor, into: &writer)
         case .leases: return leases.encode(from: &cursor, into: &writer)
         case .heapContents: return contents.encode(from: &cursor, into: &writer)
+        case .keyLives: return !history.revisions.isCounting || keys.encodeLives(from: &cursor, into: &writer)
+        case .keyRevisions: return history.revisions.encode(from: &cursor, into: &writer)
+        case .alarms:
+            alarms.encode(into: &writer)
+            return true
         case .logContents:
             logContents.encode(into: &writer)
             return true

@@ -62,6 +62,16 @@ public struct Certificate: Sendable, Equatable {
         return hosts + addresses
     }
 
+    /// The common name of the subject; `nil` unless there is exactly one.
+    static func commonName(in x509: OpaquePointer) -> String? {
+        let subject = X509_get_subject_name(x509)
+        let place = X509_NAME_get_index_by_NID(subject, NID_commonName, -1)
+        guard place >= 0, X509_NAME_get_index_by_NID(subject, NID_commonName, place) < 0,
+            let text = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, place))
+        else { return nil }
+        return String(decoding: bytes(of: text), as: UTF8.self)
+    }
+
     /// A DNS name, which may begin with a wildcard. Others, such as one that looks like an IP address, name nobody.
     private static func dnsName(_ bytes: [UInt8]) -> String? {
         let wildcard = Array("*.".utf8)

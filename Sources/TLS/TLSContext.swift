@@ -3,8 +3,10 @@ import CLibSSL
 /// The settings that many sessions share. Sessions keep the context that they began with.
 public final class TLSContext: Sendable {
     let settings: Owned<ContextKind>
+    let isForClients: Bool
 
-    private init(_ method: OpaquePointer?) throws(TLSError) {
+    private init(_ method: OpaquePointer?, isForClients: Bool = false) throws(TLSError) {
+        self.isForClients = isForClients
         clearErrors()
         settings = try Owned(SSL_CTX_new(method), "allocate a TLS context")
         let pointer = settings.pointer
@@ -25,12 +27,15 @@ public final class TLSContext: Sendable {
     ///   - clientAuthority: who vouches for clients. They are asked for a certificate then, but need not have one; one that is given
     ///     must be valid.
     ///   - checksTime: false if a client's certificate may have expired.
+    ///   - isForClients: true for a port that also speaks HTTP/2, and whose peers are no nodes.
     public static func server(
-        _ key: CertifiedKey, clientAuthority: CertificateAuthority? = nil, checksTime: Bool = true
+        _ key: CertifiedKey, clientAuthority: CertificateAuthority? = nil, checksTime: Bool = true,
+        isForClients: Bool = false
     ) throws(TLSError) -> TLSContext {
-        let context = try TLSContext(TLS_server_method())
+        let context = try TLSContext(TLS_server_method(), isForClients: isForClients)
         try context.use(key)
-        SSL_CTX_set_alpn_select_cb(context.settings.pointer, selectProtocol, nil)
+        SSL_CTX_set_alpn_select_cb(
+            context.settings.pointer, selectProtocol, UnsafeMutableRawPointer(bitPattern: isForClients ? 1 : 0))
         if let clientAuthority { try context.trust(clientAuthority, checksTime: checksTime) }
         return context
     }
@@ -90,24 +95,30 @@ public final class TLSContext: Sendable {
 private enum ApplicationProtocol {
     /// A list of one name, behind its length.
     static let list: [UInt8] = [8] + "http/1.1".utf8
+    static let http2: [UInt8] = [2] + "h2".utf8
 }
 
-/// Selects HTTP/1.1 among the protocols that a client offers; an alert refuses one that does not offer it.
+/// Selects HTTP/1.1 among the protocols that a client offers, and HTTP/2 only without that: gRPC offers nothing else, browsers and curl
+/// do. An alert refuses other clients.
+/// - Parameter argument: not nil if the port speaks HTTP/2.
 private func selectProtocol(
     session: OpaquePointer?, selected: UnsafeMutablePointer<UnsafePointer<UInt8>?>?,
     selectedCount: UnsafeMutablePointer<UInt8>?, offered: UnsafePointer<UInt8>?, offeredCount: UInt32,
     argument: UnsafeMutableRawPointer?
 ) -> Int32 {
     var rest = UnsafeBufferPointer(start: offered, count: Int(offeredCount))[...]
+    var status = SSL_TLSEXT_ERR_ALERT_FATAL
     while let length = rest.first {
         let name = rest.prefix(1 + Int(length))
-        if name.elementsEqual(ApplicationProtocol.list) {
+        if name.elementsEqual(ApplicationProtocol.list)
+            || argument != nil && status != SSL_TLSEXT_ERR_OK && name.elementsEqual(ApplicationProtocol.http2)
+        {
             // OpenSSL copies the name, and the offer is there until then.
             selected?.pointee = offered.map { $0 + name.startIndex + 1 }
             selectedCount?.pointee = length
-            return SSL_TLSEXT_ERR_OK
+            status = SSL_TLSEXT_ERR_OK
         }
         rest = rest[name.endIndex...]
     }
-    return SSL_TLSEXT_ERR_ALERT_FATAL
+    return status
 }

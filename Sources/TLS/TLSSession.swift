@@ -9,6 +9,8 @@ public final class TLSSession {
     public private(set) var isEstablished = false
     /// The names in the peer's verified certificate; empty without one.
     public private(set) var peerNames: [String] = []
+    /// The common name in the certificate of a client, at a port for clients. It has no `peerNames` there: those are of nodes.
+    public private(set) var peerCommonName: String?
     /// True once the peer has said that it sends nothing more (close_notify).
     public private(set) var hasReceivedEnd = false
 
@@ -23,6 +25,7 @@ public final class TLSSession {
     /// The rest of the bytes that are just being received.
     private var input = UnsafeRawBufferPointer(start: nil, count: 0)
     /// The error that has ended the session.
+    private let isForClients: Bool
     private var failure: TLSError?
     private var isClosed = false
 
@@ -31,6 +34,7 @@ public final class TLSSession {
         guard let ssl = SSL_new(context.settings.pointer) else { throw TLSError(refused: "allocate a TLS session") }
         self.ssl = ssl
         self.serverName = serverName
+        isForClients = context.isForClients
         try SessionBuffers.attach(self)
     }
 
@@ -105,7 +109,12 @@ public final class TLSSession {
     private func establish() {
         isEstablished = true
         // OpenSSL has verified it, else there was no end of the handshake.
-        if let x509 = SSL_get0_peer_certificate(ssl) { peerNames = Certificate.names(in: x509) }
+        guard let x509 = SSL_get0_peer_certificate(ssl) else { return }
+        if isForClients {
+            peerCommonName = Certificate.commonName(in: x509)
+        } else {
+            peerNames = Certificate.names(in: x509)
+        }
     }
 
     /// Encrypts bytes for the peer, in records of up to 16 KiB.

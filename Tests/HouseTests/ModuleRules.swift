@@ -6,33 +6,36 @@ import Testing
     static let allowedImports: [String: Set<String>] = [
         "Bytes": ["CCRC32C"],
         "Raft": ["Bytes"],
-        "StateMachine": ["Bytes", "Raft"],
-        "Replica": ["Bytes", "Raft", "StateMachine"],
+        "Etcd": ["Bytes"],
+        "StateMachine": ["Bytes", "Raft", "Etcd"],
+        "Replica": ["Bytes", "Raft", "Etcd", "StateMachine"],
         "HTTP": ["Bytes"],
         "Page": [],
-        "API": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Page"],
+        "API": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Page", "Etcd"],
         "MCP": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API"],
-        "History": ["Bytes"],
+        "History": ["Bytes", "Etcd"],
         "CArguments": [],
         "CCRC32C": [],
         "Console": ["Bytes", "CArguments", "Glibc"],
         "CLibUV": [],
         "CLibSSL": [],
         "TLS": ["CLibSSL", "Glibc"],
+        "CNGHTTP2": [],
+        "HTTP2": ["CNGHTTP2"],
         "Reactor": ["CLibUV", "TLS", "Glibc", "Synchronization"],
-        "Transport": ["HTTP", "Reactor", "TLS", "Glibc"],
+        "Transport": ["HTTP", "HTTP2", "Reactor", "TLS", "Glibc"],
         "Storage": ["Raft", "StateMachine", "Glibc", "Synchronization"],
         "Node": [
             "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Reactor", "Transport", "Storage",
             "ArgumentParser", "Logging", "Glibc", "Synchronization", "MCP", "Console",
-            "TLS",
+            "TLS", "Etcd", "HTTP2",
         ],
         "raftd": ["Node"],
         "raftctl": [
             "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",
-            "Glibc", "Console",
+            "Glibc", "Console", "Etcd",
         ],
-        "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History"],
+        "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd"],
         "raftsim": ["Simulation", "Console", "Glibc"],
     ]
 
@@ -65,7 +68,7 @@ import Testing
     }
 
     /// The one target that may import a C library.
-    private static let owners = ["CLibUV": "Reactor", "CLibSSL": "TLS"]
+    private static let owners = ["CLibUV": "Reactor", "CLibSSL": "TLS", "CNGHTTP2": "HTTP2"]
 
     /// With imports internal by default the compiler keeps a library's types out of `public` declarations, unless the
     /// import itself is opened.

@@ -12,6 +12,8 @@ public final class Caller: Sendable {
         case anonymous
         /// A token, by the id of its secret.
         case secret(id: UInt64)
+        /// A certificate of the clients' authority, whose common name is that of a token.
+        case certificate
         /// The token in this node's data directory, or access to its stdin.
         case operatorToken
     }
@@ -109,6 +111,7 @@ extension Caller {
         case .contents(.compose(let heap, let parts, _, _)):
             try require(.write, .heaps, heap)
             for part in parts { try require(.read, .heaps, part) }
+        case .etcd(let command): try check(command)
         case .lease(.grant(let name, _, _, _)): try requireLease(.write, name)
         case .lease(.release(let claim)): try requireLease(.write, claim.name)
         case .underLease(let claim, let ends, let operation):
@@ -169,7 +172,8 @@ extension Caller {
                 : try narrowed(.leases, prefix)
             return .lease(.list(prefix: narrowed, startAfter: startAfter, limit: limit, maxBytes: maxBytes))
         case .renew(let claims): for claim in claims { try requireLease(.write, claim.name) }
-        case .revision, .regrant: break
+        case .etcd(let operation): try check(operation)
+        case .revision, .regrant, .leaseTime: break
         case .snapshot: throw forbidden("read the whole state")
         case .tokens: throw forbidden("list tokens")
         }

@@ -54,7 +54,7 @@ extension APIError {
             case .forbidden(let reason): APIError(.forbidden, "forbidden", reason)
             // An answer that does not fit the request, which is a bug in this program.
             case .outcome(.put), .outcome(.delete), .outcome(.deletedAll), .outcome(.transaction), .outcome(.session),
-                .outcome(.heap), .outcome(.contents), .excerpt, .bytes, .done,
+                .outcome(.heap), .outcome(.contents), .outcome(.etcd), .excerpt, .leaseTime, .keyspace, .bytes, .done,
                 .outcome(.mcpSession), .outcome(.token), .outcome(.lease), .outcome(.noted), .value, .page, .level,
                 .session, .heap,
                 .lease, .renewed, .revision, .snapshot, .tokens:

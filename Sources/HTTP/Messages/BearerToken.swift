@@ -58,6 +58,15 @@ extension HTTPRequest {
         case bearer(BearerToken)
         /// Another scheme, a malformed token, or more than one.
         case invalid
+
+        /// As etcd's clients send it: with or without the scheme.
+        public init(etcd line: ArraySlice<UInt8>?) {
+            guard let text = line?.split(separator: UInt8(ascii: " ")).last else {
+                self = .none
+                return
+            }
+            self = BearerToken(text).map(Authorization.bearer) ?? .invalid
+        }
     }
 
     public var authorization: Authorization {

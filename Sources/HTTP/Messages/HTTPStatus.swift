@@ -38,6 +38,7 @@ public struct HTTPStatus: Sendable, Hashable {
     public static var expectationFailed: HTTPStatus { HTTPStatus(417) }
     public static var misdirectedRequest: HTTPStatus { HTTPStatus(421) }
     public static var unprocessableContent: HTTPStatus { HTTPStatus(422) }
+    public static var tooManyRequests: HTTPStatus { HTTPStatus(429) }
     public static var headerFieldsTooLarge: HTTPStatus { HTTPStatus(431) }
     public static var internalServerError: HTTPStatus { HTTPStatus(500) }
     public static var notImplemented: HTTPStatus { HTTPStatus(501) }
@@ -74,6 +75,7 @@ public struct HTTPStatus: Sendable, Hashable {
         case 417: "Expectation Failed"
         case 421: "Misdirected Request"
         case 422: "Unprocessable Content"
+        case 429: "Too Many Requests"
         case 429: "Too Many Requests"
         case 431: "Request Header Fields Too Large"
         case 500: "Internal Server Error"

@@ -34,7 +34,8 @@ extension Answer {
         case .quotaExceeded(let reason):
             .unavailable(reason, code: "quota_exceeded", status: .insufficientStorage, revision)
         case .forbidden(let reason): .forbidden(reason, revision)
-        case .outcome, .value, .page, .level, .session, .heap, .excerpt, .bytes, .done, .lease, .renewed, .revision,
+        case .outcome, .value, .page, .level, .session, .heap, .excerpt, .leaseTime, .keyspace, .bytes, .done, .lease,
+            .renewed, .revision,
             .snapshot, .tokens:
             .unrelatedAnswer
         }

@@ -27,7 +27,7 @@ enum KeyTools {
         return call.read(query) { answer, result in
             guard case .page(let page) = answer else { return result.failure(answer) }
             return result.done { json in
-                json.list("entries", page.entries) { entry, json in
+                json.list("entries", page.entries.filter { Key.isText($0.key) }) { entry, json in
                     json.pair("key", utf8: entry.key)
                     json.pair(value: entry.value)
                     json.pair("revision", entry.revision)

@@ -30,6 +30,8 @@ enum FlagName: String, CaseIterable, Sendable {
     case clusterCA = "cluster-ca"
     case clusterCert = "cluster-cert"
     case httpCert = "http-cert"
+    case clientCA = "client-ca"
+    case progressInterval = "watch-progress-interval"
     case insecure
     case sessionID = "session-id"
     case maxConnections = "max-connections"
@@ -91,6 +93,7 @@ struct DaemonFlags: SettingsCommand {
             .maxConnections: clients.maxConnections, .allowedHosts: Self.text(of: clients.allowedHosts),
             .allowedOrigins: Self.text(of: clients.allowedOrigins), .sessionID: clients.sessionID,
             .clusterCA: security.clusterCA, .clusterCert: security.clusterCert, .httpCert: security.httpCert,
+            .clientCA: security.clientCA, .progressInterval: timing.watchProgressInterval,
             .insecure: security.insecure ? "true" : nil, .sessionDBPath: storage.sessionDBPath,
             .maxValueSize: storage.maxValueSize, .maxHeapSize: storage.maxHeapSize,
             .maxContentsSize: storage.maxContentsSize, .sweepInterval: storage.sweepInterval,
@@ -197,6 +200,11 @@ struct SecurityFlags: ParsableArguments {
         value: "files|auto")
     var httpCert: String?
 
+    @Option(
+        help: "The authority of clients' certificates: one has the rights of the token that its common name names.",
+        value: "file")
+    var clientCA: String?
+
     @Flag(help: "Serve public addresses without tokens, and on the cluster port nodes without TLS.")
     var insecure = false
 }
@@ -246,6 +254,11 @@ struct TimingFlags: ParsableArguments {
             "How long a node that is stopped serves on while its /readyz says 503, so that balancers notice. (default: 0)",
         value: "ms")
     var drainWait: String?
+
+    @Option(
+        help: "How often idle watches of etcd's API are told of progress, if they ask for it. (default: 5000)",
+        value: "ms")
+    var watchProgressInterval: String?
 }
 
 struct LoggingFlags: ParsableArguments {

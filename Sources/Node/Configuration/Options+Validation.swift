@@ -42,6 +42,7 @@ extension Options {
         isStateSizeRaised = stateSize != maxStateSize
         maxConnections = try settings.number(.maxConnections, in: 1...1_000_000).map { Int($0) }
         raftSettings = try Self.raftSettings(settings)
+        progressMilliseconds = try settings.number(.progressInterval, in: 100...3_600_000) ?? 5_000
         drainWaitMilliseconds = try settings.number(.drainWait, in: 0...600_000) ?? 0
         allowedHosts = try Self.allowList(settings, .allowedHosts)
         allowedOrigins = try Self.allowList(settings, .allowedOrigins)

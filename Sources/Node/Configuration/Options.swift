@@ -34,6 +34,8 @@ struct Options: Sendable, Equatable {
     /// - Invariant: 0 < heartbeat < election minimum <= election maximum
     let raftSettings: RaftSettings
 
+    /// `--watch-progress-interval`
+    let progressMilliseconds: UInt64
     /// `--drain-wait`
     let drainWaitMilliseconds: UInt64
 

@@ -14,6 +14,8 @@ struct SecurityOptions: Sendable, Equatable {
     let clusterCertificate: [String]
     /// Nil for a client port without TLS.
     let clientCertificate: ClientCertificate?
+    /// The file of the authority that issues the certificates of clients; nil if they have none.
+    let clientAuthority: String?
     /// True to serve also public addresses without tokens, and on the cluster port nodes without TLS.
     let isInsecure: Bool
 
@@ -27,6 +29,10 @@ struct SecurityOptions: Sendable, Equatable {
         isInsecure = try settings.isOn(.insecure)
         let files = try settings.list(.httpCert)
         clientCertificate = files.isEmpty ? nil : files == ["auto"] ? .issued : .files(files)
+        clientAuthority = try settings.path(.clientCA)
+        if clientCertificate == nil, let setting = settings[.clientCA] {
+            throw setting.refusal("needs TLS on the client port: give --http-cert")
+        }
         guard clusterAuthority == nil else { return }
         if let setting = settings[.clusterCert] {
             throw setting.refusal("needs --cluster-ca: give the authority that has issued it")

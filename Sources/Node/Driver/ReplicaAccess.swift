@@ -16,6 +16,7 @@ protocol ReplicaAccess: AnyObject {
     var tokenStanding: TokenStanding { get }
     /// The reason why this state must not be used, if it is known to be corrupt; else `nil`.
     var corruptionReason: String? { get }
+    var standing: ReplicaStanding { get }
 
     /// Sends a request to the replica. The answer comes later, once, on the loop. Only for ``submit(_:by:for:)``, which checks it before.
     func submit(_ question: ClientRequest.Body, for pending: PendingRequest)
@@ -24,7 +25,7 @@ protocol ReplicaAccess: AnyObject {
     /// Passes on another node's message.
     func submit(_ message: PeerRequest, for handle: ResponseHandle)
     /// Passes on an operator's request.
-    func submit(_ change: AdminRequest, for handle: ResponseHandle)
+    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void)
     /// Reports that an instance has closed its connection to the cluster port.
     func connectionClosed(by instance: InstanceID)
     /// Forwards a client's message to the node that holds its stream.

@@ -18,7 +18,7 @@ final class ReplicaDriver: ReplicaAccess {
     private enum Waiting {
         case client(PendingRequest, since: UInt64)
         case peer(ResponseHandle)
-        case administrator(ResponseHandle)
+        case administrator((AdminResponse) -> Void)
     }
 
     let loop: EventLoop
@@ -85,6 +85,7 @@ final class ReplicaDriver: ReplicaAccess {
     var stateMachine: StateMachine { replica.stateMachine }
     var isClosed: Bool { replica.isClosed }
     var tokenStanding: TokenStanding { replica.tokenStanding(now: now) }
+    var standing: ReplicaStanding { replica.standing }
     var corruptionReason: String? { replica.corruptionReason }
 
     func submit(_ question: ClientRequest.Body, for pending: PendingRequest) {
@@ -97,8 +98,8 @@ final class ReplicaDriver: ReplicaAccess {
         receive(.peerRequest(message, token: token))
     }
 
-    func submit(_ change: AdminRequest, for handle: ResponseHandle) {
-        let id = wait(.administrator(handle), on: handle)
+    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void) {
+        let id = waiting.insert(.administrator(completion))
         receive(.administer(change, id: id))
     }
 
@@ -140,8 +141,8 @@ final class ReplicaDriver: ReplicaAccess {
     }
 
     func answer(_ response: AdminResponse, to id: UInt64) {
-        guard case .administrator(let handle) = waiting.remove(id) else { return }
-        handle.respond(Administration.response(to: response))
+        guard case .administrator(let completion) = waiting.remove(id) else { return }
+        completion(response)
     }
 
     func connectionClosed(by instance: InstanceID) { receive(.connectionClosed(instance)) }

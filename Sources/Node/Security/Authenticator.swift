@@ -1,4 +1,5 @@
 import API
+import Bytes
 import HTTP
 import Raft
 import Replica
@@ -14,6 +15,13 @@ final class Authenticator {
         case unknownToken
         /// The tokens may have changed since this node last asked the leader.
         case outdated
+    }
+
+    /// The proofs that come with a request. A token counts before a certificate.
+    struct Credentials {
+        let authorization: HTTPRequest.Authorization
+        /// In a certificate of `--client-ca`.
+        let commonName: String?
     }
 
     private struct Inquiry {
@@ -43,19 +51,22 @@ final class Authenticator {
         _ request: HTTPRequest, from client: HTTPClientIdentity, for access: Route.Access, isCurrent: Bool = false
     ) throws(APIError) -> Verdict {
         let isNode = !client.certificateNames.isEmpty
+        var credentials: Credentials {
+            Credentials(authorization: request.authorization, commonName: client.commonName)
+        }
         switch access {
-        case .everybody: return .caller(.nobody)
+        case .everybody, .etcd: return .caller(.nobody)
         case .node:
             try requireNode(isNode)
             return .caller(.nobody)
         case .relay:
             try requireNode(isNode)
-            return try identify(request, isCurrent: isCurrent)
+            return try identify(credentials, isCurrent: isCurrent)
         case .joiningNode, .metrics:
             if isNode, case .none = request.authorization { return .caller(.nobody) }
-            return try permitted(try identify(request, isCurrent: isCurrent), access)
+            return try permitted(try identify(credentials, isCurrent: isCurrent), access)
         case .permitted, .administrator:
-            return try permitted(try identify(request, isCurrent: isCurrent), access)
+            return try permitted(try identify(credentials, isCurrent: isCurrent), access)
         }
     }
 
@@ -81,7 +92,13 @@ final class Authenticator {
     ) -> HTTPParseError? {
         guard !request.method.isSafe, wantsCertificates || replica.isClosed else { return nil }
         do throws(APIError) {
-            guard case .unknownToken = try identify(request, from: client, for: access, isCurrent: true),
+            let etcd = Credentials(
+                authorization: .init(etcd: access == .etcd ? request.headers.firstBytes("authorization") : nil),
+                commonName: client.commonName)
+            let verdict =
+                try access == .etcd && request.contentLength ?? 0 > 64 << 10
+                ? identify(etcd, isCurrent: true) : identify(request, from: client, for: access, isCurrent: true)
+            guard case .unknownToken = verdict,
                 request.mayBeLarge
             else { return nil }
             // So that it is known when it comes again, if there is such a token.
@@ -115,8 +132,8 @@ final class Authenticator {
 
     // MARK: Tokens
 
-    private func identify(_ request: HTTPRequest, isCurrent: Bool) throws(APIError) -> Verdict {
-        let authorization = request.authorization
+    func identify(_ credentials: Credentials, isCurrent: Bool) throws(APIError) -> Verdict {
+        let authorization = credentials.authorization
         if case .bearer(let token) = authorization, operatorToken?.matches(token) == true {
             return .caller(.nodeOperator)
         }
@@ -132,6 +149,15 @@ final class Authenticator {
         case .bearer(let token):
             return isClosed ? try identify(token) : .caller(.anybody)
         case .none where isClosed:
+            if let name = credentials.commonName {
+                guard let token = replica.stateMachine.token(named: Array(name.utf8)),
+                    token.isValid(at: WallClock.milliseconds)
+                else {
+                    throw .unauthorized(
+                        "the certificate is of `\(Printable.text(name))`, and no token has that name: create one")
+                }
+                return .caller(Caller(token, .certificate))
+            }
             guard let token = replica.stateMachine.token(named: AccessToken.anonymousName),
                 token.isValid(at: WallClock.milliseconds)
             else { throw .unauthorized("this cluster wants a token: send `Authorization: Bearer TOKEN`") }
@@ -192,7 +218,7 @@ final class Authenticator {
         switch caller.proof {
         case .operatorToken: return true
         case .notNeeded: return !replica.isClosed
-        case .anonymous, .secret:
+        case .anonymous, .secret, .certificate:
             guard let token = replica.stateMachine.token(named: Array(caller.name.utf8)),
                 token.isValid(at: WallClock.milliseconds),
                 token.rules == caller.rules

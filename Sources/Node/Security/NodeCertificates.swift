@@ -55,12 +55,18 @@ struct NodeCertificates: Sendable {
         if let authority, options.cluster != nil {
             try useBetweenNodes(authority, try files.clusterKey(of: options.nodeID) ?? issued, options.security)
         }
+        let clients = try files.clientAuthority?.use { (pem) throws(TLSError) in try CertificateAuthority(pem: pem) }
+        if let clients, let authority, clients.certificates.contains(where: authority.certificates.contains) {
+            throw StartFailure(
+                "--client-ca has the authority of --cluster-ca, so that clients could pose as nodes: give clients another one"
+            )
+        }
         switch options.security.clientCertificate {
         case nil: break
-        case .files: if let key = try files.clientKey() { try useForClients(key) }
+        case .files: if let key = try files.clientKey() { try useForClients(key, clients) }
         case .issued:
             guard let issued else { throw NodeCertificates.withoutKey(options.security, "--http-cert auto") }
-            try useForClients(issued)
+            try useForClients(issued, clients)
         }
     }
 
@@ -87,8 +93,10 @@ struct NodeCertificates: Sendable {
         }
     }
 
-    private mutating func useForClients(_ key: CertifiedKey) throws(StartFailure) {
-        clientPort = try NodeCertificates.usable("--http-cert") { () throws(TLSError) in try .server(key) }
+    private mutating func useForClients(_ key: CertifiedKey, _ authority: CertificateAuthority?) throws(StartFailure) {
+        clientPort = try NodeCertificates.usable("--http-cert") { () throws(TLSError) in
+            try .server(key, clientAuthority: authority, isForClients: true)
+        }
         expiries.append(
             Expiry(port: "client", subject: "the certificate of the client port", time: key.certificate.notAfter))
     }
@@ -140,11 +148,13 @@ struct NodeCertificates: Sendable {
 
     private struct Files {
         let authority: File?
+        let clientAuthority: File?
         let cluster: [File]
         let client: [File]
 
         init(_ options: SecurityOptions) throws(StartFailure) {
             authority = try options.clusterAuthority.map(Files.read)
+            clientAuthority = try options.clientAuthority.map(Files.read)
             cluster = try Files.read(all: options.clusterCertificate)
             if case .files(let paths)? = options.clientCertificate {
                 client = try Files.read(all: paths)
@@ -154,7 +164,10 @@ struct NodeCertificates: Sendable {
         }
 
         var digest: [UInt8] {
-            SHA256.digest(([authority].compactMap(\.self) + cluster + client).flatMap { SHA256.digest($0.contents) })
+            SHA256.digest(
+                ([authority, clientAuthority].compactMap(\.self) + cluster + client).flatMap {
+                    SHA256.digest($0.contents)
+                })
         }
 
         /// - Throws: also if the certificate is another node's: no other node would answer to it.

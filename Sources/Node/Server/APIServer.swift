@@ -21,6 +21,7 @@ final class APIServer {
     private let times: StreamTimes
     private let authenticator: Authenticator
     private let backups = Backups()
+    private let etcd: EtcdServer
     private let transfers: HeapTransfers
     private let page = OperatorPage(sha256: SHA256.digest)
     /// See ``OpenDirectory``.
@@ -55,6 +56,7 @@ final class APIServer {
         leaseWaits = LeaseWaits(
             on: loop, replica: replica, limit: max(1, connections.clients / 2), isPermitted: authenticator.isPermitted)
         transfers = HeapTransfers(on: loop, replica: replica, isPermitted: authenticator.isPermitted)
+        etcd = EtcdServer(on: loop, replica: replica, authenticator: authenticator, options: options)
         streams.isPermitted = authenticator.isPermitted
     }
 
@@ -86,7 +88,9 @@ final class APIServer {
                 options.security, isProtected: { [replica] in replica.isClosed })
         }
         server.plainText = .refuse(answer: PortProtection.tlsHint)
+        server.http2 = GRPCChannel.service(of: etcd)
         clientPort = port
+        etcd.clientAddress = clientAddress
         serve(.client, on: port, server)
     }
 
@@ -130,6 +134,7 @@ final class APIServer {
         }
         options.refusal = { [unowned self] error, request in
             if [.unauthorized, .forbidden].contains(error.status) { replica.audit(.refused(error.message)) }
+            if routes.access(request?.route) == .etcd { return Gateway.response(to: error) }
             guard let request, routes.speaksJSONRPC(request.route) else { return error.response }
             return sse?.refuse(request, APIError(error)) ?? MCPEndpoint.response(to: error, of: request)
         }
@@ -141,6 +146,7 @@ final class APIServer {
     /// Accepts no new client requests; `completion` runs when all client connections are closed.
     func drainClients(withinMilliseconds milliseconds: UInt64, completion: @escaping () -> Void) {
         leaseWaits.stop()
+        etcd.stop()
         guard let clientPort else { return completion() }
         clientPort.drain(withinMilliseconds: milliseconds, idleMilliseconds: APIServer.idleMilliseconds) { [self] in
             mcp?.close()
@@ -152,6 +158,7 @@ final class APIServer {
     func applied() {
         streams.applied()
         leaseWaits.applied()
+        etcd.applied()
         // Deferred, so that another turn of the replica follows for what they ask.
         if authenticator.hasNeedlessWaits { loop.defer(authenticator.endNeedlessWaits) }
     }
@@ -219,7 +226,7 @@ final class APIServer {
             try authenticator.check(change, by: caller, from: handle.client)
             let sender = caller.name.isEmpty ? handle.client.certificateNames.first ?? "" : caller.name
             replica.audit(.administered(change.words, by: sender))
-            replica.submit(change, for: handle)
+            replica.submit(change) { handle.respond(Administration.response(to: $0)) }
         case .tell(let response): handle.respond(response(replica.nodeState(clientAddress: clientAddress)))
         case .handler(let handler): try perform(handler, admitted, handle, routes)
         }
@@ -251,6 +258,7 @@ final class APIServer {
         switch handler {
         case .watch: try watch(request, handle)
         case .backup: try backUp(by: request.caller, handle)
+        case .etcd: GatewayChannel.serve(request, handle, by: etcd)
         case .upload: try transfers.upload(request, handle)
         case .download: try transfers.download(request, handle)
         case .metrics: handle.respond(metrics)
@@ -337,6 +345,7 @@ final class APIServer {
         replica.addMetrics(to: &document)
         certificates?.addMetrics(to: &document)
         if let clientPort { addRequests(of: clientPort, to: &document) }
+        etcd.addMetrics(to: &document)
         document.addFormerMetrics()
         return document.response
     }

@@ -6,7 +6,7 @@ import Transport
 /// `GET /v1/backup`: streams a snapshot of the state.
 final class Backups {
     /// The maximum number of concurrent backups. Each keeps its state in memory, as far as that has changed since.
-    private static let limit = 4
+    static let limit = 4
 
     private final class Backup {
         var encoder: SnapshotEncoder

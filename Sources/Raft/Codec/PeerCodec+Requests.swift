@@ -16,6 +16,7 @@ import Bytes
 ///    11 ReadIndex that renews leases: count (varint), then each token (8)
 ///    12 Heartbeat of a leader whose entries are not confirmed: as 10, then the reason (text)
 ///    13 Chunks, see `PeerCodec+Chunks.swift`
+///    14 LeaseTime      token (8)
 ///
 /// A position is index (8) and term (8). Peers are a count (varint), then each: named (1), node id (text) if named,
 /// address (text).
@@ -34,6 +35,7 @@ extension PeerCodec {
         case renewLeases = 11
         case heartbeatWithObstacle = 12
         case chunks = 13
+        case leaseTime = 14
     }
 
     private enum VoteFlags {
@@ -66,6 +68,7 @@ extension PeerCodec {
         case .timeoutNow: .timeoutNow
         case .administer: .administer
         case .chunks: .chunks
+        case .leaseTime: .leaseTime
         }
     }
 
@@ -78,7 +81,7 @@ extension PeerCodec {
         case .installSnapshot(let piece): 64 + piece.bytes.count
         case .renewLeases(let leases): 256 + leases.count * 8
         case .chunks(.hold(let hold)): 64 + hold.bytes.count
-        case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks: 256
+        case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks, .leaseTime: 256
         }
     }
 
@@ -95,6 +98,7 @@ extension PeerCodec {
             writer.append(heartbeat.round)
             if let view = heartbeat.view { append(view, to: &writer) }
         case .readIndex: break
+        case .leaseTime(let token): writer.append(token)
         case .renewLeases(let leases): writer.append(leases: leases)
         case .propose(let propose): append(propose.commands, to: &writer)
         case .installSnapshot(let piece): append(piece, to: &writer)
@@ -132,6 +136,7 @@ extension PeerCodec {
         case .propose: return .propose(Propose(commands: try readCommands(from: &reader)))
         case .installSnapshot: return .installSnapshot(try readInstallSnapshot(header, from: &reader))
         case .timeoutNow: return .timeoutNow
+        case .leaseTime: return .leaseTime(try reader.uint64("lease"))
         case .chunks: return .chunks(try readChunkRequest(from: &reader))
         case .administer: return .administer(try readAdminRequest(from: &reader))
         }

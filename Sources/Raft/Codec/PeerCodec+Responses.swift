@@ -16,6 +16,7 @@ import Bytes
 ///     0x88 TimeoutNow     nothing
 ///     0x89 Administer, see `PeerCodec+Administration.swift`
 ///     0x8D Chunks, see `PeerCodec+Chunks.swift`
+///     0x8E LeaseTime      milliseconds (8)
 ///     0xFF refused        reason (1)
 extension PeerCodec {
     enum ResponseKind: UInt8 {
@@ -30,6 +31,7 @@ extension PeerCodec {
         case administer = 0x89
         case heartbeatWithLoss = 0x8A
         case chunks = 0x8D
+        case leaseTime = 0x8E
         case refused = 0xFF
     }
 
@@ -75,6 +77,7 @@ extension PeerCodec {
         case .timeoutNow: .timeoutNow
         case .administer: .administer
         case .chunks: .chunks
+        case .leaseTime: .leaseTime
         case .refused: .refused
         }
     }
@@ -108,6 +111,7 @@ extension PeerCodec {
         case .propose(let response): append(response, to: &writer)
         case .installSnapshot(let response): append(response, to: &writer)
         case .timeoutNow: break
+        case .leaseTime(let milliseconds): writer.append(milliseconds)
         case .chunks(let response): append(response, to: &writer)
         case .administer(let response): append(response, to: &writer)
         case .refused(let refusal): writer.append(refusal.rawValue)
@@ -136,6 +140,7 @@ extension PeerCodec {
         case .propose: return .propose(try readProposeResponse(from: &reader))
         case .installSnapshot: return .installSnapshot(try readInstallSnapshotResponse(from: &reader))
         case .timeoutNow: return .timeoutNow
+        case .leaseTime: return .leaseTime(try reader.uint64("milliseconds"))
         case .chunks: return .chunks(try readChunkResponse(from: &reader))
         case .administer: return .administer(try readAdminResponse(from: &reader))
         case .refused:

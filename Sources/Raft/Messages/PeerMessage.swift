@@ -16,6 +16,8 @@ public struct PeerRequest: Sendable, Equatable {
         case readIndex
         /// As ``readIndex``, and these leases, by token, last their time anew.
         case renewLeases([UInt64])
+        /// Asks the leader for the time that the lease with this token has left.
+        case leaseTime(UInt64)
         case propose(Propose)
         case installSnapshot(InstallSnapshot)
         /// TimeoutNow: the recipient is to start an election at once (thesis 3.10).
@@ -41,6 +43,8 @@ public struct PeerResponse: Sendable, Equatable {
         case appendEntries(AppendEntriesResponse)
         case heartbeat(HeartbeatResponse)
         case readIndex(ReadIndexResponse)
+        /// In milliseconds; `UInt64.max` if its countdown has not begun.
+        case leaseTime(UInt64)
         case propose(ProposeResponse)
         case installSnapshot(InstallSnapshotResponse)
         /// TimeoutNow has arrived. The response says nothing about the election.

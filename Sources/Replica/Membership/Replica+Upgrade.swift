@@ -30,10 +30,11 @@ extension Replica {
         }
     }
 
-    /// A node alone, which has nobody to ask, waits for the first lease or contents: nothing before depends on it.
+    /// A node alone, which has nobody to ask, waits for the first lease, contents or command of etcd's API: nothing before depends on it.
     private var isUpgradeDue: Bool {
         stateMachine.logContents < .newest && storage.logContents == .newest && raft.isLeader && !isStopping
-            && (raft.configuration.members.count > 1 || stateMachine.hasLeases || contents.ledger.count > 0)
+            && (raft.configuration.members.count > 1 || stateMachine.hasLeases || contents.ledger.count > 0
+                || stateMachine.countsEtcdRevisions)
             && !writes.isWaiting(upgrade.write)
     }
 

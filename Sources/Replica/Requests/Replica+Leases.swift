@@ -18,9 +18,10 @@ struct LeaseCountdowns {
 
         /// Begins anew. It is a little longer than the lease, for clocks that run fast and for renewals that wait in a socket.
         mutating func restart(from now: Instant) {
-            end = now.advanced(
-                byMilliseconds: milliseconds + milliseconds / 256 + LeaseCountdowns.latenessMilliseconds)
+            end = now.advanced(byMilliseconds: milliseconds + grace)
         }
+
+        var grace: UInt64 { milliseconds / 256 + LeaseCountdowns.latenessMilliseconds }
     }
 
     /// A leader whose turn comes later than this may not have heard the renewals of that time.
@@ -60,6 +61,11 @@ struct LeaseCountdowns {
     }
 
     mutating func renew(_ token: UInt64, now: Instant) { running[token]?.restart(from: now) }
+
+    /// The time that its owner may still count on; `UInt64.max` if its countdown has not begun.
+    func milliseconds(leftOf token: UInt64, now: Instant) -> UInt64 {
+        running[token].map { $0.end.milliseconds(since: now.advanced(byMilliseconds: $0.grace)) } ?? .max
+    }
 
     /// Forgets a lease that has ended and is not in the queue any more.
     mutating func forget(_ claim: LeaseClaim) {
@@ -132,7 +138,7 @@ extension Replica {
                 leases.lookAgain(at: claim, countdown, now: now)
             } else {
                 ended.append(claim)
-                work += 1 + lease.keyCount
+                work += 1 + stateMachine.keyCount(of: claim.name, lease)
             }
         }
         guard !ended.isEmpty else { return }

@@ -76,6 +76,7 @@ extension Replica {
     func startRead(_ id: ClientRequest.ID, _ query: Query, _ consistency: Consistency, now: Instant) {
         if let corruptionReason { return answer(.unavailable(reason: corruptionReason), to: id) }
         guard consistency == .linearizable else { return answer(query, to: id) }
+        if case .leaseTime(let token) = query { return askLeaseTime(of: token, for: id, now: now) }
         guard reads.waiting.count < settings.maxPendingRequests else {
             return answer(.overloaded(reason: "\(reads.waiting.count) reads wait on this node; retry later"), to: id)
         }
@@ -271,6 +272,7 @@ extension Replica {
         if let corruptionReason { return .unavailable(reason: corruptionReason) }
         // The usual question, which need not copy the state.
         if case .get(let key) = query { return .value(stateMachine.get(key)) }
+        if case .etcd(let operation) = query { return stateMachine.keyspace.answer(operation) }
         return stateMachine.answer(query, ending: ending)
     }
 }

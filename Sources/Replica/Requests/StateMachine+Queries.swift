@@ -1,3 +1,4 @@
+import Etcd
 public import StateMachine
 
 extension StateMachine {
@@ -20,6 +21,8 @@ extension StateMachine {
             .outcome(
                 milliseconds(of: claim, ending).map { .lease(.granted(token: claim.token, milliseconds: $0)) }
                     ?? .leaseLost)
+        case .leaseTime: .leaseTime(.max)
+        case .etcd(let operation): keyspace.answer(operation)
         case .revision: .revision(lastApplied)
         case .snapshot: .snapshot(self)
         case .tokens: .tokens(allTokens, isClosed: isClosed)
@@ -32,5 +35,14 @@ extension StateMachine {
             return nil
         }
         return lease.milliseconds
+    }
+}
+
+extension Keyspace {
+    /// The most keys and changes that a read looks at on the replica's thread.
+    private static let maximumWork = 1000
+
+    func answer(_ operation: RequestOp) -> Answer {
+        work(of: operation) > Keyspace.maximumWork ? .keyspace(self) : .outcome(.etcd(read(operation)))
     }
 }

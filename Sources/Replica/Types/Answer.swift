@@ -19,6 +19,10 @@ public enum Answer: Sendable {
     case done
     /// The time that each lease lasts from now on, in milliseconds; `nil` for one that is lost.
     case renewed([UInt64?])
+    /// In milliseconds; `UInt64.max` if the countdown has not begun.
+    case leaseTime(UInt64)
+    /// To a read of etcd's API that takes long: whoever has asked is to carry it out on these keys, on another thread.
+    indirect case keyspace(Keyspace)
     case revision(UInt64)
     indirect case snapshot(StateMachine)
     /// - Parameter isClosed: true if whoever has none is refused.

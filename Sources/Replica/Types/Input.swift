@@ -75,6 +75,8 @@ public enum SendContext: Sendable, Equatable {
     case dial(UInt64)
     /// The question about chunks with this number.
     case chunks(UInt64)
+    /// The question for the time of a lease, for this request.
+    case leaseTime(ClientRequest.ID)
 }
 
 /// The reason why a request to another node has no answer.

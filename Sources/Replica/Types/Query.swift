@@ -1,3 +1,4 @@
+public import Etcd
 public import StateMachine
 
 /// A request that writes nothing.
@@ -15,6 +16,10 @@ public enum Query: Sendable {
     case renew([LeaseClaim])
     /// Renews the lease that a write was granted before, and answers that write.
     case regrant(LeaseClaim)
+    /// The time that the lease with this token has left, as the leader tells it.
+    case leaseTime(UInt64)
+    /// An operation of etcd's API that cannot write.
+    indirect case etcd(RequestOp)
     /// The index of the last entry applied.
     case revision
     /// The whole state.
@@ -33,7 +38,7 @@ public enum Query: Sendable {
             case .latest, .summary: false
             }
         case .heap, .excerpt, .lease: false
-        case .get, .renew, .regrant, .revision, .snapshot: false
+        case .get, .etcd, .leaseTime, .renew, .regrant, .revision, .snapshot: false
         }
     }
 }

@@ -90,7 +90,7 @@ public struct Counters: Sendable {
         case .outcome(.session(.forked)): add(.logForked)
         case .outcome(.heap): add(.tagsChanged)
         case .outcome, .value, .page, .level, .session, .heap, .lease, .renewed, .revision, .snapshot, .tokens,
-            .quotaExceeded, .excerpt, .bytes, .chunkMissing, .done,
+            .quotaExceeded, .excerpt, .leaseTime, .keyspace, .bytes, .chunkMissing, .done,
             .forbidden:
             break
         }

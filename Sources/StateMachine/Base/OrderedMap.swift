@@ -113,6 +113,26 @@ public struct OrderedMap<Value: Sendable>: Sendable {
         }
     }
 
+    /// The number of keys that sort before `end` and not before `start`.
+    /// - Complexity: O(log n), and O(1) for each leaf between them.
+    func count(from start: [UInt8], to end: [UInt8]?) -> Int {
+        guard end.map({ KeyOrder.precedes(start, $0) }) ?? true else { return 0 }
+        let (first, last) = (lowerBound(of: start), end.map(lowerBound))
+        var count = (last?.position ?? 0) - first.position
+        for branch in first.branch...(last?.branch ?? branches.count - 1) {
+            let leaves = branches[branch].leaves
+            let upper = if let last, last.branch == branch { last.leaf } else { leaves.count }
+            for leaf in leaves[(branch == first.branch ? first.leaf : 0)..<upper] { count += leaf.count }
+        }
+        return count
+    }
+
+    private func lowerBound(of key: [UInt8]) -> Path {
+        let branch = separators.upperBound(of: key)
+        let leaf = branches[branch].separators.upperBound(of: key)
+        return Path(branch: branch, leaf: leaf, position: branches[branch].leaves[leaf].keys.lowerBound(of: key))
+    }
+
     /// Tells whether there is an entry whose key does not sort before `start`.
     /// - Complexity: O(log n).
     func hasEntry(from start: [UInt8]) -> Bool {

@@ -1,4 +1,5 @@
 import Bytes
+import Etcd
 public import Raft
 
 // The changes that entries can make. The bytes of each are defined beside its kind of state; the numbers are given here,
@@ -16,6 +17,7 @@ public enum Operation: Sendable, Equatable {
     case mcpSession(MCPSessionCommand)
     case token(TokenCommand)
     case lease(LeaseCommand)
+    indirect case etcd(EtcdCommand)
     /// Carried out only if the claimed lease is still held. It may end with that: if nothing comes of the operation, it does not.
     indirect case underLease(LeaseClaim, ends: Bool = false, Operation)
     /// A put or a transaction, whose keys expire.
@@ -42,6 +44,7 @@ public enum Operation: Sendable, Equatable {
         case .contents(let command): command.byteCount
         case .mcpSession(let command): command.byteCount
         case .token(let command): command.byteCount
+        case .etcd(let command): command.byteCount
         case .lease(let command): command.byteCount
         case .underLease(let claim, _, let operation): claim.name.count + operation.byteCount
         case .expiring(let expiry, let operation): expiry.byteCount + operation.byteCount
@@ -61,6 +64,7 @@ public enum Operation: Sendable, Equatable {
         case .session(let command): command.mayGrowState
         case .heap(let command): command.mayGrowState
         case .contents(let command): command.mayGrowState
+        case .etcd(let command): command.mayGrowState
         case .lease(let command): if case .grant = command { true } else { false }
         case .underLease(_, _, let operation), .expiring(_, let operation): operation.mayGrowState
         // MCP sessions and tokens have limits of their own.
@@ -87,7 +91,7 @@ extension Operation {
     public var mayBeUnderLease: Bool {
         switch self {
         case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll: true
-        case .underLease, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade: false
+        case .underLease, .etcd, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade: false
         }
     }
 
@@ -98,7 +102,7 @@ extension Operation {
         case .lease, .expiring, .deleteAll: .withLeases
         case .underLease(_, _, let operation): max(.withLeases, operation.firstRelease ?? .withLeases)
         case .session(let command): command.firstRelease
-        case .upgrade, .contents: .withUpgrades
+        case .upgrade, .contents, .etcd: .withUpgrades
         case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: nil
         }
     }
@@ -118,6 +122,7 @@ extension Operation {
 //     13 expiring       expiry as in KeyExpiry.swift, then a put or a transaction
 //     14 deleteAll      prefix (length, bytes)
 //     15 upgrade        the number of the contents (u8)
+//     17 etcd           length, protobuf as in EtcdCommand.swift
 //     others        see the file of the type that the case holds
 extension Operation: ByteEncodable {
     /// Commands of format 1 have no others.
@@ -145,6 +150,7 @@ extension Operation: ByteEncodable {
         case .expiring(let expiry, let operation): writer.append(kind: 13, expiry, operation)
         case .deleteAll(let prefix): writer.append(kind: 14, prefix)
         case .contents(let command): writer.append(kind: 16, command)
+        case .etcd(let command): writer.append(kind: 17, Encoding.protobuf.encode(command))
         case .upgrade(let contents):
             writer.append(kind: 15)
             writer.append(UInt8(contents.rawValue))
@@ -191,6 +197,7 @@ extension Operation: ByteEncodable {
         case 14: self = .deleteAll(prefix: try reader.readLengthPrefixedBytes(maxCount: Key.maximumCount))
         case 15: self = .upgrade(to: try FormatFile.LogContents(reading: &reader))
         case 16: self = .contents(try ContentsCommand(reading: &reader))
+        case 17: self = .etcd(try reader.readMessage())
         default: throw .unknown("the operation \(number) is unknown")
         }
     }

@@ -1,4 +1,5 @@
 public import Bytes
+import Etcd
 
 /// The result of an applied command: the same on every node.
 public enum Outcome: Sendable, Equatable {
@@ -19,6 +20,7 @@ public enum Outcome: Sendable, Equatable {
     case mcpSession(MCPSessionOutcome)
     case token(TokenOutcome)
     case lease(LeaseOutcome)
+    indirect case etcd(EtcdResult)
     /// Nothing changed: the claimed lease has ended.
     case leaseLost
     /// The member's attributes or the hash of its state were recorded, or ignored if it is no member.
@@ -61,6 +63,7 @@ public enum Outcome: Sendable, Equatable {
         case .transaction(_, _, let results): results.reduce(0) { $0 + $1.byteCount }
         case .session(let outcome): outcome.extraByteCount
         case .heap(let outcome): outcome.extraByteCount
+        case .etcd(let result): result.byteCount
         case .contents: ContentsOutcome.extraByteCount
         case .lease(.held(let lease)): lease.byteCount
         case .deletedAll(_, _, let next): next?.count ?? 0
@@ -75,6 +78,7 @@ public enum Outcome: Sendable, Equatable {
         switch self {
         case .put(let revision, let created): hasher.add(created ? 2 : 1, revision)
         case .delete(let revision, let deleted): hasher.add(deleted ? 4 : 3, revision)
+        case .etcd(let result): hasher.add(5, UInt64(bitPattern: result.revision))
         default:
             hasher.add(0)
             hasher.add(encode())
@@ -90,6 +94,7 @@ public enum Outcome: Sendable, Equatable {
 //     6 transaction           revision u64, succeeded u8 (0 or 1), count, results
 //     10 session, 11 heap, 12 mcpSession, 13 token, 14 lease, 17 contents   see the file of the command
 //     16 deletedAll           revision u64, count u64, u8 (0: nothing remains), next key (length, bytes) if it is 1
+//     18 etcd                 length, protobuf as in EtcdCommand.swift
 //     4 superseded, 7 noted, 8 keyReused, 9 retryTableFull, 15 leaseLost   nothing
 extension Outcome {
     /// The longest reason, in bytes of UTF-8.
@@ -121,6 +126,7 @@ extension Outcome {
         case .token(let outcome): writer.append(kind: 13, outcome)
         case .lease(let outcome): writer.append(kind: 14, outcome)
         case .contents(let outcome): writer.append(kind: 17, outcome)
+        case .etcd(let result): writer.append(kind: 18, Encoding.protobuf.encode(result))
         case .leaseLost: writer.append(kind: 15)
         case .deletedAll(let revision, let count, let next): writer.append(kind: 16, revision, count, next)
         }
@@ -164,6 +170,7 @@ extension Outcome {
             self = .deletedAll(
                 revision: revision, count: count, next: try reader.readFlag() ? try reader.readKey() : nil)
         case 17: self = .contents(try ContentsOutcome(reading: &reader))
+        case 18: self = .etcd(try reader.readMessage())
         default: throw .malformed("the outcome \(number) is unknown")
         }
     }

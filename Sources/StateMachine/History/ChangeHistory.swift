@@ -8,6 +8,8 @@ import Bytes
 struct ChangeHistory: Sendable {
     /// The changes of keys.
     var keys: EventHistory
+    /// The same by etcd's revisions, with what they replaced.
+    var revisions = KeyRevisions()
     /// The changes of session logs and heaps. An event's key is the kind of the resource and its name, its value the kind of the change and
     /// its detail.
     private(set) var resources: EventHistory
@@ -19,8 +21,8 @@ struct ChangeHistory: Sendable {
 
     /// The position of the next change that the entry of this revision makes.
     func position(at revision: UInt64) -> EventPosition {
-        let last = [keys.last, resources.last].compactMap { $0 }.max()
-        if let last, last.revision == revision { return last.next }
+        let last = max(keys.last ?? .endOf(revision: 0), resources.last ?? .endOf(revision: 0))
+        if last.revision == revision { return last.next }
         return EventPosition(revision: revision, number: 0)
     }
 

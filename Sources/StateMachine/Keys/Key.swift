@@ -24,6 +24,9 @@ public enum Key {
         }
     }
 
+    /// False for the keys that only etcd's clients can write.
+    public static func isText(_ bytes: [UInt8]) -> Bool { !bytes.contains(0) && UTF8Text.isValid(bytes) }
+
     /// Checks that `bytes` are a key: 1 to 1024 bytes of UTF-8 without NUL. Done before a command is proposed; what was
     /// committed is not checked again.
     public static func validate(_ bytes: [UInt8]) throws(Failure) {

@@ -1,16 +1,5 @@
 import Bytes
 
-/// A value and the index of the entry that wrote it.
-public struct Versioned: Sendable, Equatable {
-    public let value: [UInt8]
-    public let revision: UInt64
-
-    public init(value: [UInt8], revision: UInt64) {
-        self.value = value
-        self.revision = revision
-    }
-}
-
 /// A page of keys with their values.
 public struct Page: Sendable, Equatable {
     public struct Entry: Sendable, Equatable {
@@ -29,20 +18,17 @@ public struct Page: Sendable, Equatable {
 
 /// The keys and their values. Every change is told to the history.
 struct KeyValueStore: Sendable {
-    /// A value with its ``StateHash/entry(_:_:revision:)``, which is kept so that the value need not be read again when it goes.
-    struct Entry: Sendable {
-        let versioned: Versioned
-        let hash: StateHash
-    }
-
     /// The bytes that an entry takes beside its key and value: two array headers and its place in a leaf.
     private static let entryOverhead = 112
 
-    private(set) var map = OrderedMap<Entry>()
+    private(set) var map = OrderedMap<KeyEntry>()
     /// About how many bytes the entries take.
     private(set) var bytes = 0
     /// The sum over the entries.
     private(set) var hash = StateHash.zero
+
+    /// The keys that end with leases of etcd, each behind the name of its lease. Follows from `map`.
+    private var leased = OrderedMap<Bool>()
 
     /// The number of keys.
     var count: Int { map.count }
@@ -52,13 +38,16 @@ struct KeyValueStore: Sendable {
     func get(_ key: [UInt8]) -> Versioned? { map.get(key)?.versioned }
 
     /// Sets the value of `key` and returns the one it had.
+    /// - Parameter lease: of etcd, with which it ends from now on.
     mutating func put(
-        _ key: [UInt8], _ value: [UInt8], at position: EventPosition, history: inout ChangeHistory
+        _ key: [UInt8], _ value: [UInt8], lease: Int64 = 0, at position: EventPosition, history: inout ChangeHistory
     ) -> Versioned? {
         let versioned = Versioned(value: value, revision: position.revision)
         let hash = StateHash.entry(key, value, revision: position.revision)
-        let previous = map.put(key, Entry(versioned: versioned, hash: hash))
-        self.hash += hash
+        var entry = KeyEntry(versioned, hash: hash)
+        if history.revisions.isCounting { count(&entry, of: key, lease: lease, in: &history.revisions) }
+        let previous = map.put(key, entry)
+        self.hash += entry.hash
         if let previous {
             self.hash -= previous.hash
             bytes += value.count - previous.versioned.value.count
@@ -76,6 +65,11 @@ struct KeyValueStore: Sendable {
         guard let previous = map.remove(key) else { return nil }
         bytes -= KeyValueStore.byteCount(key, previous.versioned.value)
         hash -= previous.hash
+        if history.revisions.isCounting {
+            let revision = history.revisions.revision(forEntryAt: position.revision)
+            history.revisions.append(KeyChange(revision: revision, key: key, before: previous, after: nil))
+            replace(previous.life, by: nil, of: key)
+        }
         history.keys.append(position, key: key, value: nil, hash: .delete(key, at: position), isExpiry: isExpiry)
         return previous.versioned
     }
@@ -120,6 +114,64 @@ struct KeyValueStore: Sendable {
     }
 }
 
+// MARK: For etcd's clients
+
+extension KeyValueStore {
+    /// Gives a new entry its life, and keeps what it replaces.
+    private mutating func count(
+        _ entry: inout KeyEntry, of key: [UInt8], lease: Int64, in revisions: inout KeyRevisions
+    ) {
+        let (previous, revision) = (map.get(key), revisions.revision(forEntryAt: entry.versioned.revision))
+        let (created, version) = (previous?.created ?? revision, (previous?.version ?? 0) + 1)
+        entry.begin(KeyLife(created: created, modified: revision, version: version, lease: lease))
+        revisions.append(KeyChange(revision: revision, key: key, before: previous, after: entry))
+        replace(previous?.life, by: entry.life, of: key)
+    }
+
+    private mutating func replace(_ old: KeyLife?, by new: KeyLife?, of key: [UInt8]) {
+        if let old, old.lease != 0 { leased.remove(EtcdLease.name(old.lease) + key) }
+        if let new, new.lease != 0 { leased.put(EtcdLease.name(new.lease) + key, true) }
+        let size = { (life: KeyLife) in KeyLife.overhead + (life.lease == 0 ? 0 : KeyLife.overhead + key.count) }
+        bytes += (new.map(size) ?? 0) - (old.map(size) ?? 0)
+    }
+
+    func keys(ofLease id: Int64) -> [[UInt8]] {
+        let name = EtcdLease.name(id)
+        var keys: [[UInt8]] = []
+        leased.forEach(from: name) { key, _ in
+            guard key.starts(with: name) else { return false }
+            keys.append(Array(key[name.count...]))
+            return true
+        }
+        return keys
+    }
+
+    func count(ofLease id: Int64) -> Int {
+        leased.count(from: EtcdLease.name(id), to: KeyOrder.end(of: EtcdLease.name(id)))
+    }
+
+    /// Lives are a part of their own in a snapshot. An item: key (length, bytes), life. They ascend by key.
+    func encodeLives(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
+        cursor.write(map, to: &writer) { key, entry, writer in
+            guard let life = entry.life else { return }
+            writer.appendLengthPrefixed(key)
+            life.encode(into: &writer)
+        }
+    }
+
+    mutating func restoreLife(from reader: inout ByteReader) throws(ByteReader.Failure) {
+        let (key, life) = (try reader.readKey(), try KeyLife(reading: &reader))
+        guard var entry = map.get(key), entry.life == nil else {
+            throw .malformed("a life is of no key, or stands twice")
+        }
+        hash -= entry.hash
+        entry.begin(life)
+        hash += entry.hash
+        map.put(key, entry)
+        replace(nil, by: life, of: key)
+    }
+}
+
 // MARK: In a snapshot
 
 // An item: key (length, bytes), revision, value (length, bytes). They ascend by key.
@@ -135,7 +187,7 @@ extension KeyValueStore {
 
     /// Keys and values as they come from a snapshot: in order, which makes a better map in less time.
     struct Loader: Sendable {
-        private var map = OrderedMap<Entry>.Loader()
+        private var map = OrderedMap<KeyEntry>.Loader()
         private var store = KeyValueStore()
 
         /// - Parameter end: the last index applied.
@@ -147,7 +199,7 @@ extension KeyValueStore {
             }
             let value = try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
             let hash = StateHash.entry(key, value, revision: revision)
-            guard map.append(key, Entry(versioned: Versioned(value: value, revision: revision), hash: hash)) else {
+            guard map.append(key, KeyEntry(Versioned(value: value, revision: revision), hash: hash)) else {
                 throw .malformed("the keys do not ascend")
             }
             store.hash += hash

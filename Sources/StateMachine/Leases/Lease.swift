@@ -85,7 +85,7 @@ extension LeaseClaim: ByteEncodable {
     }
 
     init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
-        self.init(name: try reader.readName(), token: try reader.readUInt64())
+        self.init(name: try reader.readLeaseName(), token: try reader.readUInt64())
     }
 }
 
@@ -97,10 +97,11 @@ extension Lease: ByteEncodable {
         writer.append(token)
     }
 
-    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
+    init(reading reader: inout ByteReader, isOfEtcd: Bool = false) throws(ByteReader.Failure) {
         owner = try reader.readName()
         value = try reader.readLeaseValue()
-        milliseconds = try reader.readLeaseTime()
+        milliseconds = try reader.readLeaseTime(
+            within: isOfEtcd ? 1000...UInt64(EtcdLease.seconds.upperBound) * 1000 : Lease.times)
         token = try reader.readUInt64()
     }
 }
@@ -112,9 +113,9 @@ extension ByteReader {
         return value
     }
 
-    mutating func readLeaseTime() throws(Failure) -> UInt64 {
+    mutating func readLeaseTime(within times: ClosedRange<UInt64> = Lease.times) throws(Failure) -> UInt64 {
         let milliseconds = try readUInt64()
-        guard Lease.times.contains(milliseconds) else { throw .malformed("a lease of \(milliseconds) ms") }
+        guard times.contains(milliseconds) else { throw .malformed("a lease of \(milliseconds) ms") }
         return milliseconds
     }
 }

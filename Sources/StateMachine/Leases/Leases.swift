@@ -148,7 +148,9 @@ extension Leases {
                         start = KeyOrder.end(of: Lease.keyPrefix)
                         return false
                     }
-                    guard name.starts(with: prefix), page.admits(name.count + lease.byteCount) else { return false }
+                    guard name.starts(with: prefix), EtcdLease.id(name) == nil,
+                        page.admits(name.count + lease.byteCount)
+                    else { return false }
                     found.append(LeaseAnswer.Named(name: name, lease: lease))
                     return true
                 }
@@ -176,8 +178,8 @@ extension Leases {
 
     /// - Parameter end: the index of the last entry applied.
     mutating func restore(from reader: inout ByteReader, end: LogIndex) throws(ByteReader.Failure) {
-        let name = try reader.readName()
-        var lease = try Lease(reading: &reader)
+        let name = try reader.readLeaseName()
+        var lease = try Lease(reading: &reader, isOfEtcd: EtcdLease.id(name) != nil)
         for _ in 0..<(try reader.readCount(minimumSize: 3)) {
             let key = LeasedKey(key: try reader.readKey(), revision: try reader.readVarint())
             guard lease.keys.last.map({ KeyOrder.precedes($0.key, key.key) }) ?? true,

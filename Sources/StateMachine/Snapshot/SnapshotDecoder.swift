@@ -16,6 +16,9 @@ public struct SnapshotDecoder: Sendable {
     /// Of all before `pending`.
     private var crc = CRC32C()
 
+    /// True if the bytes may end as a snapshot of etcd's API does: zeros up to a multiple of 512, and 32 more.
+    public var takesEtcdTrailer = false
+
     public init() { self.init(StateMachine()) }
 
     /// - Parameter state: an empty one, whose limits hold.
@@ -47,7 +50,11 @@ public struct SnapshotDecoder: Sendable {
     /// - Throws: when the end is missing.
     public mutating func finish() throws(SnapshotFailure) -> (StateMachine, size: UInt64, checksum: UInt32) {
         let size = offset + UInt64(pending.count)
-        guard let state, pending.isEmpty else {
+        let isTrailer = size % 512 == 32 && pending.count >= 32 && pending.dropLast(32).allSatisfy { $0 == 0 }
+        if state != nil, !pending.isEmpty, !isTrailer {
+            throw SnapshotFailure(offset: offset, reason: "bytes follow the end of the snapshot")
+        }
+        guard let state else {
             throw SnapshotFailure(offset: size, reason: "the snapshot ends here, in the middle")
         }
         // Who goes on with the state must be the only one who refers to it.
@@ -61,6 +68,7 @@ public struct SnapshotDecoder: Sendable {
         guard hasPrologue else {
             return available >= SnapshotFormat.prologueSize ? SnapshotFormat.prologueSize : nil
         }
+        if state != nil, takesEtcdTrailer, available < 512 + 32 { return nil }
         guard state == nil || available == 0 else {
             throw SnapshotFailure(offset: offset + UInt64(start), reason: "bytes follow the end of the snapshot")
         }

@@ -10,6 +10,7 @@ struct StateLoader: Sendable {
     private var part: StateMachine.Part?
 
     private var keys = KeyValueStore.Loader()
+    private var revisions = KeyRevisions.Loader()
     private var retries = RetryTable.Loader()
     private var sessionLogs = SessionLogs.Loader()
     private var heapTags = HeapTags.Loader()
@@ -51,6 +52,9 @@ struct StateLoader: Sendable {
         case .tokens: try state.tokens.restore(from: &reader, end: end)
         case .leases: try state.leases.restore(from: &reader, end: end)
         case .heapContents: try state.contents.restore(from: &reader, end: end)
+        case .keyLives: try state.keys.restoreLife(from: &reader)
+        case .keyRevisions: try revisions.restore(from: &reader)
+        case .alarms: try state.alarms.restore(from: &reader)
         case .logContents: state.logContents = try FormatFile.LogContents(reading: &reader)
         }
     }
@@ -64,6 +68,7 @@ struct StateLoader: Sendable {
     /// - Parameter hash: the one that the writer of the snapshot has kept while it applied entries.
     mutating func finish(hash: StateHash) throws(ByteReader.Failure) -> StateMachine {
         finishKeys()
+        state.history.revisions = revisions.finish(state.keys.map)
         state.retries = retries.finish()
         state.sessionLogs = try sessionLogs.finish()
         state.heapTags = heapTags.finish()

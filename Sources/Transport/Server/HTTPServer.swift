@@ -212,6 +212,8 @@ public struct HTTPServerOptions {
     public var maxConnectionsPerAddress = Int.max
     /// True if an idle connection without a certificate and a `ResponseHandle.connectionTag` closes when a new one has no room.
     public var prefersKnownClients = false
+    /// Nil for a server of HTTP/1 alone.
+    public var http2: HTTP2Service?
     /// The treatment of clients without TLS, if the server has it.
     public var plainText = PlainTextPolicy.accept
     /// True if the TLS handshakes and large responses of this server come before those of others.

@@ -53,8 +53,10 @@ public struct HTTPClientIdentity {
     let connection: TCPConnection
 
     public var address: SocketAddress? { connection.remoteAddress }
-    /// The names in its certificate, which was verified; empty without one.
+    /// The names in its certificate, which was verified as that of a node; empty without one.
     public var certificateNames: [String] { connection.peerNames }
+    /// The common name in its certificate, at a port for clients; nil without one.
+    public var commonName: String? { connection.peerCommonName }
 }
 
 /// The body of a response that is written in parts.

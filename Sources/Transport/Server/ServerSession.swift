@@ -1,7 +1,8 @@
 import HTTP
+import HTTP2
 import Reactor
 
-/// One connection of a server: moves bytes between its `TCPConnection` and its `ServerConnection`.
+/// One connection of a server: moves bytes between its `TCPConnection` and its `ServerConnection`, or hands them to an `HTTP2Session`.
 final class ServerSession: TCPConnectionDelegate {
     enum Stage {
         case open
@@ -11,7 +12,7 @@ final class ServerSession: TCPConnectionDelegate {
     }
 
     /// The body of a response from which on it takes long to make.
-    private static let largeBytes = 64 << 10
+    static let largeBytes = 64 << 10
 
     /// Its index in the server's list.
     var index = 0
@@ -25,6 +26,9 @@ final class ServerSession: TCPConnectionDelegate {
     private let handler: HTTPServer.Handler
     var connection: ServerConnection
     var stage = Stage.open
+    /// The first bytes, as long as they may be HTTP/2's preface.
+    private var opening: (bytes: [UInt8], service: HTTP2Service)?
+    private var http2: HTTP2Session?
     var closeHooks: [ServerConnection.RequestID: () -> Void] = [:]
     /// Waits for the next part of a body.
     private var partReader: (([UInt8], Bool) -> Void)?
@@ -63,6 +67,7 @@ final class ServerSession: TCPConnectionDelegate {
             limits: options.limits, timeouts: options.timeouts, policy: policy, refusal: options.refusal,
             date: server.date, now: now
         )
+        opening = options.http2.map { ([], $0) }
         stalledSince = now
         tcp.delegate = self
     }
@@ -115,8 +120,8 @@ final class ServerSession: TCPConnectionDelegate {
             message: "the request was carried out, but has no answer: \(reason)")
     }
 
-    private func countWaitingBytes() {
-        let bytes = stage == .closed ? 0 : tcp.pendingBytes + connection.waitingBytes
+    func countWaitingBytes() {
+        let bytes = stage == .closed ? 0 : tcp.pendingBytes + (http2?.pendingBytes ?? connection.waitingBytes)
         guard bytes != waitingBytes else { return }
         server.waitingBytes += bytes - waitingBytes
         waitingBytes = bytes
@@ -137,6 +142,7 @@ final class ServerSession: TCPConnectionDelegate {
     func windDown() {
         guard stage == .open, !isDraining else { return }
         isDraining = true
+        http2?.goAway()
         connection.windDown()
         tellStreams(.serverStops)
     }
@@ -145,6 +151,7 @@ final class ServerSession: TCPConnectionDelegate {
     func drain() {
         guard stage == .open else { return }
         windDown()
+        guard http2 == nil else { return }
         connection.drain()
         settle()
     }
@@ -160,7 +167,9 @@ final class ServerSession: TCPConnectionDelegate {
             return tcp.close()
         }
         let pendingBytes = tcp.pendingBytes
-        if pendingBytes == 0 || writtenBytes - pendingBytes > takenBytes { stalledSince = now }
+        // A client of HTTP/2 may keep its windows shut on a few messages, but not on many.
+        let isWaiting = pendingBytes > 0 || http2?.pendingBytes ?? 0 > server.options.waitingBytes / 16
+        if !isWaiting || writtenBytes - pendingBytes > takenBytes { stalledSince = now }
         takenBytes = writtenBytes - pendingBytes
         countWaitingBytes()
         if now - stalledSince >= server.options.writeStallMilliseconds * 1_000_000 {
@@ -172,6 +181,7 @@ final class ServerSession: TCPConnectionDelegate {
                     - min(server.options.lingerMilliseconds, server.options.writeStallMilliseconds)) * 1_000_000
         }
         switch stage {
+        case .open where http2 != nil: http2?.sweep(now: now)
         case .open where isReading:
             if case .rejected(let error) = connection.expire(now: now) { server.counters.count(error.status) }
             settle()
@@ -186,14 +196,29 @@ final class ServerSession: TCPConnectionDelegate {
 extension ServerSession {
     func received(_ bytes: UnsafeRawBufferPointer, on _: TCPConnection) {
         guard stage == .open else { return }
+        if let http2 { return http2.receive(bytes) }
+        if opening != nil { return receiveOpening(bytes) }
         let input = bytes.assumingMemoryBound(to: UInt8.self)
         handle(connection.receive(input.span, now: server.loop.nowNanoseconds))
+    }
+
+    /// One look at the first bytes tells the version.
+    private func receiveOpening(_ more: UnsafeRawBufferPointer) {
+        guard let (first, service) = opening.take() else { return }
+        let bytes = first + more
+        if bytes.starts(with: HTTP2Connection.opening) {
+            http2 = HTTP2Session(service, of: self)
+            if isDraining { http2?.goAway() }
+        } else if HTTP2Connection.opening.starts(with: bytes) {
+            return opening = (bytes, service)
+        }
+        bytes.withUnsafeBytes { received($0, on: tcp) }
     }
 
     func receivedEnd(on _: TCPConnection) {
         hasPeerEnded = true
         isReading = false
-        if stage == .lingering { return tcp.closeAfterWrites() }
+        if stage == .lingering || http2 != nil { return tcp.closeAfterWrites() }
         tellServerThatClientIsGone()
         connection.receiveEnd()
         settle()
@@ -239,6 +264,7 @@ extension ServerSession {
     func settle() {
         defer { countWaitingBytes() }
         guard stage == .open else { return }
+        if let http2 { return http2.plan() }
         let hasWritten = writeOutput()
         if connection.isFinished, connection.outputBytes == 0 { return hasWritten ? linger() : closeSilently() }
         let (canResume, wantsRead) = connection.demands()
@@ -267,7 +293,7 @@ extension ServerSession {
         return hasWritten
     }
 
-    private func write(_ output: [UInt8]) {
+    func write(_ output: [UInt8]) {
         writtenBytes += output.count
         tcp.write(output)
     }
@@ -288,7 +314,7 @@ extension ServerSession {
         tcp.closeAfterWrites()
     }
 
-    private func linger() {
+    func linger() {
         beginLingering()
         if hasPeerEnded { return tcp.closeAfterWrites() }
         tcp.shutdownAfterWrites()
@@ -311,5 +337,6 @@ extension ServerSession {
         // In the order of the requests, since a dictionary's order is random.
         for (_, hook) in hooks.sorted(by: { $0.key < $1.key }) { hook() }
         closeStreams()
+        http2.take()?.closed()
     }
 }

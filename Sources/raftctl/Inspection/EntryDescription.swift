@@ -1,4 +1,5 @@
 import Bytes
+import Etcd
 import Raft
 import StateMachine
 
@@ -57,6 +58,7 @@ struct EntryDescription {
             return "session \(ShownText.shown(command.session)): \(words(command.action))"
         case .heap(let command):
             return "heap \(ShownText.shown(command.heap)): \(words(command.action))"
+        case .etcd(let command): return "etcd \(ShownText.shown(Encoding.json.encode(command), limit: 256))"
         case .contents(let command): return words(command)
         case .mcpSession(let command): return words(command)
         case .token(let command): return words(command)

@@ -8,14 +8,16 @@ enum SnapshotReader {
     static func state(inFile path: String) throws(ToolFailure) -> StateMachine {
         if path == "-" { return try stateFromInput() }
         let name = path.lastIndex(of: "/").map { String(path[path.index(after: $0)...]) } ?? path
-        return try state(in: name, of: FileDirectoryImage(directory: PrivateFolder.parent(of: path)))
+        return try state(in: name, of: FileDirectoryImage(directory: PrivateFolder.parent(of: path)), isBackup: true)
     }
 
     /// The state in the file at `path` of `image`.
     /// - Complexity: O(bytes); memory for the state and 1 MiB.
-    static func state(in path: String, of image: FileDirectoryImage) throws(ToolFailure) -> StateMachine {
+    static func state(in path: String, of image: FileDirectoryImage, isBackup: Bool = false) throws(ToolFailure)
+        -> StateMachine
+    {
         do throws(RecoveryFailure) {
-            return try LoadedSnapshot.read(path, from: image).stateMachine
+            return try LoadedSnapshot.read(path, from: image, takesEtcdTrailer: isBackup).stateMachine
         } catch .corruption(let error) {
             throw ToolFailure("\(path): \(SnapshotFailure(offset: error.offset, reason: error.reason))")
         } catch {
@@ -25,6 +27,7 @@ enum SnapshotReader {
 
     private static func stateFromInput() throws(ToolFailure) -> StateMachine {
         var decoder = SnapshotDecoder()
+        decoder.takesEtcdTrailer = true
         try StandardIO.forEachPieceOfInput { bytes throws(ToolFailure) in
             try add(bytes, to: &decoder, "standard input")
         }

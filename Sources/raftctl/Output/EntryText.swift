@@ -6,7 +6,9 @@ enum EntryText {
     /// Key, revision and value as printable text.
     static func cells(_ entry: JSONObject) -> [String] {
         [
-            ShownText.shown(Array((entry["key"]?.string ?? "").utf8), limit: 256),
+            ShownText.shown(
+                entry["key_base64"]?.string.flatMap(Base64.decode) ?? Array((entry["key"]?.string ?? "").utf8),
+                limit: 256),
             entry["revision"]?.uint64.map(String.init) ?? "-",
             entry.valueBytes.map { ShownText.shown($0) } ?? "-",
         ]

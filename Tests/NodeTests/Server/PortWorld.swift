@@ -134,6 +134,7 @@ final class StubReplica: ReplicaAccess {
     var isClosed: Bool { stateMachine.isClosed }
     var tokenStanding = TokenStanding.current
     private(set) var events: [AuditEvent] = []
+    var standing = ReplicaStanding()
     var corruptionReason: String?
     /// Given instead of what the state machine says.
     var answer: Answer?
@@ -187,7 +188,7 @@ final class StubReplica: ReplicaAccess {
     // MARK: Of the cluster port, which no test here opens
 
     func submit(_: PeerRequest, for _: ResponseHandle) { preconditionFailure("no node asks") }
-    func submit(_: AdminRequest, for _: ResponseHandle) { preconditionFailure("no operator asks") }
+    func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) { preconditionFailure("no operator asks") }
     func connectionClosed(by _: InstanceID) { preconditionFailure("no node connects") }
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("nobody asks") }
     func survey(_: NodeState, for _: ResponseHandle) { preconditionFailure("nobody asks") }

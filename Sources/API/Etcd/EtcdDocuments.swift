@@ -1,0 +1,82 @@
+public import Etcd
+public import Raft
+public import Replica
+import StateMachine
+
+// A node, its cluster and its refusals in etcd's terms. A member's id is its number, which is never used twice.
+
+extension ResponseHeader {
+    public init(_ standing: ReplicaStanding, revision: Int64?) {
+        // With its highest bit set it always has 16 digits, as etcd's mostly has.
+        self = .at(revision ?? standing.revision)
+        (clusterID, memberID, raftTerm) = (standing.clusterID.low | 1 << 63, UInt64(standing.member), standing.term)
+    }
+}
+
+extension NodeState {
+    /// - Parameter peerScheme: `nil` to leave the cluster addresses out.
+    public func etcdMembers(peerScheme: String?) -> [EtcdMember] {
+        let addresses = clientAddresses
+        return status.configuration.members.map { member in
+            .with {
+                ($0.id, $0.name, $0.isLearner) = (UInt64(member.number), member.nodeID ?? "", member.isLearner)
+                $0.peerURLs = peerScheme.map { ["\($0)://\(member.address)"] } ?? []
+                $0.clientURLs = addresses.filter { $0.nodeID == member.nodeID }.map {
+                    $0.address.hasPrefix("https://") ? $0.address : "http://\($0.address)"
+                }
+            }
+        }
+    }
+
+    public func member(withEtcdID id: UInt64) -> Member? { status.configuration.members.first { $0.number == id } }
+
+    public var etcdStatus: StatusResponse {
+        .with {
+            ($0.version, $0.isLearner) = (Gateway.etcdVersion, status.isLearner)
+            // Tools divide by it.
+            $0.dbSize = Int64(max(4096, status.contentBytes))
+            $0.dbSizeInUse = $0.dbSize
+            $0.leader = UInt64(status.leaderID.flatMap(status.configuration.member(named:))?.number ?? 0)
+            ($0.raftIndex, $0.raftTerm, $0.raftAppliedIndex) = (status.commitIndex, status.term, status.lastApplied)
+            $0.errors =
+                (status.leaderID == nil ? [EtcdError.noLeader.message] : [])
+                + figures.troubles.filter { $0.severity == .critical }.map(\.description)
+        }
+    }
+
+    /// The alarms that this node's troubles stand for. They end by themselves.
+    public var etcdAlarms: [AlarmMember] {
+        let isFull =
+            figures.troubles.contains(.diskFull(status.nodeID))
+            || Double(status.contentBytes) >= 0.99 * Double(status.contentLimit)
+        let kinds: [AlarmMember.Kind] =
+            (isFull ? [.noSpace] : []) + (comparison.corruptionReason == nil ? [] : [.corrupt])
+        let id = UInt64(status.configuration.member(named: status.nodeID)?.number ?? 0)
+        return kinds.map { kind in .with { ($0.memberID, $0.alarm) = (id, kind) } }
+    }
+}
+
+extension EtcdError {
+    /// The error for an answer that is not the expected one. What may have happened is `Unavailable`, never a definite code.
+    public init(_ answer: Answer, _ standing: ReplicaStanding) {
+        self =
+            switch answer {
+            case .outcomeUnknown, .outcome(.superseded): .timedOut
+            case .unavailable(let reason):
+                standing.hasLeader || !standing.mayRecover ? EtcdError(.unavailable, reason) : .noLeader
+            case .overloaded: .tooManyRequests
+            case .noSpace, .quotaExceeded: .noSpace
+            case .forbidden: .permissionDenied
+            default: EtcdError(.internal, APIError(answer).reason?.message ?? "")
+            }
+    }
+
+    public init(_ refusal: AdminRefusal) {
+        self =
+            switch refusal.code {
+            case .notFound: .memberNotFound
+            case .conflict, .invalid: EtcdError(.failedPrecondition, refusal.message)
+            case .unavailable, .notLeader, .timeout: EtcdError(.unavailable, refusal.message)
+            }
+    }
+}

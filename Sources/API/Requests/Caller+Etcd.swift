@@ -1,0 +1,41 @@
+public import Etcd
+import StateMachine
+
+// The permissions that requests of etcd's API need. A range must lie within one rule: it is never narrowed, as etcd's is not.
+extension Caller {
+    public func require(_ range: KeyRange, toWrite isWrite: Bool) throws(Forbidden) {
+        guard !rules.isAdministrator else { return }
+        let prefix = range.commonPrefix
+        let isAllowed = (isWrite ? rules.write : rules.write + rules.read).contains {
+            $0.resource == .keys && (range.isSingle ? $0.contains(prefix) : $0.contains(prefix: prefix))
+        }
+        guard !isAllowed else { return }
+        throw forbidden(
+            "\(isWrite ? "write" : "read") \(AccessRules.Scope(resource: .keys, name: prefix, isPrefix: !range.isSingle).text)"
+        )
+    }
+
+    /// Leases have no names to go by: they are for whoever may write some key. The keys that end with one are judged apart.
+    public func requireEtcdLeases() throws(Forbidden) {
+        guard rules.isAdministrator || rules.write.contains(where: { $0.resource == .keys }) else {
+            throw forbidden("have leases for keys")
+        }
+    }
+
+    func check(_ command: EtcdCommand) throws(Forbidden) {
+        if let operation = command.operation { try check(operation) }
+        if command.grant != nil || command.revoke != nil { try requireEtcdLeases() }
+        // It takes the past from everybody.
+        if command.compaction != nil { try require(KeyRange(prefix: []), toWrite: true) }
+        if command.alarm != nil { throw forbidden("administer the cluster") }
+    }
+
+    func check(_ operation: RequestOp) throws(Forbidden) {
+        if let range = operation.range { try require(range.keys, toWrite: false) }
+        if let put = operation.put { try require(KeyRange(put.key), toWrite: true) }
+        if let delete = operation.deleteRange { try require(delete.keys, toWrite: true) }
+        guard let txn = operation.txn else { return }
+        for compare in txn.compare { try require(compare.keys, toWrite: false) }
+        for nested in txn.success + txn.failure { try check(nested) }
+    }
+}

@@ -1,0 +1,78 @@
+public import Bytes
+
+/// A message of etcd's API. Its fields stand once, in ``visit(_:)``; protobuf and JSON follow from that.
+public protocol Message: FieldValue {
+    init()
+    mutating func visit(_ fields: inout some FieldVisitor)
+}
+
+extension Message {
+    /// A message with the fields that `fill` sets.
+    @inlinable
+    public static func with(_ fill: (inout Self) -> Void) -> Self {
+        var message = Self()
+        fill(&message)
+        return message
+    }
+}
+
+/// A format that reads or writes the fields of a message. Numbers and names are those of etcd's `.proto` files.
+public protocol FieldVisitor {
+    /// A field that is left out when it is zero, false or empty.
+    mutating func field(_ number: Int, _ name: StaticString, _ value: inout some Scalar)
+    mutating func field<Value: Message>(_ number: Int, _ name: StaticString, _ value: inout Value?)
+    mutating func field<Value: FieldValue>(_ number: Int, _ name: StaticString, _ values: inout [Value])
+}
+
+/// What a field holds, in both formats.
+public protocol FieldValue: Sendable, Equatable {
+    static var wireType: WireType { get }
+    init(from reader: inout ProtobufReader) throws(MalformedMessage)
+    func write(to writer: inout ProtobufWriter)
+    init(json: JSONValue) throws(MalformedMessage)
+    func write(to writer: inout JSONFieldWriter)
+}
+
+public protocol Scalar: FieldValue {
+    var isDefault: Bool { get }
+}
+
+/// The reason why bytes are not the message that they should be.
+public struct MalformedMessage: Error, Equatable, CustomStringConvertible {
+    public let description: String
+
+    init(_ description: String) { self.description = description }
+}
+
+/// The two forms in which messages travel: over gRPC and in the log, and through the JSON gateway.
+public enum Encoding: Sendable {
+    case protobuf, json
+
+    public func encode(_ message: some Message) -> [UInt8] {
+        switch self {
+        case .protobuf:
+            var writer = ProtobufWriter()
+            message.write(to: &writer)
+            return writer.output.bytes
+        case .json:
+            var writer = JSONFieldWriter()
+            message.write(to: &writer)
+            return writer.output
+        }
+    }
+
+    /// Unknown fields are skipped, as both formats demand. No bytes are the empty message.
+    public func decode<Decoded: Message>(_ bytes: ArraySlice<UInt8>) throws(MalformedMessage) -> Decoded {
+        guard self == .json, !bytes.isEmpty else {
+            var reader = ProtobufReader(bytes)
+            return try Decoded(from: &reader)
+        }
+        let document: JSONValue
+        do {
+            document = try JSONParser.parse(bytes)
+        } catch {
+            throw MalformedMessage("the body is not JSON: \(error)")
+        }
+        return try Decoded(json: document)
+    }
+}

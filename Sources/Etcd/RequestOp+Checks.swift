@@ -1,0 +1,86 @@
+// What can be said of an operation without a look at the keys.
+extension RequestOp {
+    /// The most comparisons, and operations of a branch, along any path through nested transactions.
+    public static let maximumOperations = 128
+
+    /// True if it or any operation within it is such.
+    public func contains(where isSuch: (RequestOp) -> Bool) -> Bool {
+        guard !isSuch(self) else { return true }
+        guard let txn else { return false }
+        return txn.success.contains { $0.contains(where: isSuch) }
+            || txn.failure.contains { $0.contains(where: isSuch) }
+    }
+
+    public var mayWrite: Bool { contains { $0.put != nil || $0.deleteRange != nil } }
+
+    /// True if it reads, and all its ranges may be stale.
+    public var isSerializable: Bool {
+        contains { $0.range != nil } && !contains { $0.range?.serializable == false } && !mayWrite
+    }
+
+    /// About the bytes of its keys and values.
+    public var byteCount: Int {
+        if let put { return put.key.count + put.value.count }
+        guard let txn else { return (range?.keys ?? deleteRange?.keys).map { $0.key.count + $0.rangeEnd.count } ?? 0 }
+        let compared = txn.compare.reduce(0) { $0 + $1.key.count + $1.value.count }
+        return (txn.success + txn.failure).reduce(compared) { $0 + $1.byteCount }
+    }
+
+    /// - Parameter longestKey: that may be written, in bytes.
+    /// - Throws: what etcd refuses before it logs a request.
+    public func validate(longestKey: Int) throws(EtcdError) {
+        try validate(longestKey, operations: RequestOp.maximumOperations)
+        // discarded: only that there is no clash matters here
+        if let txn { _ = try (Writes(txn.success), Writes(txn.failure)) }
+    }
+
+    private func validate(_ longestKey: Int, operations: Int) throws(EtcdError) {
+        switch (range, put, deleteRange, txn) {
+        case (let range?, nil, nil, nil): if range.key.isEmpty { throw .emptyKey }
+        case (nil, nil, let delete?, nil): if delete.key.isEmpty { throw .emptyKey }
+        case (nil, let put?, nil, nil):
+            if put.key.isEmpty { throw .emptyKey }
+            if put.key.count > longestKey { throw .requestTooLarge }
+            if put.ignoreValue, !put.value.isEmpty { throw .valueProvided }
+            if put.ignoreLease, put.lease != 0 { throw .leaseProvided }
+        case (nil, nil, nil, let txn?):
+            let count = max(txn.compare.count, txn.success.count, txn.failure.count)
+            if count > operations { throw .tooManyOperations }
+            if txn.compare.contains(where: \.key.isEmpty) { throw .emptyKey }
+            for operation in txn.success + txn.failure {
+                try operation.validate(longestKey, operations: operations - count)
+            }
+        case (nil, nil, nil, nil): throw .keyNotFound
+        default: throw EtcdError(.invalidArgument, "an operation of a transaction is one request, not several")
+        }
+    }
+}
+
+/// What a branch may write. A key is put once, and not both put and deleted; the two branches of a transaction exclude each other.
+private struct Writes {
+    /// The most of them in one branch with all that is nested in it: each is compared with each.
+    private static let maximumCount = 1024
+
+    var puts: [[UInt8]] = []
+    var deletes: [KeyRange] = []
+
+    init(_ branch: [RequestOp]) throws(EtcdError) {
+        for operation in branch {
+            var (newPuts, newDeletes) = (
+                operation.put.map { [$0.key] } ?? [], operation.deleteRange.map { [$0.keys] } ?? []
+            )
+            if let txn = operation.txn {
+                let (success, failure) = (try Writes(txn.success), try Writes(txn.failure))
+                (newPuts, newDeletes) = (success.puts + failure.puts, success.deletes + failure.deletes)
+            }
+            guard puts.count + deletes.count + newPuts.count + newDeletes.count <= Writes.maximumCount else {
+                throw .tooManyOperations
+            }
+            guard !newPuts.contains(where: { key in puts.contains(key) || deletes.contains { $0.contains(key) } }),
+                !newDeletes.contains(where: { puts.contains(where: $0.contains) })
+            else { throw .duplicateKey }
+            puts += newPuts
+            deletes += newDeletes
+        }
+    }
+}

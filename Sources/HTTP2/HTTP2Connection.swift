@@ -1,0 +1,141 @@
+import CNGHTTP2
+
+/// The server side of one HTTP/2 connection (RFC 9113), without I/O: bytes in, events and bytes out. Frames, windows and HPACK are nghttp2's.
+public final class HTTP2Connection {
+    public enum Event {
+        /// The head of a request is complete.
+        case request(HTTP2Stream)
+        case data(HTTP2Stream, [UInt8])
+        /// The request is complete.
+        case end(HTTP2Stream)
+        /// All that was written to a stream that goes on is framed.
+        case drained(HTTP2Stream)
+        /// The stream is over, in order or by a reset. The last event.
+        case closed(HTTP2Stream)
+    }
+
+    /// The first bytes of a client's preface. No request of HTTP/1 begins so.
+    public static let opening = Array("PRI ".utf8)
+    /// Not a few hundred: Go's clients wait silently for a free stream, and each watch may take one.
+    public static let maximumStreams = 10_000
+    public static let maximumHeaderBytes = 16 << 10
+    /// The resets that a client may send at once, or make this side send (CVE-2023-44487, CVE-2025-8671), and how many more each second.
+    public static let resets = (burst: 1000, rate: 33)
+    /// The bytes that a client may send ahead, on a stream and on the connection.
+    private static let window: Int32 = 4 << 20
+
+    private(set) var session: OpaquePointer?
+    let keptFields: [[UInt8]]
+    /// The open streams; nghttp2 refers to them without owning them.
+    var streams: [Int32: HTTP2Stream] = [:]
+    var events: [Event] = []
+    /// The resets that this side may still send for a client's errors.
+    var resetCredit = HTTP2Connection.resets.burst
+    private var hasFailed = false
+    /// The sum over the streams.
+    public internal(set) var pendingBytes = 0
+
+    /// - Parameter keptFields: the names of the request fields that the owner needs. Others are checked and dropped.
+    public init(keeping keptFields: [[UInt8]]) {
+        self.keptFields = keptFields
+        var options: OpaquePointer?
+        allocated(nghttp2_option_new(&options))
+        defer { nghttp2_option_del(options) }
+        nghttp2_option_set_no_closed_streams(options, 1)
+        nghttp2_option_set_stream_reset_rate_limit(options, UInt64(Self.resets.burst), UInt64(Self.resets.rate))
+        // Floods of CONTINUATION frames, of settings, and of pings whose answers nobody reads.
+        nghttp2_option_set_max_continuations(options, 8)
+        nghttp2_option_set_max_settings(options, 32)
+        nghttp2_option_set_max_outbound_ack(options, 100)
+        allocated(
+            nghttp2_session_server_new2(&session, Self.callbacks, Unmanaged.passUnretained(self).toOpaque(), options))
+        let settings = [
+            (NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, Self.maximumStreams),
+            (NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, Self.maximumHeaderBytes),
+            (NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, Int(Self.window)),
+        ].map { nghttp2_settings_entry(settings_id: Int32($0.rawValue), value: UInt32($1)) }
+        check(nghttp2_submit_settings(session, 0, settings, settings.count))
+        check(nghttp2_session_set_local_window_size(session, 0, 0, Self.window))
+    }
+
+    deinit { nghttp2_session_del(session) }
+
+    /// True if the connection is to be closed after the bytes that ``takeOutput(atMost:)`` has returned.
+    public var isFinished: Bool {
+        hasFailed || nghttp2_session_want_read(session) == 0 && nghttp2_session_want_write(session) == 0
+    }
+
+    /// Ascending by their ids.
+    public var openStreams: [HTTP2Stream] { streams.values.sorted { $0.id < $1.id } }
+
+    public func receive(_ bytes: UnsafeRawBufferPointer) {
+        guard !hasFailed else { return }
+        hasFailed = nghttp2_session_mem_recv(session, bytes.baseAddress, bytes.count) < 0
+    }
+
+    /// The next bytes to send: whole frames, until there are `limit` bytes or more.
+    public func takeOutput(atMost limit: Int) -> [UInt8] {
+        var output: [UInt8] = []
+        while !hasFailed, output.count < limit {
+            var start: UnsafePointer<UInt8>?
+            let count = nghttp2_session_mem_send(session, &start)
+            hasFailed = count < 0
+            guard count > 0 else { break }
+            if output.isEmpty { output.reserveCapacity(min(pendingBytes, limit) + 512) }
+            output += UnsafeBufferPointer(start: start, count: count)
+        }
+        return output
+    }
+
+    /// What has come of receiving and sending since the last call.
+    public func takeEvents() -> [Event] {
+        defer { events = [] }
+        return events
+    }
+
+    // MARK: Responses
+
+    /// Appends to the body of a response, which begins with `head` if it has not yet.
+    public func write(_ bytes: consuming [UInt8], to stream: HTTP2Stream, head: HTTP2Fields) {
+        guard !stream.isClosed, stream.trailers == nil else { return }
+        pendingBytes += bytes.count
+        if stream.sent > stream.pendingBytes { (stream.body, stream.sent) = (Array(stream.body[stream.sent...]), 0) }
+        if stream.body.isEmpty { stream.body = bytes } else { stream.body += bytes }
+        guard !stream.hasResponded else { return resume(stream) }
+        stream.hasResponded = true
+        var provider = Self.provider
+        check(nghttp2_submit_response(session, stream.id, head.pairs, head.pairs.count, &provider))
+    }
+
+    /// Ends a response with these trailers. If nothing was written they are all of it, and must have `:status`.
+    public func finish(_ stream: HTTP2Stream, _ trailers: HTTP2Fields) {
+        guard !stream.isClosed, stream.trailers == nil else { return }
+        stream.trailers = trailers
+        guard !stream.hasResponded else { return resume(stream) }
+        check(nghttp2_submit_response(session, stream.id, trailers.pairs, trailers.pairs.count, nil))
+    }
+
+    private func resume(_ stream: HTTP2Stream) {
+        guard stream.isDeferred else { return }
+        stream.isDeferred = false
+        check(nghttp2_session_resume_data(session, stream.id))
+    }
+
+    // MARK: The connection
+
+    public func ping() { check(nghttp2_submit_ping(session, 0, nil)) }
+
+    /// Takes no new streams; the client opens them elsewhere. The connection is finished when the open ones are.
+    public func goAway() {
+        check(
+            nghttp2_submit_goaway(
+                session, 0, nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_NO_ERROR.rawValue, nil, 0))
+    }
+
+    public func secondPassed() { resetCredit = min(Self.resets.burst, resetCredit + Self.resets.rate) }
+
+    /// An error that is not fatal is of one stream, which is closing.
+    private func check(_ status: Int32) { if nghttp2_is_fatal(status) != 0 { hasFailed = true } }
+}
+
+func allocated(_ status: Int32) { precondition(status == 0, "nghttp2 has no memory") }

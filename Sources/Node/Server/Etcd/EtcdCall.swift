@@ -1,0 +1,158 @@
+import API
+import Etcd
+import HTTP
+
+/// The way on which a call has come: gRPC, or the JSON gateway.
+protocol EtcdChannel: AnyObject {
+    var encoding: Encoding { get }
+    /// True if few bytes wait for the client.
+    var isWritable: Bool { get }
+    /// True if the client has hung up, and no event has told that.
+    var hasClientLeft: Bool { get }
+    /// - Returns: false if too much waits for clients that do not read; then nothing is sent.
+    func send(_ message: [UInt8]) -> Bool
+    func finish(_ error: EtcdError?)
+}
+
+/// One call of etcd's API, from its head to its status. Its requests are handled one after the other.
+final class EtcdCall {
+    /// The most requests of a stream that wait for their turn, or for their client to read.
+    private static let maximumWaiting = 100_000
+
+    let method: EtcdMethod
+    let credentials: Authenticator.Credentials
+    /// The metadata `hasleader`: the call fails, and a stream ends, rather than wait for a leader.
+    let requiresLeader: Bool
+    /// In monotonic nanoseconds.
+    let begunAt: UInt64
+    /// The time that its client gives it; `nil` for any.
+    let timeoutMilliseconds: UInt64?
+    let encoding: Encoding
+    unowned let server: EtcdServer
+    /// Known from its first request on.
+    var caller = Caller.nobody
+    /// The watches of a call that has any.
+    var watches: WatchStream?
+    /// Called when more should be sent.
+    var onWritable: (() -> Void)?
+    /// Called once when the call is over, in whatever way.
+    var onEnd: (() -> Void)?
+    /// True while the server looks after its time and its token.
+    var isLasting = false
+    /// `nil` once the call is over.
+    private var channel: (any EtcdChannel)?
+    private var waiting: ArraySlice<ArraySlice<UInt8>> = []
+    private var isHandling = false
+    private var isInLoop = false
+    private var hasAllRequests = false
+
+    init(
+        _ method: EtcdMethod, on channel: some EtcdChannel, of server: EtcdServer,
+        _ credentials: Authenticator.Credentials,
+        requiresLeader: Bool, timeoutMilliseconds: UInt64? = nil
+    ) {
+        (self.method, self.channel, self.server, self.credentials) = (method, channel, server, credentials)
+        (self.requiresLeader, self.timeoutMilliseconds) = (requiresLeader, timeoutMilliseconds)
+        (encoding, begunAt) = (channel.encoding, server.loop.nowNanoseconds)
+    }
+
+    var isOpen: Bool { channel != nil }
+    var hasClientLeft: Bool { channel?.hasClientLeft ?? true }
+    var isWritable: Bool { channel?.isWritable ?? false }
+
+    // MARK: From the channel
+
+    func receive(_ message: ArraySlice<UInt8>) {
+        guard isOpen else { return }
+        guard method.shape == .conversation else {
+            return isHandling ? finish(EtcdError(.internal, "this call takes one request")) : handle(message)
+        }
+        guard waiting.count < EtcdCall.maximumWaiting, server.hasRoomForRequests else {
+            return finish(.tooManyRequests)
+        }
+        // A slice would keep all that has come with it.
+        waiting.append(Array(message)[...])
+        server.requestBytes += message.count + 64
+        proceed()
+    }
+
+    /// The client sends no more. Watches go on nevertheless.
+    func receiveEnd() {
+        hasAllRequests = true
+        if method.shape == .conversation {
+            proceed()
+        } else if !isHandling {
+            finish(EtcdError(.internal, "the call has no request"))
+        }
+    }
+
+    func becameWritable() {
+        onWritable?()
+        if method.shape == .conversation { proceed() }
+    }
+
+    /// Ends the call without a word: its client is gone, or has cancelled it.
+    func close() {
+        guard channel.take() != nil else { return }
+        for message in waiting { server.requestBytes -= message.count + 64 }
+        (waiting, onWritable) = ([], nil)
+        server.forget(self)
+        onEnd.take()?()
+    }
+
+    // MARK: From the handler
+
+    /// Goes on with the next request of a conversation.
+    func handled() {
+        isHandling = false
+        proceed()
+    }
+
+    private func proceed() {
+        guard !isInLoop else { return }
+        isInLoop = true
+        defer { isInLoop = false }
+        while !isHandling, isWritable, let message = waiting.popFirst() {
+            server.requestBytes -= message.count + 64
+            handle(message)
+        }
+        if hasAllRequests, waiting.isEmpty, !isHandling, watches == nil { finish() }
+    }
+
+    private func handle(_ message: ArraySlice<UInt8>) {
+        isHandling = true
+        attempt { () throws(EtcdError) in try method.handle(message, self) }
+    }
+
+    /// Runs a step of the call, unless it is over; a failure ends it.
+    func attempt(_ step: () throws(EtcdError) -> Void) {
+        guard isOpen else { return }
+        do { try step() } catch { finish(error) }
+    }
+
+    /// - Parameter revision: of its header; that of this node's state by default.
+    func send(_ response: consuming some Response, revision: Int64? = nil) {
+        response.header = server.header(revision: revision)
+        send(encoded: encoding.encode(response))
+    }
+
+    func send(encoded message: [UInt8]) {
+        // The code leaves open whether a write has happened.
+        if channel?.send(message) == false {
+            finish(EtcdError(.unavailable, "too many answers wait for clients that do not read them"))
+        }
+    }
+
+    /// Sends the one response of a call.
+    func reply(_ response: some Response, revision: Int64? = nil) {
+        send(response, revision: revision)
+        finish()
+    }
+
+    func finish(_ error: EtcdError? = nil) {
+        guard let channel else { return }
+        server.count(error)
+        channel.finish(error)
+        close()
+    }
+}

@@ -1,0 +1,120 @@
+import Etcd
+
+/// A call of etcd's API: its name in gRPC, its paths in the gateway, and its handler.
+/// Unchecked: nothing changes after `init`, and handlers capture nothing.
+final class EtcdMethod: @unchecked Sendable {
+    enum Shape {
+        case unary
+        /// One response, after any time.
+        case waiting
+        /// One request, many responses.
+        case stream
+        /// Many of both.
+        case conversation
+    }
+
+    /// The callers whom it serves, once the cluster has tokens. What they ask of the replica is judged by `Caller.admit`.
+    enum Access {
+        case everybody, permitted, administrator
+    }
+
+    let name: String
+    let paths: [String]
+    let shape: Shape
+    /// Decodes a request, finds out who sends it, and runs the handler.
+    let handle: (ArraySlice<UInt8>, EtcdCall) throws(EtcdError) -> Void
+
+    /// - Parameter isLocal: true for a request that is answered without a leader.
+    private init<Request: Message>(
+        _ name: String, _ paths: [String],
+        _ handler: @escaping (EtcdServer) -> (Request, EtcdCall) throws(EtcdError) -> Void,
+        _ shape: Shape = .unary, for access: Access = .permitted, isLocal: @escaping (Request) -> Bool = { _ in false }
+    ) {
+        (self.name, self.paths, self.shape) = (name.contains(".") ? "/\(name)" : "/etcdserverpb.\(name)", paths, shape)
+        handle = { (bytes, call) throws(EtcdError) in
+            let request: Request = try Result { () throws(MalformedMessage) in try call.encoding.decode(bytes) }
+                .mapError { EtcdError(.invalidArgument, "the request cannot be read: \($0)") }.get()
+            try call.server.identify(call, for: access, isLocal: isLocal(request)) { () throws(EtcdError) in
+                try handler(call.server)(request, call)
+            }
+        }
+    }
+
+    private init(_ name: String, _ paths: [String], refusing reason: String) {
+        (self.name, self.paths, shape) = ("/etcdserverpb.\(name)", paths, .unary)
+        handle = { (_, _) throws(EtcdError) in throw EtcdError(.unimplemented, reason) }
+    }
+
+    private static let all = [
+        EtcdMethod("KV/Range", ["kv/range"], EtcdServer.range, isLocal: \.serializable),
+        EtcdMethod("KV/Put", ["kv/put"], EtcdServer.put),
+        EtcdMethod("KV/DeleteRange", ["kv/deleterange"], EtcdServer.deleteRange),
+        EtcdMethod("KV/Txn", ["kv/txn"], EtcdServer.transact),
+        EtcdMethod("KV/Compact", ["kv/compaction"], EtcdServer.compact),
+        EtcdMethod("Watch/Watch", ["watch"], EtcdServer.watch, .conversation, isLocal: always),
+
+        EtcdMethod("Lease/LeaseGrant", ["lease/grant"], EtcdServer.grant),
+        EtcdMethod("Lease/LeaseRevoke", ["lease/revoke", "kv/lease/revoke"], EtcdServer.revoke),
+        EtcdMethod("Lease/LeaseKeepAlive", ["lease/keepalive"], EtcdServer.keepAlive, .conversation),
+        EtcdMethod("Lease/LeaseTimeToLive", ["lease/timetolive", "kv/lease/timetolive"], EtcdServer.timeToLive),
+        EtcdMethod("Lease/LeaseLeases", ["lease/leases", "kv/lease/leases"], EtcdServer.leases),
+
+        // Clients look for the members before they log in.
+        EtcdMethod(
+            "Cluster/MemberList", ["cluster/member/list"], EtcdServer.listMembers, for: .everybody, isLocal: always),
+        EtcdMethod("Cluster/MemberRemove", ["cluster/member/remove"], EtcdServer.removeMember, for: .administrator),
+        EtcdMethod("Cluster/MemberPromote", ["cluster/member/promote"], EtcdServer.promoteMember, for: .administrator),
+        EtcdMethod(
+            "Cluster/MemberAdd", ["cluster/member/add"],
+            refusing: "raftd adds a member when it asks: start the node with --join"),
+        EtcdMethod(
+            "Cluster/MemberUpdate", ["cluster/member/update"],
+            refusing: "a member of raftd tells its address itself: start it with --advertise-addr"),
+
+        EtcdMethod("Maintenance/Status", ["maintenance/status"], EtcdServer.status, isLocal: always),
+        EtcdMethod("Maintenance/Alarm", ["maintenance/alarm"], EtcdServer.alarm),
+        EtcdMethod(
+            "Maintenance/Defragment", ["maintenance/defragment"], EtcdServer.defragment, for: .administrator,
+            isLocal: always),
+        EtcdMethod("Maintenance/Hash", ["maintenance/hash"], EtcdServer.hash, for: .administrator, isLocal: always),
+        EtcdMethod("Maintenance/HashKV", ["maintenance/hashkv"], EtcdServer.hash, for: .administrator, isLocal: always),
+        EtcdMethod("Maintenance/Snapshot", ["maintenance/snapshot"], EtcdServer.snapshot, .stream, for: .administrator),
+        EtcdMethod(
+            "Maintenance/MoveLeader", ["maintenance/transfer-leadership"], EtcdServer.moveLeader, for: .administrator),
+        EtcdMethod(
+            "Maintenance/Downgrade", ["maintenance/downgrade"],
+            refusing: "raftd has no downgrade: restore a backup of the older release"),
+
+        EtcdMethod(
+            "Auth/Authenticate", ["auth/authenticate"], EtcdServer.authenticate, for: .everybody, isLocal: always),
+        EtcdMethod("Auth/AuthStatus", ["auth/status"], EtcdServer.authStatus, for: .everybody, isLocal: always),
+        EtcdMethod("grpc.health.v1.Health/Check", [], EtcdServer.health, for: .everybody, isLocal: always),
+        EtcdMethod("grpc.health.v1.Health/Watch", [], EtcdServer.health, .stream, for: .everybody, isLocal: always),
+
+        EtcdMethod("v3lockpb.Lock/Lock", ["lock/lock"], EtcdServer.lock, .waiting),
+        EtcdMethod("v3lockpb.Lock/Unlock", ["lock/unlock"], EtcdServer.unlock),
+        EtcdMethod("v3electionpb.Election/Campaign", ["election/campaign"], EtcdServer.campaign, .waiting),
+        EtcdMethod("v3electionpb.Election/Proclaim", ["election/proclaim"], EtcdServer.proclaim),
+        EtcdMethod("v3electionpb.Election/Resign", ["election/resign"], EtcdServer.resign),
+        EtcdMethod("v3electionpb.Election/Leader", ["election/leader"], EtcdServer.leader),
+        EtcdMethod("v3electionpb.Election/Observe", ["election/observe"], EtcdServer.observe, .stream),
+    ]
+
+    private static let users = EtcdMethod(
+        "Auth/", [], refusing: "raftd has tokens in place of users and roles: use raftctl token")
+    private static let unknown = EtcdMethod(
+        "", [], refusing: "raftd does not know this call: docs/ETCD.md lists those that it serves")
+    private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
+    private static let byPath = Dictionary(
+        uniqueKeysWithValues: all.flatMap { method in method.paths.map { ($0, method) } })
+
+    private static func always(_: some Message) -> Bool { true }
+
+    static func named(_ name: [UInt8]) -> EtcdMethod {
+        byName[String(decoding: name, as: UTF8.self)] ?? (name.starts(with: users.name.utf8) ? users : unknown)
+    }
+
+    static func at(_ path: ArraySlice<UInt8>) -> EtcdMethod {
+        byPath[String(decoding: path, as: UTF8.self)] ?? (path.starts(with: "auth/".utf8) ? users : unknown)
+    }
+}

@@ -1,0 +1,88 @@
+import API
+import Etcd
+import HTTP
+import StateMachine
+
+// Who calls. A login takes the name and the text of a token, and the answer is that token: so it holds on every node, and does not time out.
+extension EtcdServer {
+    /// Finds the caller, and goes on.
+    /// - Parameters:
+    ///   - isLocal: true if an open cluster serves the request without a leader.
+    ///   - isCurrent: true if the leader was asked for the tokens already.
+    func identify(
+        _ call: EtcdCall, for access: EtcdMethod.Access, isLocal: Bool, isCurrent: Bool = false,
+        then step: @escaping () throws(EtcdError) -> Void
+    ) throws(EtcdError) {
+        guard call.caller === Caller.nobody, access != .everybody else { return try step() }
+        if let caller = try caller(with: call.credentials, isCurrent: isCurrent) {
+            call.caller = caller
+            if access == .administrator, !caller.rules.isAdministrator {
+                try permit { throw caller.forbidden("administer the cluster") }
+            }
+            return try step()
+        }
+        let needsLeader = !isLocal || replica.isClosed
+        let again = { [self] (isCurrent: Bool) throws(EtcdError) in
+            try identify(call, for: access, isLocal: isLocal, isCurrent: isCurrent, then: step)
+        }
+        if !needsLeader, !standing.hasLeader { return try again(true) }
+        authenticator.inquire(needsLeader: needsLeader) { [self] failure in
+            call.attempt { () throws(EtcdError) in
+                guard failure != nil, needsLeader else { return try again(true) }
+                guard mayWait(call) else { throw standing.mayRecover ? .noLeader : .stopped }
+                later(call) { () throws(EtcdError) in try again(false) }
+            }
+        }
+    }
+
+    /// - Returns: `nil` if the leader must be asked first.
+    private func caller(with credentials: Authenticator.Credentials, isCurrent: Bool) throws(EtcdError) -> Caller? {
+        do throws(APIError) {
+            if case .caller(let caller) = try authenticator.identify(credentials, isCurrent: isCurrent) {
+                return caller
+            }
+            guard isCurrent else { return nil }
+            throw .unknownToken
+        } catch {
+            replica.audit(.refused("a call of etcd's API: \(error.reason?.message ?? "")"))
+            guard case .none = credentials.authorization else { throw .invalidToken }
+            throw credentials.commonName == nil ? .userEmpty : .permissionDenied
+        }
+    }
+
+    /// The rest of a large request is not received from somebody who may do nothing.
+    func admitLargeRequest(of call: EtcdCall) throws(EtcdError) {
+        // discarded: the caller is found again when the request is whole
+        _ = try caller(with: call.credentials, isCurrent: true)
+    }
+
+    /// Runs a check of the caller's rules. etcd's error has no reason, so that goes to the audit log.
+    func permit(_ check: () throws -> Void) throws(EtcdError) {
+        do {
+            try check()
+        } catch {
+            replica.audit(.refused("\(error)"))
+            throw .permissionDenied
+        }
+    }
+
+    func authenticate(_ request: AuthenticateRequest, _ call: EtcdCall) {
+        catchUp(for: call) { [self] () throws(EtcdError) in
+            guard replica.isClosed else { throw .authenticationOff }
+            let credentials = Authenticator.Credentials(
+                authorization: .init(etcd: ArraySlice(request.password.utf8)), commonName: nil)
+            // discarded: a failed login does not tell why
+            guard let caller = try? caller(with: credentials, isCurrent: true), caller.name == request.name else {
+                throw .authenticationFailed
+            }
+            call.reply(AuthenticateResponse.with { $0.token = request.password })
+        }
+    }
+
+    func authStatus(_: EmptyRequest, _ call: EtcdCall) {
+        call.reply(
+            AuthStatusResponse.with {
+                ($0.enabled, $0.authRevision) = (replica.isClosed, replica.stateMachine.tokenRevision)
+            })
+    }
+}

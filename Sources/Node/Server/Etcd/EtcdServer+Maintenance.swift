@@ -1,0 +1,125 @@
+import API
+import Etcd
+import Raft
+import Replica
+import StateMachine
+import TLS
+
+// The services Cluster, Maintenance and Health.
+extension EtcdServer {
+    // MARK: Members
+
+    func listMembers(_ request: MemberListRequest, _ call: EtcdCall) {
+        request.linearizable ? catchUp(for: call) { self.tellMembers(call) } : tellMembers(call)
+    }
+
+    /// Who has no token is told only where clients are served.
+    private func tellMembers(_ call: EtcdCall, without id: UInt64? = nil) {
+        var scheme: String?
+        // discarded: the list is for everybody
+        if case .caller = try? authenticator.identify(call.credentials, isCurrent: true) {
+            scheme = options.security.clusterAuthority == nil ? "http" : "https"
+        }
+        call.reply(MemberListResponse.with { $0.members = node.etcdMembers(peerScheme: scheme).filter { $0.id != id } })
+    }
+
+    func removeMember(_ request: MemberRequest, _ call: EtcdCall) throws(EtcdError) {
+        guard let member = node.member(withEtcdID: request.id) else { throw .memberNotFound }
+        administer(.leave(nodeID: member.name), call) { self.tellMembers(call, without: request.id) }
+    }
+
+    func promoteMember(_ request: MemberRequest, _: EtcdCall) throws(EtcdError) {
+        guard let member = node.member(withEtcdID: request.id) else { throw .memberNotFound }
+        guard member.isLearner else { throw .notLearner }
+        throw EtcdError(
+            .failedPrecondition,
+            "raftd promotes a learner itself once it has caught up, unless it has joined as one for good")
+    }
+
+    func moveLeader(_ request: MoveLeaderRequest, _ call: EtcdCall) throws(EtcdError) {
+        guard node.status.role == .leader else { throw .notLeader }
+        guard let member = node.member(withEtcdID: request.targetID), !member.isLearner else { throw .badTransferee }
+        administer(.transfer(to: member.name), call) { call.reply(HeaderResponse()) }
+    }
+
+    private func administer(_ change: AdminRequest, _ call: EtcdCall, then step: @escaping () -> Void) {
+        replica.audit(.administered(change.words, by: call.caller.name))
+        replica.submit(change) {
+            if case .refused(let refusal) = $0 { call.finish(EtcdError(refusal)) } else { step() }
+        }
+    }
+
+    // MARK: This node
+
+    func status(_: EmptyRequest, _ call: EtcdCall) { followOwnWrites(for: call) { call.reply(self.node.etcdStatus) } }
+
+    /// There is nothing to do: the state is in memory, and the log is compacted by snapshots.
+    func defragment(_: EmptyRequest, _ call: EtcdCall) { call.reply(HeaderResponse()) }
+
+    func hash(_ request: HashKVRequest, _ call: EtcdCall) {
+        followOwnWrites(for: call) { [self] () throws(EtcdError) in
+            let keyspace = replica.stateMachine.keyspace
+            let hash = try keyspace.hash(at: request.revision)
+            call.reply(
+                HashResponse.with {
+                    ($0.hash, $0.compactRevision) = (hash, keyspace.compacted > 0 ? keyspace.compacted : -1)
+                })
+        }
+    }
+
+    func alarm(_ request: AlarmRequest, _ call: EtcdCall) {
+        guard request.action == .get else {
+            return write(.with { $0.alarm = request }, for: call) { result in
+                call.reply(AlarmResponse.with { $0.alarms = result.alarms })
+            }
+        }
+        // A node whose state is wrong reads nothing, and must tell that all the more.
+        replica.ask(.read(.revision, .linearizable)) { [self] _ in
+            let alarms = replica.stateMachine.etcdAlarms + node.etcdAlarms
+            call.reply(
+                AlarmResponse.with { $0.alarms = alarms.filter { request.alarm == .none || $0.alarm == request.alarm } }
+            )
+        }
+    }
+
+    func health(_: EmptyRequest, _ call: EtcdCall) { tellHealth(call, unless: .unknown) }
+
+    private func tellHealth(_ call: EtcdCall, unless told: HealthCheckResponse.Status) {
+        let response = HealthCheckResponse.with {
+            $0.status = standing.hasLeader && standing.mayRecover ? .serving : .notServing
+        }
+        if response.status != told { call.send(encoded: call.encoding.encode(response)) }
+        guard call.method.shape == .stream else { return call.finish() }
+        later(call) { self.tellHealth(call, unless: response.status) }
+    }
+
+    // MARK: Snapshots
+
+    /// raftd's own backup, padded to a multiple of 512 bytes and followed by its SHA-256: `etcdctl snapshot save` checks that.
+    func snapshot(_: EmptyRequest, _ call: EtcdCall) throws(EtcdError) {
+        guard snapshotCount < Backups.limit else { throw .tooManyRequests }
+        snapshotCount += 1
+        call.onEnd = { self.snapshotCount -= 1 }
+        ask(.read(.snapshot, .linearizable), for: call) { answer in
+            guard case .snapshot(let state) = answer else { return }
+            var encoder = SnapshotEncoder(state)
+            let (hasher, revision) = (SHA256.Hasher(), state.etcdRevision)
+            let send = { (blob: [UInt8]) in
+                hasher.add(blob)
+                // The size is not known beforehand; clients look only whether something remains.
+                call.send(SnapshotResponse.with { ($0.blob, $0.remainingBytes) = (blob, 1) }, revision: revision)
+            }
+            call.onWritable = {
+                while call.isWritable {
+                    if let frame = encoder.next() {
+                        send(frame)
+                    } else {
+                        send(Array(repeating: 0, count: -Int(encoder.size) & 511))
+                        call.reply(SnapshotResponse.with { $0.blob = hasher.finish() }, revision: revision)
+                    }
+                }
+            }
+            call.becameWritable()
+        }
+    }
+}

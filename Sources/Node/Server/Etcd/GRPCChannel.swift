@@ -1,0 +1,104 @@
+import API
+import Etcd
+import HTTP
+import HTTP2
+import Transport
+
+/// A call of etcd's API on a stream of HTTP/2.
+final class GRPCChannel: EtcdChannel {
+    private enum Field: Int {
+        case path, contentType, timeout, hasLeader, token, authorization
+
+        static let names = [":path", "content-type", "grpc-timeout", "hasleader", "token", "authorization"]
+    }
+
+    private static let headFields: [HTTP2Field] = [(":status", "200"), ("content-type", "application/grpc")]
+    private static let head = HTTP2Fields(headFields)
+    private static let success = HTTP2Fields([("grpc-status", "0")])
+    /// The size from which on a message counts as large, in bytes.
+    private static let largeBytes = 64 << 10
+
+    private let stream: HTTP2Stream
+    private let session: HTTP2Session
+    private unowned let server: EtcdServer
+    private var call: EtcdCall?
+    /// The beginning of the next request.
+    private var input: ArraySlice<UInt8> = []
+    private var hasSent = false
+
+    static func service(of server: EtcdServer) -> HTTP2Service {
+        HTTP2Service(keeping: Field.names) { [unowned server] event, session in
+            switch event {
+            case .request(let stream): GRPCChannel(stream, session, server).begin()
+            case .data(let stream, let bytes): of(stream)?.receive(bytes)
+            case .end(let stream): of(stream)?.call?.receiveEnd()
+            case .drained(let stream): of(stream)?.call?.becameWritable()
+            case .closed(let stream): of(stream)?.close()
+            }
+        }
+    }
+
+    private static func of(_ stream: HTTP2Stream) -> GRPCChannel? {
+        stream.context.map { unsafeDowncast($0, to: GRPCChannel.self) }
+    }
+
+    private init(_ stream: HTTP2Stream, _ session: HTTP2Session, _ server: EtcdServer) {
+        (self.stream, self.session, self.server) = (stream, session, server)
+    }
+
+    private subscript(field: Field) -> [UInt8]? { stream.fields[field.rawValue] }
+
+    private func begin() {
+        // All else is served over HTTP/1.1.
+        guard self[.contentType]?.starts(with: "application/grpc".utf8) == true else {
+            return session.finish(stream, HTTP2Fields([(":status", "505")]))
+        }
+        let authorization = HTTPRequest.Authorization(etcd: (self[.token] ?? self[.authorization])?[...])
+        let call = EtcdCall(
+            .named(self[.path] ?? []), on: self, of: server,
+            .init(authorization: authorization, commonName: session.client.commonName),
+            requiresLeader: self[.hasLeader]?.elementsEqual("true".utf8) == true,
+            timeoutMilliseconds: self[.timeout].flatMap(GRPC.milliseconds))
+        (self.call, stream.context) = (call, self)
+        server.begin(call)
+    }
+
+    private func receive(_ bytes: [UInt8]) {
+        guard let call, call.isOpen else { return }
+        let before = input.count
+        defer { server.requestBytes += input.count - before }
+        if input.isEmpty { input = bytes[...] } else { input += bytes }
+        call.attempt { () throws(EtcdError) in
+            while let message = try GRPC.takeMessage(from: &input, maximumSize: server.maximumMessageBytes) {
+                call.receive(message)
+            }
+            guard input.isEmpty || server.hasRoomForRequests else { throw .tooManyRequests }
+            if before < GRPCChannel.largeBytes, input.count >= GRPCChannel.largeBytes {
+                try server.admitLargeRequest(of: call)
+            }
+        }
+    }
+
+    private func close() {
+        server.requestBytes -= input.count
+        call.take()?.close()
+    }
+
+    var encoding: Encoding { .protobuf }
+    var hasClientLeft: Bool { false }
+    var isWritable: Bool { stream.pendingBytes < 16 << 10 }
+
+    func send(_ message: [UInt8]) -> Bool {
+        guard message.count < GRPCChannel.largeBytes || !session.isServerCongested else { return false }
+        hasSent = true
+        session.write(GRPC.frame(message), to: stream, head: GRPCChannel.head)
+        return true
+    }
+
+    func finish(_ error: EtcdError?) {
+        guard error != nil || !hasSent else { return session.finish(stream, GRPCChannel.success) }
+        session.finish(
+            stream,
+            HTTP2Fields((hasSent ? [] : GRPCChannel.headFields) + (error.map(GRPC.status) ?? [("grpc-status", "0")])))
+    }
+}

@@ -1,0 +1,65 @@
+import API
+import Etcd
+import HTTP
+import Transport
+
+/// A call of etcd's API as one request of HTTP/1.1, in JSON.
+final class GatewayChannel: EtcdChannel {
+    private let handle: ResponseHandle
+    /// `nil` for a call with one response, and once it is over.
+    private var streaming: EtcdCall?
+    /// Begun with the first message, so that a failure before it has a status of its own.
+    private var stream: ResponseStream?
+
+    private init(_ handle: ResponseHandle) { self.handle = handle }
+
+    static func serve(_ request: APIRequest, _ handle: ResponseHandle, by server: EtcdServer) {
+        let (channel, method, headers) = (
+            GatewayChannel(handle), EtcdMethod.at(Gateway.call(of: request)), request.http.headers
+        )
+        let credentials = Authenticator.Credentials(
+            authorization: .init(etcd: headers.firstBytes("authorization")), commonName: handle.client.commonName)
+        let call = EtcdCall(
+            method, on: channel, of: server, credentials,
+            requiresLeader: headers.first("grpc-metadata-hasleader", isIgnoringCase: "true"))
+        if method.shape == .stream || method.shape == .conversation { channel.streaming = call }
+        server.begin(call)
+        if method.shape == .conversation {
+            for message in Gateway.messages(in: request.http.body) { call.receive(message) }
+            call.receiveEnd()
+        } else {
+            call.receive(request.http.body[...])
+        }
+    }
+
+    var encoding: Encoding { .json }
+    var isWritable: Bool { stream?.isWritable ?? true }
+    var hasClientLeft: Bool { handle.hasClientEnded }
+
+    func send(_ message: [UInt8]) -> Bool {
+        guard streaming != nil else {
+            handle.respond(.json(.ok, message))
+            return true
+        }
+        if stream == nil { stream = handle.stream(Gateway.streamHead, isLive: true, onEvent: take) }
+        stream?.write(Gateway.line(message))
+        return true
+    }
+
+    func finish(_ error: EtcdError?) {
+        guard streaming.take() != nil else { return error.map { handle.respond(Gateway.response(to: $0)) } ?? () }
+        guard let stream else { return handle.respond(error.map(Gateway.response) ?? Gateway.streamHead) }
+        if let error { stream.write(Gateway.line(error)) }
+        stream.end()
+    }
+
+    private func take(_ event: ResponseStream.Event) {
+        switch event {
+        case .writable: streaming?.becameWritable()
+        case .stalled: streaming?.finish(EtcdError(.unavailable, "the client has taken nothing for too long"))
+        // The server ends its calls itself.
+        case .serverStops, .clientEnded: break
+        case .closed: streaming.take()?.close()
+        }
+    }
+}

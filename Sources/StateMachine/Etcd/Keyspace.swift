@@ -1,0 +1,157 @@
+public import Etcd
+
+/// The keys as etcd's clients see them, now and at earlier revisions. It may be read on any thread; while it lives, writes copy what they change.
+public struct Keyspace: Sendable {
+    let keys: KeyValueStore
+    let revisions: KeyRevisions
+    /// Until the count begins: the index of the last change of a key.
+    public let revision: Int64
+
+    public var isCounting: Bool { revisions.isCounting }
+    /// The oldest revision that can be read.
+    public var compacted: Int64 { isCounting ? max(revisions.compacted, revisions.floor - 1) : revision }
+
+    /// - Parameter wanted: 0 or less for the present.
+    func check(_ wanted: Int64) throws(EtcdError) {
+        if wanted > revision { throw .futureRevision }
+        if wanted > 0, wanted < compacted { throw .compacted }
+    }
+
+    /// The places of the changes that came after a revision.
+    func changes(after wanted: Int64) -> Range<Int> {
+        wanted > 0 && wanted < revision ? revisions.places(from: wanted + 1) : 0..<0
+    }
+
+    /// The keys with all later changes undone. Only those of the range are right.
+    private func keys(at wanted: Int64, in range: KeyRange) -> OrderedMap<KeyEntry> {
+        var map = keys.map
+        for change in changes(after: wanted).reversed().lazy.map({ revisions[$0] }) where range.contains(change.key) {
+            if let before = change.before { map.put(change.key, before) } else { map.remove(change.key) }
+        }
+        return map
+    }
+
+    /// A hash of all keys at a revision, the same on every member.
+    public func hash(at wanted: Int64) throws(EtcdError) -> UInt32 {
+        try check(wanted)
+        var hash = keys.hash
+        for place in changes(after: wanted) {
+            hash -= revisions[place].after?.hash ?? .zero
+            hash += revisions[place].before?.hash ?? .zero
+        }
+        return UInt32(truncatingIfNeeded: hash.low)
+    }
+
+    /// The keys that end with a lease, ascending.
+    public func keys(ofLease id: Int64) -> [[UInt8]] { keys.keys(ofLease: id) }
+
+    // MARK: Ranges
+
+    /// - Precondition: its revision was checked.
+    func range(_ request: RangeRequest) -> RangeResponse {
+        let map = keys(at: request.revision, in: request.keys)
+        var response = RangeResponse()
+        response.header = .at(revision)
+        let limit = request.limit > 0 ? Int(request.limit) : .max
+        let isInOrder = request.isInKeyOrder
+        map.forEach(in: request.keys) { key, entry in
+            response.count += 1
+            if request.admits(entry), !request.countOnly { response.kvs.append(KeyValue(key, entry)) }
+            return !request.countOnly && !(isInOrder && response.kvs.count > limit)
+        }
+        if !request.keys.isSingle { response.count = Int64(map.count(in: request.keys)) }
+        if !isInOrder {
+            response.kvs.sort {
+                request.sortOrder == .descend ? request.sorts($1, before: $0) : request.sorts($0, before: $1)
+            }
+        }
+        response.more = response.kvs.count > limit
+        if response.more { response.kvs.removeSubrange(limit...) }
+        if request.keysOnly { for place in response.kvs.indices { response.kvs[place].value = [] } }
+        return response
+    }
+
+    /// About the number of keys and changes that a range looks at.
+    func work(of request: RangeRequest) -> Int {
+        let isCut = request.limit > 0 && request.isInKeyOrder && !request.isFiltered
+        let most = request.countOnly ? 1 : isCut ? Int(request.limit) : .max
+        return min(work(in: request.keys), most) + changes(after: request.revision).count
+    }
+
+    func work(in range: KeyRange) -> Int { range.isSingle ? 1 : keys.map.count(in: range) }
+
+    // MARK: Comparisons
+
+    /// True if it holds for every key of its range. Without one all numbers are 0, and no value compares, not even as unequal.
+    func holds(_ compare: Compare) -> Bool {
+        var verdict: Bool?
+        keys.map.forEach(in: compare.keys) { key, entry in
+            verdict = compare.holds(for: KeyValue(key, entry))
+            return verdict == true
+        }
+        return verdict ?? (compare.target != .value && compare.holds(for: KeyValue()))
+    }
+}
+
+extension Compare {
+    fileprivate func holds(for found: KeyValue) -> Bool {
+        let (left, right): (Int64, Int64) =
+            switch target {
+            case .version: (found.version, version)
+            case .create: (found.createRevision, createRevision)
+            case .mod: (found.modRevision, modRevision)
+            case .lease: (found.lease, lease)
+            case .value: (found.value == value ? 0 : KeyOrder.precedes(found.value, value) ? -1 : 1, 0)
+            }
+        return switch result {
+        case .equal: left == right
+        case .greater: left > right
+        case .less: left < right
+        case .notEqual: left != right
+        }
+    }
+}
+
+extension RangeRequest {
+    fileprivate var isInKeyOrder: Bool { sortTarget == .key && sortOrder != .descend }
+    fileprivate var isFiltered: Bool { minModRevision | maxModRevision | minCreateRevision | maxCreateRevision != 0 }
+
+    fileprivate func admits(_ entry: KeyEntry) -> Bool {
+        entry.modified >= minModRevision && (maxModRevision == 0 || entry.modified <= maxModRevision)
+            && entry.created >= minCreateRevision && (maxCreateRevision == 0 || entry.created <= maxCreateRevision)
+    }
+
+    fileprivate func sorts(_ left: KeyValue, before right: KeyValue) -> Bool {
+        switch sortTarget {
+        case .key: KeyOrder.precedes(left.key, right.key)
+        case .version: left.version < right.version
+        case .create: left.createRevision < right.createRevision
+        case .mod: left.modRevision < right.modRevision
+        case .value: KeyOrder.precedes(left.value, right.value)
+        }
+    }
+}
+
+extension KeyValue {
+    init(_ key: [UInt8], _ entry: KeyEntry) {
+        self.init()
+        (self.key, value, lease) = (key, entry.versioned.value, entry.lease)
+        (createRevision, modRevision, version) = (entry.created, entry.modified, entry.version)
+    }
+}
+
+extension OrderedMap {
+    /// Calls `body` with the entries of a range, in order, until it returns `false`.
+    func forEach(in range: KeyRange, _ body: ([UInt8], Value) -> Bool) {
+        guard range.isSingle else {
+            return forEach(from: range.key) {
+                (range.isOpenEnded || KeyOrder.precedes($0, range.rangeEnd)) && body($0, $1)
+            }
+        }
+        // discarded: there is no second one
+        if let value = get(range.key) { _ = body(range.key, value) }
+    }
+
+    /// - Precondition: it is no single key.
+    func count(in range: KeyRange) -> Int { count(from: range.key, to: range.isOpenEnded ? nil : range.rangeEnd) }
+}
