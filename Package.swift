@@ -59,7 +59,7 @@ let package = Package(
             name: "MCP", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API"], swiftSettings: pure),
 
         // What clients saw, judged: knows nothing of how raftd works.
-        .target(name: "History", dependencies: ["Bytes", "Etcd"], swiftSettings: pure),
+        .target(name: "History", dependencies: ["Bytes"], swiftSettings: pure),
 
         // The rim: the only targets that touch the world.
         .target(name: "CArguments"),
@@ -115,6 +115,9 @@ let package = Package(
             dependencies: ["MCP", "API", "HTTP", "Replica", "StateMachine", "Raft", "Bytes", "Requests"],
             swiftSettings: tests
         ),
+        .testTarget(
+            name: "EtcdTests", dependencies: ["Etcd", "HTTP2", "Node", "API", "StateMachine", "Raft", "Bytes"],
+            swiftSettings: tests),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP", "Bytes"], swiftSettings: tests),
         // Requests and their refusals, for the tests of the API and of who serves it.
         .target(

@@ -35,12 +35,14 @@ public final class HTTP2Connection {
     /// The sum over the streams.
     public internal(set) var pendingBytes = 0
 
-    /// - Parameter keptFields: the names of the request fields that the owner needs. Others are checked and dropped.
+    /// - Parameter keptFields: the names of the request fields that the owner needs. Others are dropped.
     public init(keeping keptFields: [[UInt8]]) {
         self.keptFields = keptFields
         var options: OpaquePointer?
         allocated(nghttp2_option_new(&options))
         defer { nghttp2_option_del(options) }
+        // etcd's clients send a whole URL as `:authority`, which HTTP forbids. No field is passed on to anybody.
+        nghttp2_option_set_no_http_messaging(options, 1)
         nghttp2_option_set_no_closed_streams(options, 1)
         nghttp2_option_set_stream_reset_rate_limit(options, UInt64(Self.resets.burst), UInt64(Self.resets.rate))
         // Floods of CONTINUATION frames, of settings, and of pings whose answers nobody reads.

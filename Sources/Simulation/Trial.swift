@@ -70,12 +70,14 @@ public struct Trial {
         let load = ClientLoad(simulation)
         let leases = LeaseLoad(simulation)
         let contents = ContentsLoad(simulation)
+        let etcd = EtcdLoad(simulation)
         let operators = Operator(simulation)
         let injector = FaultInjector(simulation, operators)
         simulation.startAll()
         load.start()
         leases.start()
         contents.start()
+        etcd.start(within: faults.milliseconds)
         injector.schedule(plan)
         if faults.kinds != [] { operators.schedule() }
         simulation.run(forMilliseconds: faults.milliseconds)
@@ -83,12 +85,14 @@ public struct Trial {
         load.stop()
         leases.stop()
         contents.stop()
+        etcd.stop()
         if let violation = simulation.violation { throw violation }
-        try simulation.converge { load.isIdle && contents.isIdle && !operators.isWaiting }
+        try simulation.converge { load.isIdle && contents.isIdle && etcd.isIdle && !operators.isWaiting }
         try simulation.awaitEqualContents()
         withExtendedLifetime(contents) {}
         try load.checkHistory()
         try leases.check()
+        try etcd.check()
         return summary(of: simulation, load, injector)
     }
 

@@ -19,14 +19,14 @@ extension StateMachine {
     /// The alarms that were raised by hand.
     public var etcdAlarms: [AlarmMember] { alarms.all }
 
-    /// The ids of etcd's leases.
+    /// The ids of etcd's leases, the oldest first.
     public var etcdLeases: [Int64] {
-        var ids: [Int64?] = []
-        forEachLease(from: [EtcdLease.prefix]) { name, _ in
-            ids.append(EtcdLease.id(name))
+        var found: [(id: Int64?, token: UInt64)] = []
+        forEachLease(from: [EtcdLease.prefix]) { name, lease in
+            found.append((EtcdLease.id(name), lease.token))
             return true
         }
-        return ids.compactMap(\.self)
+        return found.sorted { $0.token < $1.token }.compactMap(\.id)
     }
 
     /// The number of keys that end with a lease.

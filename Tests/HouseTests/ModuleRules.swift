@@ -13,7 +13,7 @@ import Testing
         "Page": [],
         "API": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Page", "Etcd"],
         "MCP": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API"],
-        "History": ["Bytes", "Etcd"],
+        "History": ["Bytes"],
         "CArguments": [],
         "CCRC32C": [],
         "Console": ["Bytes", "CArguments", "Glibc"],

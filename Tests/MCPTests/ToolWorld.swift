@@ -32,7 +32,7 @@ struct ToolWorld {
         case .answer(let reply): reply
         case .ask(.read(let query, _), let reply): reply(state.answer(query))
         case .ask(.write(let operation, let key), let reply): reply(writeAnswer ?? .outcome(apply(operation, key)))
-        case .listen, .subscribe: .error(.unrelatedAnswer)
+        case .ask(.contents, _), .listen, .subscribe: .error(.unrelatedAnswer)
         }
     }
 

@@ -40,3 +40,13 @@ def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
     (tmp_path / ".build/release").symlink_to(programs.raftd.parent)
     (tmp_path / "scripts").symlink_to(REPOSITORY / "scripts")
     type_in(tmp_path, on_ports(free_base(PORTS), commands))
+
+
+def test_etcdctl_works_and_moves_another_store_over(spawn, node, tmp_path):
+    """A node of its own stands for the etcd."""
+    base = free_base(PORTS)
+    spawn(REPOSITORY / "scripts/cluster", "--base-port", base, "--data", tmp_path / "new").wait_for(
+        "Ctrl-C stops them."
+    )
+    first, *mirror = (on_ports(base, block) for block in manual.blocks("docs/ETCD.md")[:3])
+    type_in(tmp_path, first + re.sub(r":2379\b", f":{node.client_port}", "".join(mirror)))

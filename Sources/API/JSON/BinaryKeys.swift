@@ -1,4 +1,5 @@
-public import Bytes
+import Bytes
+import HTTP
 import StateMachine
 
 // etcd's clients may write keys that are no text. Lists and watches show them in Base64.

@@ -86,7 +86,7 @@ public struct ProtobufReader: FieldVisitor {
             }
             guard type == .lengthDelimited else { return store(try Value(from: &self)) }
             let outer = end
-            end = try place(after: try readVarint())
+            end = try readEnd()
             if Value.wireType == .lengthDelimited { store(try Value(from: &self)) }
             while position < end { store(try Value(from: &self)) }
             end = outer
@@ -123,9 +123,15 @@ public struct ProtobufReader: FieldVisitor {
         // discarded: the field is unknown
         case .varint: _ = try readVarint()
         case .fixed64: position = try place(after: 8)
-        case .lengthDelimited: position = try place(after: try readVarint())
+        case .lengthDelimited: position = try readEnd()
         case .fixed32: position = try place(after: 4)
         }
+    }
+
+    /// Reads a length, and returns the place behind so many bytes.
+    private mutating func readEnd() throws(MalformedMessage) -> Int {
+        let length = try readVarint()
+        return try place(after: length)
     }
 
     private func place(after count: UInt64) throws(MalformedMessage) -> Int {

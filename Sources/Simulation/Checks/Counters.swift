@@ -59,6 +59,7 @@ public enum Counter: String, CaseIterable, Sendable {
     case headMismatch = "appends refused for their expected head"
     case logForked = "session logs forked"
     case tagsChanged = "changes of tags"
+    case etcdAnswer = "answers of etcd's API"
     case heapWritten = "contents of heaps written"
     case putNotHeld = "puts of contents that came too late"
     case chunkRead = "chunks read"

@@ -39,7 +39,8 @@ public struct Keyspace: Sendable {
             hash -= revisions[place].after?.hash ?? .zero
             hash += revisions[place].before?.hash ?? .zero
         }
-        return UInt32(truncatingIfNeeded: hash.low)
+        // Inverted, since clients take 0 for no hash.
+        return ~UInt32(truncatingIfNeeded: hash.low)
     }
 
     /// The keys that end with a lease, ascending.

@@ -48,10 +48,10 @@ struct ListCommand: ClusterCommand {
 
     /// The line for an entry in a format without columns, which can be printed at once; else nil.
     private func line(_ entry: JSONObject) -> String? {
-        let key = entry["key"]?.string ?? ""
+        let key = entry["key"] ?? ["key_base64": entry["key_base64"] ?? .null]
         switch cluster.output {
-        case .json: return keysOnly ? JSONValue.string(key).text : JSONValue.object(entry).text
-        case .table: return keysOnly ? ShownText.shown(Array(key.utf8), limit: 1024) : nil
+        case .json: return keysOnly ? key.text : JSONValue.object(entry).text
+        case .table: return keysOnly ? ShownText.shown(EntryText.key(of: entry), limit: 1024) : nil
         }
     }
 }

@@ -3,12 +3,14 @@ import HTTP
 
 /// Formats entries of the API: `{"key","value" or "value_base64","revision"}`.
 enum EntryText {
+    static func key(of entry: JSONObject) -> [UInt8] {
+        entry["key_base64"]?.string.flatMap(Base64.decode) ?? Array((entry["key"]?.string ?? "").utf8)
+    }
+
     /// Key, revision and value as printable text.
     static func cells(_ entry: JSONObject) -> [String] {
         [
-            ShownText.shown(
-                entry["key_base64"]?.string.flatMap(Base64.decode) ?? Array((entry["key"]?.string ?? "").utf8),
-                limit: 256),
+            ShownText.shown(key(of: entry), limit: 256),
             entry["revision"]?.uint64.map(String.init) ?? "-",
             entry.valueBytes.map { ShownText.shown($0) } ?? "-",
         ]

@@ -27,6 +27,8 @@ public struct FuzzTarget: Sendable {
         FuzzTarget("event-stream", longestInput: 4 << 10, TextPromises.checkEventStream),
         FuzzTarget("json", longestInput: 4 << 10, JSONPromises.check),
         FuzzTarget("mcp-messages", longestInput: 4 << 10, MessagePromises.check),
+        FuzzTarget("etcd-messages", longestInput: 4 << 10, EtcdPromises.checkMessages),
+        FuzzTarget("http2-connection", longestInput: 4 << 10, EtcdPromises.checkConnection),
         FuzzTarget("transaction-document", longestInput: 4 << 10, JSONPromises.checkTransaction),
         FuzzTarget("peer-frames", longestInput: 4 << 10, WirePromises.checkFrames),
         FuzzTarget("wire-values", longestInput: 2 << 10, WirePromises.checkValues),

@@ -2,7 +2,7 @@
 
 import { entryOf } from "./session.js";
 import { sleep } from "./time.js";
-import { keyValueOf, parse } from "./wire.js";
+import { keyOf, keyValueOf, parse } from "./wire.js";
 
 /** @typedef {{ id: string, revision: import("./wire.js").Integer }} Place A feed with `after: id` goes on behind it. */
 /**
@@ -26,7 +26,7 @@ const REOPENING_PAUSE_SECONDS = 0.05;
 /** @type {Record<string, ((members: any) => object) | undefined>} */
 const READERS = {
   put: keyValueOf,
-  delete: ({ key, expired = false }) => ({ key, expired }),
+  delete: ({ expired = false, ...name }) => ({ key: keyOf(name), expired }),
   session_append: (all) => ({ session: all.session, index: all.index, entry: all.dropped ? null : entryOf(all) }),
   session_fork: ({ session, forked_from }) => ({ session, forkedFrom: forked_from }),
   session_trim: ({ session, first_index }) => ({ session, firstIndex: first_index }),

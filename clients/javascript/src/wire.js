@@ -81,10 +81,13 @@ export function valueMembers(value) {
   return { value_base64: btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")) };
 }
 
+/** Clients of etcd may write keys that are not UTF-8. @param {any} members @returns {string} */
+export const keyOf = ({ key, key_base64 }) => key ?? decoder.decode(fromBase64(key_base64));
+
 /** @param {any} members @returns {KeyValue} */
-export function keyValueOf({ key, revision, value, value_base64 }) {
+export function keyValueOf({ revision, value, value_base64, ...name }) {
   return {
-    key,
+    key: keyOf(name),
     revision,
     value: value === undefined ? fromBase64(value_base64) : bytesOf(value),
     get text() {

@@ -33,7 +33,8 @@ class Raftd:
         self._cluster.start()
         self.pids = [node.process.pid for node in self._cluster.nodes]
         self.leader = self._cluster.wait_leader()
-        with Client(self.leader.client_port) as client:
+        self.leader_port = self.leader.client_port
+        with Client(self.leader_port) as client:
             client.put(f"/v1/kv/{KEY}", VALUE)
         return self
 
@@ -87,7 +88,7 @@ class Etcd:
             ]
             self._processes.append(children.start(command, self._folder / f"{name}.log"))
         self.pids = [process.pid for process in self._processes]
-        self._leader_port = self._wait_leader()
+        self.leader_port = self._wait_leader()
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -100,13 +101,10 @@ class Etcd:
         return [Shape(connections, in_flight // connections)]
 
     def request(self, operation: str) -> list[str]:
-        self._body.write_bytes(_message(operation))
-        method = "Put" if operation == "put" else "Range"
-        url = f"http://{LOOPBACK}:{self._leader_port}/etcdserverpb.KV/{method}"
-        return ["--header=content-type: application/grpc", "--header=te: trailers", f"--data={self._body}", url]
+        return grpc_request(operation, self.leader_port, self._body)
 
     def revision(self) -> int:
-        status = self._status(self._leader_port)
+        status = self._status(self.leader_port)
         if status is None:
             raise NodeFailure("the leader of etcd does not answer")
         return int(status["header"]["revision"])
@@ -131,18 +129,30 @@ class Etcd:
         return json.loads(answer.body) if answer.status == 200 else None
 
 
+def grpc_request(operation: str, port: int, body: Path) -> list[str]:
+    """The arguments of h2load; the message is written to `body`."""
+    body.write_bytes(_message(operation))
+    url = f"http://{LOOPBACK}:{port}/etcdserverpb.KV/{'Put' if operation == 'put' else 'Range'}"
+    return ["--header=content-type: application/grpc", "--header=te: trailers", f"--data={body}", url]
+
+
 def _message(operation: str) -> bytes:
-    """A PutRequest or a RangeRequest of etcd, as gRPC frames it: not compressed, four bytes of length."""
-    fields = _field(1, KEY.encode())
+    """A PutRequest or a RangeRequest of etcd."""
+    fields = field(1, KEY.encode())
     if operation == "put":
-        fields += _field(2, VALUE)
+        fields += field(2, VALUE)
     elif operation == "stale read":
         # serializable = true
         fields += bytes([7 << 3, 1])
+    return framed(fields)
+
+
+def framed(fields: bytes) -> bytes:
+    """A message as gRPC frames it: not compressed, four bytes of length."""
     return bytes(1) + len(fields).to_bytes(4, "big") + fields
 
 
-def _field(number: int, value: bytes) -> bytes:
+def field(number: int, value: bytes) -> bytes:
     """Protocol Buffers: number and kind, the length in groups of seven bits, the value."""
     length = len(value)
     size = bytes([length]) if length < 128 else bytes([length & 127 | 128, length >> 7])

@@ -51,7 +51,17 @@ PARTS = [
     Part("mutants", Lane.BACKGROUND, "prove/processes long/test_mutants.py"),
 ]
 
-DEBIAN_PACKAGES = ["chromium", "e2fsprogs", "iproute2", "nginx", "nodejs", "prometheus", "strace", "valgrind"]
+DEBIAN_PACKAGES = [
+    "chromium",
+    "e2fsprogs",
+    "etcd-client",
+    "iproute2",
+    "nginx",
+    "nodejs",
+    "prometheus",
+    "strace",
+    "valgrind",
+]
 ENVIRONMENTS = {
     "processes": "Tests/Process",
     "page": "Tests/Page",

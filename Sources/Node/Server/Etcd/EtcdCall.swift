@@ -1,6 +1,7 @@
 import API
 import Etcd
 import HTTP
+import Reactor
 
 /// The way on which a call has come: gRPC, or the JSON gateway.
 protocol EtcdChannel: AnyObject {

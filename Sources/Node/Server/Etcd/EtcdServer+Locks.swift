@@ -1,4 +1,6 @@
+import API
 import Etcd
+import Reactor
 import Replica
 import StateMachine
 

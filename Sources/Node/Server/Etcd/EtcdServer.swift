@@ -1,5 +1,6 @@
 import API
 import Etcd
+import Raft
 import Reactor
 import Replica
 import StateMachine
@@ -22,7 +23,8 @@ final class EtcdServer {
     /// The node's address for clients.
     var clientAddress: String?
     /// The highest revision of a write that was answered here. A follower hears of it before it has applied it.
-    var toldRevision: Int64 = 0
+    private var toldRevision: Int64 = 0
+    private var isFetchingOwnWrites = false
     /// The bytes of requests that are not whole yet, or wait for their turn.
     var requestBytes = 0
     var snapshotCount = 0
@@ -182,7 +184,18 @@ final class EtcdServer {
         ask(.write(.etcd(command)), for: call) { [self] (answer) throws(EtcdError) in
             guard case .outcome(.etcd(let result)) = answer else { throw EtcdError(answer, standing) }
             toldRevision = max(toldRevision, result.revision)
+            fetchOwnWrites()
             try step(result.checked())
+        }
+    }
+
+    /// A follower does not wait for the next heartbeat to apply what it has acknowledged: the leader may be gone by then.
+    private func fetchOwnWrites() {
+        guard !isFetchingOwnWrites, replica.stateMachine.etcdRevision < toldRevision else { return }
+        isFetchingOwnWrites = true
+        replica.ask(.read(.revision, .linearizable)) { [self] answer in
+            isFetchingOwnWrites = false
+            if case .revision = answer { fetchOwnWrites() }
         }
     }
 

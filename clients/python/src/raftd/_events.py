@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
-from ._messages import value_of
+from ._messages import key_of, value_of
 from ._sessions import Entry, Origin, entry_of
 
 
@@ -102,11 +102,11 @@ Readers = Mapping[str, Callable[[dict[str, Any]], E]]
 
 
 def _put(members: dict[str, Any]) -> KeyChange:
-    return KeyChange(members["key"], value_of(members), members["revision"])
+    return KeyChange(key_of(members), value_of(members), members["revision"])
 
 
 def _delete(members: dict[str, Any]) -> KeyChange:
-    return KeyChange(members["key"], None, members["revision"], members.get("expired", False))
+    return KeyChange(key_of(members), None, members["revision"], members.get("expired", False))
 
 
 def _append(members: dict[str, Any]) -> SessionAppend:

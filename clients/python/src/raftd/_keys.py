@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from ._lease import Lease, claim_text
-from ._messages import Answer, Call, Page, Request, query, segment, value_of
+from ._messages import Answer, Call, Page, Request, key_of, query, segment, value_of
 
 
 @dataclass(frozen=True)
@@ -54,7 +54,7 @@ def delete_prefix(prefix: str) -> Call[Page[int]]:
 def page(prefix: str, limit: int, start_after: str | None = None) -> Call[Page[KeyValue]]:
     def read(answer: Answer) -> Page[KeyValue]:
         document = answer.json()
-        items = [KeyValue(entry["key"], value_of(entry), entry["revision"]) for entry in document["entries"]]
+        items = [KeyValue(key_of(entry), value_of(entry), entry["revision"]) for entry in document["entries"]]
         return Page(items, None if document["next"] is None else page(prefix, limit, document["next"]))
 
     path = "/v1/kv" + query(prefix=prefix, limit=limit, start_after=start_after)
@@ -66,7 +66,7 @@ def revisions(prefix: str, limit: int, start_after: str | None = None) -> Call[P
 
     def read(answer: Answer) -> Page[tuple[str, int]]:
         document = answer.json()
-        items = [(entry["key"], entry["revision"]) for entry in document["entries"]]
+        items = [(key_of(entry), entry["revision"]) for entry in document["entries"]]
         return Page(items, None if document["next"] is None else revisions(prefix, limit, document["next"]))
 
     path = "/v1/kv" + query(prefix=prefix, limit=limit, start_after=start_after, values="false")

@@ -120,6 +120,11 @@ def value_members(value: bytes | str) -> dict[str, str]:
     return {"value": value} if isinstance(value, str) else {"value_base64": b64encode(value).decode()}
 
 
+def key_of(members: Mapping[str, str]) -> str:
+    """The key in a JSON object. Clients of etcd may write any bytes: those that are not UTF-8 become surrogates."""
+    return members["key"] if "key" in members else b64decode(members["key_base64"]).decode(errors="surrogateescape")
+
+
 def value_of(members: Mapping[str, str]) -> bytes:
     """The value in a JSON object: raftd writes text as it is, and other bytes in Base64."""
     return members["value"].encode() if "value" in members else b64decode(members["value_base64"])

@@ -1,0 +1,81 @@
+import HTTP2
+import Testing
+
+/// Frames by RFC 9113, section 6.
+private enum Frame: UInt8 {
+    case data, headers, priority, reset, settings, pushPromise, ping, goAway, windowUpdate, continuation
+
+    func callAsFunction(_ stream: Int, flags: UInt8 = 0, _ payload: [UInt8] = []) -> [UInt8] {
+        let head: [Int] = [0, payload.count >> 8, payload.count, Int(rawValue), Int(flags), 0, 0, stream >> 8, stream]
+        return head.map { UInt8(truncatingIfNeeded: $0) } + payload
+    }
+}
+
+@Suite struct HTTP2Tests {
+    private static let opening = bytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n") + Frame.settings(0)
+    /// `POST http:///` from HPACK's static table.
+    private static func request(_ stream: Int) -> [UInt8] { Frame.headers(stream, flags: 4, [0x83, 0x86, 0x84]) }
+
+    private func feed(_ pieces: [[UInt8]]) -> (events: String, isFinished: Bool) {
+        let connection = HTTP2Connection(keeping: [bytes(":path")])
+        for piece in pieces {
+            piece.withUnsafeBytes(connection.receive)
+            #expect(connection.takeOutput(atMost: .max).count < 1 << 20)
+        }
+        let events = connection.takeEvents().flatMap { event -> [UInt8] in
+            switch event {
+            case .request(let stream): stream.fields[0] ?? []
+            case .data(_, let data): data
+            case .end: bytes(".")
+            case .drained, .closed: []
+            }
+        }
+        return (String(decoding: events, as: UTF8.self), connection.isFinished)
+    }
+
+    @Test func aRequestIsTheSameAtEverySplitPoint() {
+        let whole = Self.opening + Self.request(1) + Frame.data(1, flags: 1, bytes("body"))
+        for cut in 0...whole.count { #expect(feed([Array(whole[..<cut]), Array(whole[cut...])]) == ("/body.", false)) }
+    }
+
+    /// A few of them are served, and a flood ends the connection.
+    private func expectGuard(
+        few: Int, many: Int, _ location: SourceLocation = #_sourceLocation, _ pieces: (Range<Int>) -> [[UInt8]]
+    ) {
+        #expect(!feed([Self.opening] + pieces(0..<few)).isFinished, sourceLocation: location)
+        #expect(feed([Self.opening] + pieces(0..<many)).isFinished, sourceLocation: location)
+    }
+
+    @Test func resetsByTheClient() {
+        expectGuard(few: 900, many: 5000) {
+            $0.map { (place: Int) in Self.request(2 * place + 1) + Frame.reset(2 * place + 1, [0, 0, 0, 8]) }
+        }
+    }
+
+    @Test func resetsThatTheClientProvokes() {
+        expectGuard(few: 900, many: 1100) {
+            $0.map { (place: Int) in
+                Self.request(2 * place + 1) + Frame.windowUpdate(2 * place + 1, [0x7F, 255, 255, 255])
+            }
+        }
+    }
+
+    @Test func continuations() {
+        expectGuard(few: 7, many: 10) { [Frame.headers(1, [0x83])] + $0.map { _ in Frame.continuation(1) } }
+    }
+
+    @Test func settings() {
+        expectGuard(few: 32, many: 33) { [Frame.settings(0, $0.flatMap { _ in [0, 3, 0, 0, 0, 1] })] }
+    }
+
+    @Test func pings() { expectGuard(few: 90, many: 200) { [$0.flatMap { _ in Frame.ping(0, bytes("12345678")) }] } }
+
+    @Test func streamsAndHeadersAreLimited() {
+        let requests = (0...HTTP2Connection.maximumStreams).map { Self.request(2 * $0 + 1) }
+        #expect(feed([Self.opening] + requests).events.count == HTTP2Connection.maximumStreams)
+        #expect(
+            feed([Self.opening, Frame.headers(1, flags: 4, Array(repeating: 0x84, count: 500)), Self.request(3)]) == (
+                "/", false
+            ))
+    }
+}

@@ -1,0 +1,69 @@
+import Etcd
+import Raft
+import Testing
+
+@testable import StateMachine
+
+func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
+
+/// A state machine behind a log.
+final class Store {
+    var state = StateMachine()
+
+    @discardableResult
+    func apply(_ operation: Operation) -> Outcome? {
+        let payload = Command.payload(timestamp: 1, commandBytes: Command(operation).encode())
+        return state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+    }
+
+    @discardableResult
+    func command(_ fill: (inout EtcdCommand) -> Void) -> EtcdResult {
+        guard case .etcd(let result) = apply(.etcd(.with(fill))) else { preconditionFailure("no outcome of etcd") }
+        return result
+    }
+
+    @discardableResult
+    func write(_ operation: RequestOp) -> EtcdResult { command { $0.operation = operation } }
+
+    @discardableResult
+    func compact(_ revision: Int64) -> EtcdError? { command { $0.compaction = .with { $0.revision = revision } }.error }
+
+    func grant(_ id: Int64) { #expect(command { $0.grant = .with { ($0.id, $0.ttl) = (id, 5) } }.error == nil) }
+
+    /// All keys at a revision, or the error.
+    func listing(at revision: Int64 = 0) -> String {
+        let result = state.keyspace.read(.all(at: revision))
+        return result.error?.message ?? (result.response?.range?.kvs ?? []).map(\.text).joined(separator: " ")
+    }
+
+    func forgetThePast() { state.history.revisions.trim(toBytes: 0) }
+
+    func reload() throws {
+        var (encoder, decoder) = (SnapshotEncoder(state), SnapshotDecoder())
+        while let frame = encoder.next() { try decoder.add(frame[...]) }
+        state = try decoder.finish().0
+    }
+}
+
+extension KeyValue {
+    /// `key=value@revision`
+    var text: String { String(decoding: key + bytes("=") + value, as: UTF8.self) + "@\(modRevision)" }
+}
+
+extension RequestOp {
+    static func set(_ key: String, _ value: String = "", lease: Int64 = 0) -> RequestOp {
+        .with { $0.put = .with { ($0.key, $0.value, $0.lease) = (bytes(key), bytes(value), lease) } }
+    }
+
+    static func remove(_ prefix: String) -> RequestOp {
+        .with { $0.deleteRange = .with { $0.keys = KeyRange(prefix: bytes(prefix)) } }
+    }
+
+    static func all(at revision: Int64 = 0) -> RequestOp {
+        .with { $0.range = .with { ($0.keys, $0.revision) = (KeyRange([0], [0]), revision) } }
+    }
+
+    static func together(_ steps: [RequestOp], if compare: [Compare] = []) -> RequestOp {
+        .with { $0.txn = .with { ($0.compare, $0.success) = (compare, steps) } }
+    }
+}

@@ -1,0 +1,100 @@
+"""kube-apiserver as docs/ETCD.md sets it up. It and kubectl must be in PATH."""
+
+import json
+import re
+import time
+from concurrent.futures import ThreadPoolExecutor, wait
+
+import pytest
+from support.callers import Caller
+from support.commands import output_of, run
+from support.etcd import admit_kubernetes
+from support.secure import secure_cluster
+from support.waiting import eventually
+from testbed import manual
+from testbed.client import Access
+from testbed.ports import free_ports
+from testbed.programs import REPOSITORY
+
+MAPS = "/api/v1/namespaces/default/configmaps"
+NAMES = [f"map-{number:04}" for number in range(2000)]
+
+
+@pytest.fixture
+def secure(programs, tmp_path):
+    with secure_cluster(programs, tmp_path) as secure:
+        admit_kubernetes(programs, secure, tmp_path)
+        yield secure
+
+
+@pytest.fixture
+def apiserver(secure, tmp_path, spawn):
+    """A caller of it."""
+    (port,), (flags,) = free_ports(1), manual.blocks("docs/ETCD.md", "text")
+    flags = re.sub(r"800(\d)", lambda found: str(secure.cluster.nodes[int(found[1]) - 1].client_port), flags)
+    output_of("openssl", "x509", "-in", secure.authority.file, "-out", tmp_path / "cluster.crt")
+    output_of("openssl", "genrsa", "-out", tmp_path / "accounts.key")
+    (tmp_path / "tokens").write_text("secret,test,1,system:masters\n")
+    flags += f"""--bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none
+        --secure-port={port} --cert-dir=. --token-auth-file=tokens --service-account-issuer=test
+        --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key"""
+    with open(tmp_path / "apiserver.log", "w") as log:
+        spawn("kube-apiserver", *flags.split(), cwd=tmp_path, stderr=log)
+    caller = Caller(port, Access(tmp_path / "apiserver.crt", "secret"))
+    eventually("the apiserver to be ready", lambda: " 200 " in run(*caller.curl("/readyz")).output)
+    return caller
+
+
+def test_objects_and_their_events_outlive_the_leaders(secure, apiserver, spawn, tmp_path):
+    def listing():
+        return json.loads(apiserver.ask("GET", MAPS).body)
+
+    def create(name):
+        eventually(name, lambda: apiserver.ask("POST", MAPS, json={"metadata": {"name": name}}).status in (201, 409))
+
+    def delete(name):
+        eventually(name, lambda: apiserver.ask("DELETE", f"{MAPS}/{name}").status in (200, 404))
+
+    events = tmp_path / "events"
+    since = listing()["metadata"]["resourceVersion"]
+    spawn(*apiserver.curl(f"{MAPS}?watch=1&resourceVersion={since}"), "--max-time", 600, "--output", events)
+    for change, left in [(create, NAMES), (delete, [])]:
+        kills = while_leaders_die(secure.cluster, change)
+        print(f"{change.__name__}: {kills} leaders killed")
+        assert kills > 0
+        assert [item["metadata"]["name"] for item in listing()["items"]] == left
+    eventually("all events", lambda: events.read_text().count("}}\n") >= 2 * len(NAMES))
+    seen = [json.loads(line) for line in events.read_text().splitlines() if line.startswith("{")]
+    assert sorted((event["type"], event["object"]["metadata"]["name"]) for event in seen) == [
+        (kind, name) for kind in ("ADDED", "DELETED") for name in NAMES
+    ]
+
+
+def while_leaders_die(cluster, change):
+    """Changes each object, slowly enough for some deaths, one in 5 s. Returns their number."""
+
+    def slowly(name):
+        change(name)
+        time.sleep(0.06)
+
+    kills = 0
+    with ThreadPoolExecutor(8) as pool:
+        changes = [pool.submit(slowly, name) for name in NAMES]
+        while wait(changes, timeout=5).not_done:
+            leader = cluster.wait_leader()
+            leader.kill()
+            leader.start()
+            kills += 1
+    for done in changes:
+        done.result()
+    cluster.wait_ready()
+    return kills
+
+
+def test_the_file_for_kubernetes_is_accepted(apiserver, tmp_path):
+    flags = (
+        f"-s https://127.0.0.1:{apiserver.port} --certificate-authority {apiserver.access.authorities} --token secret"
+    )
+    kubectl = f'kubectl() {{ command kubectl {flags} --cache-dir {tmp_path} --warnings-as-errors "$@"; }}'
+    commands = manual.checked(manual.blocks("docs/ETCD.md")[-1])
+    output_of("bash", "-c", f"{manual.PRELUDE}\n{kubectl}\n{commands}", cwd=REPOSITORY)

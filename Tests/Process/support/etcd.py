@@ -1,0 +1,41 @@
+"""etcd's API through the gateway and through Debian's etcdctl."""
+
+from base64 import b64encode
+
+from testbed import manual
+
+from .commands import output_of
+from .nodes import start
+
+
+def call(caller, path, **fields):
+    """Bytes are sent in Base64."""
+    document = {
+        name: b64encode(value).decode() if isinstance(value, bytes) else value for name, value in fields.items()
+    }
+    return caller.ask("POST", f"/v3/{path}", json=document)
+
+
+def etcdctl(*nodes):
+    """The beginning of a command."""
+    words = [
+        "etcdctl",
+        "--command-timeout=30s",
+        "--dial-timeout=30s",
+        "--endpoints",
+        ",".join(node.url for node in nodes),
+    ]
+    return words + (["--cacert", nodes[0].authorities] if nodes[0].authorities else [])
+
+
+def admit_kubernetes(programs, secure, folder):
+    """Makes `kubernetes.pem` as docs/ETCD.md says, and has the nodes take it."""
+    (commands,) = (block for block in manual.blocks("docs/ETCD.md") if "cert new" in block)
+    endpoints = ",".join(node.url for node in secure.cluster.nodes)
+    settings = f"RAFTCTL_ENDPOINTS={endpoints} RAFTCTL_CA={secure.authority.file} RAFTCTL_TOKEN={secure.token}"
+    output_of("bash", "-ec", f"export {settings} PATH={programs.raftctl.parent}:$PATH\n{commands}", cwd=folder)
+    for node in secure.cluster.nodes:
+        node.stop()
+        node.arguments.append(f"--client-ca={folder}/clients.crt")
+        start(node)
+        secure.cluster.wait_ready()
