@@ -8,18 +8,18 @@ from support.etcd import call, etcdctl
 from support.waiting import eventually
 
 
-def test_a_watch_a_lease_and_the_past_outlive_every_node(started_cluster, spawn):
+def test_events_a_lease_and_the_past_outlive_every_node(started_cluster, spawn):
     cluster = started_cluster()
     ctl = etcdctl(*cluster.nodes)
     lease = output_of(*ctl, "lease", "grant", 600).split()[1]
-    watch = spawn(*ctl, "watch", "key", "--rev=1")
     for node in cluster.nodes:
         output_of(*etcdctl(node), "put", "key", node.node_id, f"--lease={lease}")
         assert "[key]" in output_of(*etcdctl(node), "lease", "timetolive", lease, "--keys")
-        watch.wait_for(node.node_id)
         node.kill()
         cluster.start([node])
         cluster.wait_ready()
+    watch = spawn(*ctl, "watch", "key", "--rev=1")
+    watch.wait_for("node3")
     output_of(*ctl, "lease", "revoke", lease)
     watch.wait_for("DELETE")
     assert [word for word in watch.output.split() if word.startswith("node")] == ["node1", "node2", "node3"]

@@ -32,7 +32,6 @@ def apiserver(secure, tmp_path, spawn):
     """A caller of it."""
     (port,), (flags,) = free_ports(1), manual.blocks("docs/ETCD.md", "text")
     flags = re.sub(r"800(\d)", lambda found: str(secure.cluster.nodes[int(found[1]) - 1].client_port), flags)
-    output_of("openssl", "x509", "-in", secure.authority.file, "-out", tmp_path / "cluster.crt")
     output_of("openssl", "genrsa", "-out", tmp_path / "accounts.key")
     (tmp_path / "tokens").write_text("secret,test,1,system:masters\n")
     flags += f"""--bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none

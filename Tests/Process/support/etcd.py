@@ -25,7 +25,7 @@ def etcdctl(*nodes):
         "--endpoints",
         ",".join(node.url for node in nodes),
     ]
-    return words + (["--cacert", nodes[0].authorities] if nodes[0].authorities else [])
+    return words + (["--cacert", nodes[0].authorities.with_name("cluster.crt")] if nodes[0].authorities else [])
 
 
 def admit_kubernetes(programs, secure, folder):
@@ -34,6 +34,7 @@ def admit_kubernetes(programs, secure, folder):
     endpoints = ",".join(node.url for node in secure.cluster.nodes)
     settings = f"RAFTCTL_ENDPOINTS={endpoints} RAFTCTL_CA={secure.authority.file} RAFTCTL_TOKEN={secure.token}"
     output_of("bash", "-ec", f"export {settings} PATH={programs.raftctl.parent}:$PATH\n{commands}", cwd=folder)
+    output_of("openssl", "x509", "-in", secure.authority.file, "-out", secure.authority.file.with_name("cluster.crt"))
     for node in secure.cluster.nodes:
         node.stop()
         node.arguments.append(f"--client-ca={folder}/clients.crt")

@@ -81,7 +81,10 @@ export function valueMembers(value) {
   return { value_base64: btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")) };
 }
 
-/** Clients of etcd may write keys that are not UTF-8. @param {any} members @returns {string} */
+/**
+ * Clients of etcd may write keys that are not UTF-8.
+ * @type {(members: any) => string}
+ */
 export const keyOf = ({ key, key_base64 }) => key ?? decoder.decode(fromBase64(key_base64));
 
 /** @param {any} members @returns {KeyValue} */

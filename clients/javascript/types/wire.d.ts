@@ -34,9 +34,14 @@ export function valueMembers(value: string | Uint8Array): {
     value?: undefined;
 };
 /** @param {any} members @returns {KeyValue} */
-export function keyValueOf({ key, revision, value, value_base64 }: any): KeyValue;
+export function keyValueOf({ revision, value, value_base64, ...name }: any): KeyValue;
 export function toHex(bytes: Uint8Array): string;
 export function fromBase64(text: string): Uint8Array;
+/**
+ * Clients of etcd may write keys that are not UTF-8.
+ * @type {(members: any) => string}
+ */
+export const keyOf: (members: any) => string;
 /** What a node has answered. */
 export class Answer {
     /** @param {Response} response @param {Uint8Array} bytes @param {import("./transport.js").Stream} [stream] */
