@@ -56,7 +56,7 @@ extension RequestOp {
     }
 }
 
-/// What a branch may write. A key is put once, and not both put and deleted; the two branches of a transaction exclude each other.
+/// The keys that a branch may write. A key is put once, and not both put and deleted; the two branches of a transaction exclude each other.
 private struct Writes {
     /// The most of them in one branch with all that is nested in it: each is compared with each.
     private static let maximumCount = 1024

@@ -89,7 +89,7 @@ public final class HTTP2Connection {
         return output
     }
 
-    /// What has come of receiving and sending since the last call.
+    /// The events of receiving and sending since the last call.
     public func takeEvents() -> [Event] {
         defer { events = [] }
         return events

@@ -76,7 +76,8 @@ public struct Trial {
         simulation.startAll()
         load.start()
         leases.start()
-        contents.start()
+        // Without syncs its check would end the run before those of the log could.
+        if !settings.ignoresSync { contents.start() }
         etcd.start(within: faults.milliseconds)
         injector.schedule(plan)
         if faults.kinds != [] { operators.schedule() }

@@ -118,8 +118,8 @@ extension StateMachine {
     }
 
     private mutating func remove(_ names: [[UInt8]], isExpiry: Bool) {
-        // discarded: nobody asks for the values
         for key in names {
+            // discarded: nobody asks for the values
             _ = keys.remove(key, at: history.position(at: position.index), history: &history, isExpiry: isExpiry)
         }
     }

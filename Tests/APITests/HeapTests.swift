@@ -68,7 +68,7 @@ import Testing
         var world = APIWorld()
         #expect(try world.ask("POST /v1/heaps/h/tags").values("Allow") == ["GET, HEAD, PUT, PATCH, DELETE"])
         #expect(try world.ask("POST /v1/heaps").values("Allow") == ["GET, HEAD"])
-        #expect(try world.ask("GET /v1/heaps/h").status == .notFound)
+        #expect(try world.ask("POST /v1/heaps/h").status == .methodNotAllowed)
         #expect(try world.ask("GET /v1/heaps/h/tags/k").status == .notFound)
     }
 }

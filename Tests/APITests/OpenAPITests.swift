@@ -38,7 +38,7 @@ import Testing
         let ids = paths.members.flatMap { path in
             (path.value.object?.members ?? []).compactMap { $0.value.object?["operationId"]?.string }
         }
-        #expect(ids.count == 27 && Set(ids).count == 27)
+        #expect(ids.count == 31 && Set(ids).count == 31)
     }
 
     @Test func whoWritesAKeyLearnsOfAllConditions() throws {

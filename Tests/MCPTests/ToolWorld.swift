@@ -30,6 +30,8 @@ struct ToolWorld {
     private mutating func reply(to work: Work) -> Reply {
         switch work {
         case .answer(let reply): reply
+        // No heap has contents here.
+        case .ask(.read(.excerpt(let query), _), let reply): reply(.excerpt([], of: state.heap(query.heap)))
         case .ask(.read(let query, _), let reply): reply(state.answer(query))
         case .ask(.write(let operation, let key), let reply): reply(writeAnswer ?? .outcome(apply(operation, key)))
         case .ask(.contents, _), .listen, .subscribe: .error(.unrelatedAnswer)

@@ -24,7 +24,7 @@ public protocol FieldVisitor {
     mutating func field<Value: FieldValue>(_ number: Int, _ name: StaticString, _ values: inout [Value])
 }
 
-/// What a field holds, in both formats.
+/// The value of a field, in both formats.
 public protocol FieldValue: Sendable, Equatable {
     static var wireType: WireType { get }
     init(from reader: inout ProtobufReader) throws(MalformedMessage)

@@ -15,7 +15,7 @@ public struct ServerConnection {
 
     public enum Event {
         case request(RequestID, HTTPRequest)
-        /// What ``ServerConnection/readPart(of:count:now:)`` has asked for.
+        /// The bytes that ``ServerConnection/readPart(of:count:now:)`` has asked for.
         case part([UInt8], isLast: Bool)
         /// The client's message was refused. The error response is already in the output, and the connection ends after it.
         case rejected(HTTPParseError)

@@ -29,7 +29,7 @@ final class Contents {
     var repair = Repair()
     var scrub: Scrub
     var excerpts = Excerpts()
-    /// What is under way, by number; looked up.
+    /// The work under way, by number; looked up.
     var questions: [UInt64: Question] = [:]
     var jobs: [UInt64: Job] = [:]
     /// The time at which `driveContents` has something to do. Until then a turn costs one comparison.

@@ -5,9 +5,9 @@ public struct ContentsStatus: Sendable, Equatable {
     /// The room that its files take, garbage included, and the most that they may.
     public var size: UInt64 = 0
     public var limit = UInt64.max
-    /// What heaps have and this disk has not.
+    /// The chunks that heaps have and this disk has not.
     public var missing: UInt64 = 0
-    /// What no heap names.
+    /// The chunks that no heap names.
     public var garbage: UInt64 = 0
     /// The number of heaps with chunks that were on no member that answered.
     public var lostHeaps: UInt64 = 0

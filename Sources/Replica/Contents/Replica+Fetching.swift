@@ -6,7 +6,7 @@ final class Fetch {
     enum Source {
         /// This node's file.
         case file
-        /// What an upload or the writer has in hand.
+        /// The bytes that an upload or the writer has in hand.
         case memory
         /// Bytes that came with a request to hold them.
         case offer([UInt8])

@@ -29,7 +29,7 @@ struct CopyCheck {
 }
 
 extension Replica {
-    /// What this node lacks. The books of one whose state is wrong do not count.
+    /// The contents that this node lacks. The books of one whose state is wrong do not count.
     var inventory: ChunkResponse {
         isCorrupt
             ? .missing
@@ -89,8 +89,8 @@ extension Replica {
         stateMachine.contents.heaps.count > 0
             || stride(from: stateMachine.lastApplied + 1, through: raft.log.lastIndex, by: 1).contains { index in
                 guard let entry = raft.log.entry(at: index) else { return true }
-                // discarded: what is no command has no contents
                 return entry.kind == .command
+                    // discarded: what is no command has no contents
                     && (try? Command.decode(payload: entry.payload))?.operation.isUpload == true
             }
     }

@@ -3,7 +3,7 @@ import StateMachine
 
 /// The contents of heaps that the applied commands lead to, with all their past.
 struct ContentsModel {
-    /// What a heap had from an index on; `nil` for no contents.
+    /// The contents of a heap from an index on; `nil` for no contents.
     typealias Version = (index: LogIndex, chunks: [Chunk]?)
 
     /// By heap, the oldest first.

@@ -1,6 +1,6 @@
 import Etcd
 
-/// What the clients of ``EtcdLoad`` asked and were answered. It knows no log and no state: the events of a watch give the keys at each
+/// The requests of ``EtcdLoad`` and their answers. It knows no log and no state: the events of a watch give the keys at each
 /// revision, and every answer must follow from those.
 struct EtcdHistory {
     struct Exchange {

@@ -10,7 +10,7 @@ import StateMachine
 // 4. Read is written: see `ContentsLoad`.
 // 5. In the end all is equal: every member has the chunks of the state, and no other file.
 
-/// What the checks know of one machine's `contents/`.
+/// The checks' view of one machine's `contents/`.
 struct ObservedChunks {
     /// The requests to hold that wait for their answers, by token. Looked up.
     var asked: [UInt64: Hold] = [:]

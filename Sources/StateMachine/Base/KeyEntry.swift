@@ -41,7 +41,7 @@ struct KeyEntry: Sendable {
     var lease: Int64 { life?.lease ?? 0 }
 }
 
-/// What etcd's API tells of a key beside its value. An object, so that clusters without etcd's clients spend one word on it.
+/// The revisions and the lease of a key in etcd's API. An object, so that clusters without etcd's clients spend one word on it.
 final class KeyLife: Sendable, ByteEncodable {
     /// The bytes that it takes.
     static let overhead = 64

@@ -38,7 +38,7 @@ import Testing
         #expect(directory.identity.instance != .none)
         #expect(directory.format.clusterID == .none)
         #expect(directory.warnings == [])
-        #expect(try directory.image.names(in: "") == ["FORMAT", "LOCK", "data", "raft_log"])
+        #expect(try directory.image.names(in: "") == ["FORMAT", "LOCK", "contents", "data", "raft_log"])
         #expect(try folder.mode("db") == 0o700)
         #expect(try folder.mode("db/deep/sessions") == 0o700)
         #expect(try folder.mode("db/deep/sessions/raft_log") == 0o700)
@@ -230,7 +230,7 @@ import Testing
         try folder.write("half", to: "db/cluster-n1/FORMAT.tmp")
         let directory = try DataDirectory(for: try member())
         #expect(directory.identity == identity)
-        #expect(try directory.image.names(in: "") == ["FORMAT", "LOCK", "data", "raft_log"])
+        #expect(try directory.image.names(in: "") == ["FORMAT", "LOCK", "contents", "data", "raft_log"])
     }
 
     // MARK: - Damage

@@ -90,7 +90,7 @@ import Testing
         #expect(
             Self.reason(Self.appendEntries(previous: (4, 3), entries: [(5, 3)]))
                 == .malformed("entry's kind: 3 is unknown"))
-        #expect(Self.reason(Self.frame(kind: 13) { _ in }) == .unknownKind(13))
+        #expect(Self.reason(Self.frame(kind: 15) { _ in }) == .unknownKind(15))
     }
 
     @Test func positionsCanExist() {
@@ -200,7 +200,7 @@ import Testing
         #expect(administer(2, nodeID: "n3") == nil)
         #expect(administer(2, nodeID: "") == .malformed("node id: empty"))
         #expect(administer(3, nodeID: String(repeating: "x", count: 256)) != nil)
-        #expect(administer(5, nodeID: "n3") == .malformed("admin request: 5 is unknown"))
+        #expect(administer(7, nodeID: "n3") == .malformed("admin request: 7 is unknown"))
         #expect(administer(1, nodeID: "n3") != nil, "no address")
         #expect(administer(4, nodeID: "n3") != nil, "no disk")
     }
