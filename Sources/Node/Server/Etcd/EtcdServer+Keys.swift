@@ -54,8 +54,7 @@ extension EtcdServer {
         try operation.validate(longestKey: Key.maximumCount)
         guard operation.byteCount <= maximumRequestBytes else { throw .requestTooLarge }
         guard !operation.mayWrite else { return write(.with { $0.operation = operation }, for: call, then: step) }
-        guard operation.isSerializable else { return read(operation, .linearizable, for: call, then: step) }
-        followOwnWrites(for: call) { self.read(operation, .stale, for: call, then: step) }
+        read(operation, operation.isSerializable ? .stale : .linearizable, for: call, then: step)
     }
 
     private func read(
@@ -105,7 +104,7 @@ extension EtcdServer {
 
     /// Goes on once etcd's revisions are counted: only from then on are changes kept for its watches.
     func countRevisions(for call: EtcdCall, then step: @escaping () throws(EtcdError) -> Void) {
-        guard !replica.stateMachine.countsEtcdRevisions else { return followOwnWrites(for: call, then: step) }
+        guard !replica.stateMachine.countsEtcdRevisions else { return call.attempt(step) }
         write(EtcdCommand(), for: call) { _ in self.catchUp(for: call, then: step) }
     }
 }

@@ -51,20 +51,18 @@ extension EtcdServer {
 
     // MARK: This node
 
-    func status(_: EmptyRequest, _ call: EtcdCall) { followOwnWrites(for: call) { call.reply(self.node.etcdStatus) } }
+    func status(_: EmptyRequest, _ call: EtcdCall) { call.reply(node.etcdStatus) }
 
     /// There is nothing to do: the state is in memory, and the log is compacted by snapshots.
     func defragment(_: EmptyRequest, _ call: EtcdCall) { call.reply(HeaderResponse()) }
 
-    func hash(_ request: HashKVRequest, _ call: EtcdCall) {
-        followOwnWrites(for: call) { [self] () throws(EtcdError) in
-            let keyspace = replica.stateMachine.keyspace
-            let hash = try keyspace.hash(at: request.revision)
-            call.reply(
-                HashResponse.with {
-                    ($0.hash, $0.compactRevision) = (hash, keyspace.compacted > 0 ? keyspace.compacted : -1)
-                })
-        }
+    func hash(_ request: HashKVRequest, _ call: EtcdCall) throws(EtcdError) {
+        let keyspace = replica.stateMachine.keyspace
+        let hash = try keyspace.hash(at: request.revision)
+        call.reply(
+            HashResponse.with {
+                ($0.hash, $0.compactRevision) = (hash, keyspace.compacted > 0 ? keyspace.compacted : -1)
+            })
     }
 
     func alarm(_ request: AlarmRequest, _ call: EtcdCall) {

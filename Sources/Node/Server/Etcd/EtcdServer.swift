@@ -22,9 +22,6 @@ final class EtcdServer {
     let hub: WatchHub
     /// The node's address for clients.
     var clientAddress: String?
-    /// The highest revision of a write that was answered here. A follower hears of it before it has applied it.
-    private var toldRevision: Int64 = 0
-    private var isFetchingOwnWrites = false
     /// The bytes of requests that are not whole yet, or wait for their turn.
     var requestBytes = 0
     var snapshotCount = 0
@@ -183,31 +180,17 @@ final class EtcdServer {
     {
         ask(.write(.etcd(command)), for: call) { [self] (answer) throws(EtcdError) in
             guard case .outcome(.etcd(let result)) = answer else { throw EtcdError(answer, standing) }
-            toldRevision = max(toldRevision, result.revision)
-            fetchOwnWrites()
-            try step(result.checked())
-        }
-    }
-
-    /// A follower does not wait for the next heartbeat to apply what it has acknowledged: the leader may be gone by then.
-    private func fetchOwnWrites() {
-        guard !isFetchingOwnWrites, replica.stateMachine.etcdRevision < toldRevision else { return }
-        isFetchingOwnWrites = true
-        replica.ask(.read(.revision, .linearizable)) { [self] answer in
-            isFetchingOwnWrites = false
-            if case .revision = answer { fetchOwnWrites() }
+            guard replica.stateMachine.etcdRevision < result.revision else { return try step(result.checked()) }
+            // A follower hears of it before it has applied it. An etcd answers afterwards, and clients read at once.
+            replica.ask(.read(.revision, .linearizable)) { _ in
+                call.attempt { () throws(EtcdError) in try step(result.checked()) }
+            }
         }
     }
 
     /// Goes on once this node's state has all that was acknowledged anywhere.
     func catchUp(for call: EtcdCall, then step: @escaping () throws(EtcdError) -> Void) {
         ask(.read(.revision, .linearizable), for: call) { (_) throws(EtcdError) in try step() }
-    }
-
-    /// Goes on once it has what was acknowledged here, as an etcd has; or without that, if there is no leader to ask.
-    func followOwnWrites(for call: EtcdCall, then step: @escaping () throws(EtcdError) -> Void) {
-        guard standing.revision < toldRevision, standing.hasLeader else { return call.attempt(step) }
-        replica.ask(.read(.revision, .linearizable)) { _ in call.attempt(step) }
     }
 }
 
