@@ -90,6 +90,8 @@ public struct Trial {
         if let violation = simulation.violation { throw violation }
         try simulation.converge { load.isIdle && contents.isIdle && etcd.isIdle && !operators.isWaiting }
         try simulation.awaitEqualContents()
+        // A node may have joined meanwhile.
+        try simulation.converge()
         withExtendedLifetime(contents) {}
         try load.checkHistory()
         try leases.check()
