@@ -57,6 +57,9 @@ final class EtcdCall {
         (encoding, begunAt) = (channel.encoding, server.loop.nowNanoseconds)
     }
 
+    /// True if it fails at once without a leader. A conversation outlasts an election: the watches of a dead leader come back
+    /// during one, and kube-apiserver drops its cache if they are refused.
+    var isImpatient: Bool { requiresLeader && method.shape != .conversation }
     var isOpen: Bool { channel != nil }
     var hasClientLeft: Bool { channel?.hasClientLeft ?? true }
     var isWritable: Bool { channel?.isWritable ?? false }

@@ -72,7 +72,7 @@ final class EtcdServer {
     // MARK: Calls
 
     func begin(_ call: EtcdCall) {
-        if call.requiresLeader, !standing.hasLeader { return call.finish(.noLeader) }
+        if call.isImpatient, !standing.hasLeader { return call.finish(.noLeader) }
         if call.method.shape != .unary { keep(call) }
     }
 
@@ -106,6 +106,7 @@ final class EtcdServer {
         guard call.isLasting || lasting.count < EtcdServer.maximumLasting else { return call.finish(.tooManyRequests) }
         (call.isLasting, lasting[ObjectIdentifier(call)]) = (true, call)
         guard timer == nil else { return }
+        leaderlessTicks = 0
         timer = Timer(on: loop) { [unowned self] in tick() }
         timer?.start(afterMilliseconds: EtcdServer.tickMilliseconds, repeatingMilliseconds: EtcdServer.tickMilliseconds)
     }
@@ -151,7 +152,7 @@ final class EtcdServer {
 
     /// True if what was certainly not done should be tried again: a leader may come.
     func mayWait(_ call: EtcdCall) -> Bool {
-        standing.mayRecover && (standing.hasLeader || !call.requiresLeader)
+        standing.mayRecover && (standing.hasLeader || !call.isImpatient)
             && (call.method.shape == .waiting || age(of: call) < EtcdServer.patienceMilliseconds)
     }
 
