@@ -6,6 +6,7 @@ from itertools import product
 from support.callers import api, peer, refusal
 from support.nodes import roles
 from support.tokens import new_caller, operator_token
+from testbed.programs import REPOSITORY
 
 METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"]
 MESSAGES = [
@@ -26,11 +27,11 @@ OPEN = ("/livez", "/readyz", "/health", "/version", "/openapi.json", "/.well-kno
 
 
 def known_paths(node, token):
-    """The paths that the description of the API and the 404 of both ports name."""
+    """The paths that the description of the API and the 404 of both ports name, without etcd's gateway."""
     paths = set(api(node, token).ask("GET", "/openapi.json").json()["paths"])
     for port in (api, peer):
         paths.update(port(node, token).ask("GET", "/nowhere").json()["error"].rpartition("see ")[2].split(", "))
-    return {re.sub(r"\{[^}]*\}", "x", path) for path in paths if path != "/" and not path.startswith(OPEN)}
+    return {re.sub(r"\{[^}]*\}", "x", path) for path in paths if path != "/" and not path.startswith((*OPEN, "/v3"))}
 
 
 def test_every_path_of_every_node_asks_for_a_token(secure):
@@ -42,6 +43,20 @@ def test_every_path_of_every_node_asks_for_a_token(secure):
             for path, method in product(sorted(paths | OF_NODES), METHODS):
                 expected = 403 if port is peer and path in OF_NODES else 401
                 assert client.request(method, path).status == expected, (method, path, port.__name__, node.node_id)
+
+
+def test_every_call_of_etcds_gateway_asks_for_a_token(secure):
+    """In etcd's words, unless it is refused to everybody. Clients ask for the members before they log in."""
+    table = (REPOSITORY / "Sources/Node/Server/Etcd/EtcdMethods.swift").read_text()
+    calls = set(re.findall(r'"(watch|[a-z]+/[a-z/-]+)"', table))
+    assert calls >= {"watch", "kv/range", "lease/keepalive", "maintenance/snapshot", "election/observe"}
+    calls -= {"auth/authenticate", "auth/status", "cluster/member/list"}
+    for node, prefix in product(secure.cluster.nodes, ("v3", "v3beta")):
+        with api(node).connection() as client:
+            for call in sorted(calls):
+                answer = client.request("POST", f"/{prefix}/{call}", b"{}")
+                assert answer.status == 501 or answer.json()["error"] == "etcdserver: user name is empty", call
+        assert peer(node).ask("POST", f"/{prefix}/kv/range").status == 401
 
 
 def test_what_health_checks_and_clients_of_mcp_ask_first_is_open(secure):
