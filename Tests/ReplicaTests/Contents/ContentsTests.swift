@@ -75,6 +75,15 @@ import Testing
         #expect(copies == 3 && simulation.violation == nil)
     }
 
+    @Test func aStartSyncsTheNamesThatAKilledProcessHasLeft() {
+        simulation.kill(other)
+        simulation.nodes[other].disk.perform(ChunkFile.operations(writing: bytes, as: id, number: 1))
+        #expect(copies == 0)
+        simulation.start(other)
+        simulation.run(forMilliseconds: 300)
+        #expect(copies == 1)
+    }
+
     @Test func anEntryThatComesAfterTwoSweepsIsRepeated() throws {
         simulation.network.refuse(.propose, from: follower)
         let request = simulation.submit(.contents(.store(bytes, put, key: nil)), to: follower)
