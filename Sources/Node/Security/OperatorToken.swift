@@ -21,11 +21,17 @@ struct OperatorToken {
         id = token.id
         digest = SHA256.digest(token.text)
         let path = "\(directory)/\(OperatorToken.path)"
-        guard unlink(path) == 0 || errno == ENOENT else {
+        let line = token.text + [UInt8(ascii: "\n")]
+        // A file as the last start has left it is overwritten: a full disk may not give its block back.
+        var old = stat()
+        let isKept =
+            lstat(path, &old) == 0 && old.st_mode == S_IFREG | 0o600 && old.st_uid == geteuid() && old.st_nlink == 1
+            && old.st_size == line.count
+        guard isKept || unlink(path) == 0 || errno == ENOENT else {
             throw DiskFailure(operation: "remove", path: path, code: errno)
         }
-        let file = try OpenFile(path, fullPath: path, flags: O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, mode: 0o600)
-        let line = token.text + [UInt8(ascii: "\n")]
+        let creation: Int32 = isKept ? 0 : O_CREAT | O_EXCL
+        let file = try OpenFile(path, fullPath: path, flags: O_WRONLY | creation | O_NOFOLLOW, mode: 0o600)
         // Not synced: the next start makes another one.
         guard line.withUnsafeBytes({ write(file.descriptor, $0.baseAddress, $0.count) }) == line.count else {
             throw DiskFailure(operation: "write", path: path, code: errno)
