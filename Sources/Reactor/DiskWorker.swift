@@ -17,7 +17,7 @@ public final class DiskWorker {
         /// Writing, reading and hashing the chunks of heaps.
         case contents, contentReads, digests
 
-        /// Where cores are short, chunks give way to the loop and the log.
+        /// Chunks give way to the loop and the log where cores are short.
         fileprivate var niceness: Int32 { [.contents, .contentReads, .digests].contains(self) ? 10 : 0 }
     }
 

@@ -1,6 +1,6 @@
 import Etcd
 
-/// The requests of ``EtcdLoad`` and their answers. It knows no log and no state: the events of a watch give the keys at each
+/// The requests of etcd's clients and their answers. It knows no log and no state: the events of a watch give the keys at each
 /// revision, and every answer must follow from those.
 struct EtcdHistory {
     struct Exchange {
@@ -13,6 +13,9 @@ struct EtcdHistory {
 
     /// Looked up.
     private typealias Keys = [[UInt8]: KeyValue]
+
+    /// The keys that it judges. No other client writes them.
+    static let keys: [[UInt8]] = (0..<4).map { Array("etcd/\($0)".utf8) }
 
     /// The requests that may have happened.
     var unknown: [RequestOp] = []
@@ -67,7 +70,7 @@ struct EtcdHistory {
                 throw Violation("\(event) follows etcd's revision \(last)")
             }
             last = kv.modRevision
-            guard EtcdLoad.keys.contains(kv.key) else { continue }
+            guard EtcdHistory.keys.contains(kv.key) else { continue }
             guard event.prevKV == keys[kv.key], event.type == .delete || values.insert(kv.value).inserted else {
                 throw Violation("\(event) does not follow from the events before it")
             }
@@ -84,7 +87,7 @@ struct EtcdHistory {
         let before = keys(at: seen)
         var present = before
         func find(_ range: KeyRange, in keys: Keys) -> [KeyValue] {
-            EtcdLoad.keys.filter(range.contains).compactMap { keys[$0] }
+            EtcdHistory.keys.filter(range.contains).compactMap { keys[$0] }
         }
         func run(_ step: RequestOp) -> [[KeyValue]] {
             if let range = step.range {

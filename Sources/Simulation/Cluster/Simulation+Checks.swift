@@ -87,7 +87,7 @@ extension Simulation {
     /// Checks that a node's state is the model's.
     func compareState(_ node: SimulatedNode, _ replica: Replica) throws(Violation) {
         // The keys of etcd's clients have a model of their own.
-        var count = EtcdLoad.keys.count { replica.stateMachine.get($0) != nil }
+        var count = EtcdHistory.keys.count { replica.stateMachine.get($0) != nil }
         for key in model.keys {
             let expected = model.value(of: key)
             if expected != nil { count += 1 }

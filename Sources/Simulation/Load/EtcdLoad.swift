@@ -6,7 +6,6 @@ import StateMachine
 /// Clients of etcd's API on a few keys: ranges of the present and the past, puts, deletes, nested transactions, and leases that end.
 /// ``EtcdHistory`` judges their answers.
 final class EtcdLoad {
-    static let keys: [[UInt8]] = (0..<4).map { Array("etcd/\($0)".utf8) }
     private static let clients = 2
 
     private unowned let simulation: Simulation
@@ -99,7 +98,7 @@ final class EtcdLoad {
 
     private func operation(depth: Int) -> RequestOp {
         var operation = RequestOp()
-        let key = random.pick(EtcdLoad.keys)
+        let key = random.pick(EtcdHistory.keys)
         let range = KeyRange(key, random.pick([[], Array("etcd0".utf8)]))
         switch Int.random(in: 0..<(depth < 2 ? 10 : 7), using: &random) {
         case 0..<3:

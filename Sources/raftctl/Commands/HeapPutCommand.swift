@@ -98,7 +98,7 @@ private final class UploadSource {
     private(set) var failure: ToolFailure?
     private let name: String
     private let descriptor: Int32
-    /// Where it stood at first; negative for a pipe.
+    /// Its first offset; negative for a pipe.
     private let start: off_t
     private var offset = 0
 

@@ -13,7 +13,7 @@ extension EtcdServer {
         request.linearizable ? catchUp(for: call) { self.tellMembers(call) } : tellMembers(call)
     }
 
-    /// Who has no token is told only where clients are served.
+    /// A caller without a token is told only where clients are served.
     private func tellMembers(_ call: EtcdCall, without id: UInt64? = nil) {
         var scheme: String?
         // discarded: the list is for everybody
