@@ -15,13 +15,13 @@ final class APIServer {
     private static let idleMilliseconds: UInt64 = 300
 
     private let loop: EventLoop
-    private let replica: any ReplicaAccess
+    let replica: any ReplicaAccess
     private let options: Options
     private let connections: ConnectionLimit
     private let times: StreamTimes
     private let authenticator: Authenticator
     private let backups = Backups()
-    private let etcd: EtcdServer
+    let etcd: EtcdServer
     private let transfers: HeapTransfers
     private let page = OperatorPage(sha256: SHA256.digest)
     /// See ``OpenDirectory``.
@@ -257,7 +257,7 @@ final class APIServer {
     ) throws(APIError) {
         switch handler {
         case .watch: try watch(request, handle)
-        case .backup: try backUp(by: request.caller, handle)
+        case .backup: try backups.take(of: replica, by: request.caller, handle)
         case .etcd: GatewayChannel.serve(request, handle, by: etcd)
         case .upload: try transfers.upload(request, handle)
         case .download: try transfers.download(request, handle)
@@ -282,53 +282,6 @@ final class APIServer {
         }
     }
 
-    /// Opens a watch. One that starts now, or after what this node has not applied, needs a linearizable read for the current revision.
-    private func watch(_ request: APIRequest, _ handle: ResponseHandle) throws(APIError) {
-        let (scopes, start) = (try Watch.scopes(request), try Watch.start(request))
-        try streams.checkRoom()
-        switch start {
-        case .after(let position):
-            return open(Watch(scopes, after: position), for: request.caller, tellsPlace: false, handle)
-        case .resume(let position) where position.revision <= replica.stateMachine.lastApplied:
-            return open(Watch(scopes, after: position), for: request.caller, tellsPlace: false, handle)
-        case .now, .resume: break
-        }
-        replica.ask(.read(.revision, .linearizable)) { [self] answer in
-            guard case .revision(let revision) = answer else { return handle.respond(answer.refusal) }
-            guard case .resume(let position) = start else {
-                return open(
-                    Watch(scopes, after: .endOf(revision: revision)), for: request.caller, tellsPlace: true, handle)
-            }
-            guard position.revision <= revision else {
-                return handle.respond(Watch.neverReached(position, revision: revision).response)
-            }
-            open(Watch(scopes, after: position), for: request.caller, tellsPlace: false, handle)
-        }
-    }
-
-    private func open(_ watch: Watch, for caller: Caller, tellsPlace: Bool, _ handle: ResponseHandle) {
-        do throws(APIError) {
-            try streams.checkRoom()
-            if let refusal = watch.refusal(replica.stateMachine) { throw APIError(refusal) }
-            streams.open(watch, for: caller, tellsPlace: tellsPlace, handle)
-        } catch {
-            handle.respond(error.response)
-        }
-    }
-
-    private func backUp(by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
-        try backups.checkRoom()
-        replica.ask(.read(.snapshot, .linearizable), by: caller) { [backups] answer in
-            guard case .snapshot(let state) = answer else { return handle.respond(answer.refusal) }
-            do throws(APIError) {
-                try backups.checkRoom()
-                backups.start(state, handle)
-            } catch {
-                handle.respond(error.response)
-            }
-        }
-    }
-
     private func takeRelayed(_ message: RelayedMessage, by caller: Caller, _ handle: ResponseHandle) {
         do throws(APIError) {
             guard let sse else { throw RelayedMessage.unknownSession }
@@ -336,31 +289,6 @@ final class APIServer {
         } catch {
             handle.respond(message.response(to: error))
         }
-    }
-
-    // MARK: Metrics
-
-    private var metrics: HTTPResponse {
-        var document = MetricsDocument()
-        replica.addMetrics(to: &document)
-        certificates?.addMetrics(to: &document)
-        if let clientPort { addRequests(of: clientPort, to: &document) }
-        etcd.addMetrics(to: &document)
-        document.addFormerMetrics()
-        return document.response
-    }
-
-    private func addRequests(of port: HTTPServer, to document: inout MetricsDocument) {
-        let counters = port.counters
-        let classes = counters.responsesByClass.enumerated().map { ("\($0.offset + 1)xx", UInt64($0.element)) }
-        document.add(
-            "raftd_http_responses_total", "counter", "Answers on the client port by class.", by: "class", classes)
-        document.add("raftd_http_connections", "gauge", "Open client connections.", UInt64(port.openConnections))
-        document.add(
-            "raftd_http_connections_refused_total", "counter", "Client connections beyond the limit.",
-            UInt64(counters.connectionsRefused))
-        document.add("raftd_http_streams", "gauge", "Open streams of changes, of REST and MCP.", UInt64(streams.count))
-        document.add("raftd_http_watches", "gauge", "Those of them that are watches.", UInt64(streams.watchCount))
     }
 }
 

@@ -1,5 +1,6 @@
 import API
 import HTTP
+import Replica
 import StateMachine
 import Transport
 
@@ -17,14 +18,27 @@ final class Backups {
 
     private var count = 0
 
+    func take(of replica: any ReplicaAccess, by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
+        try checkRoom()
+        replica.ask(.read(.snapshot, .linearizable), by: caller) { [self] answer in
+            guard case .snapshot(let state) = answer else { return handle.respond(answer.refusal) }
+            do throws(APIError) {
+                try checkRoom()
+                start(state, handle)
+            } catch {
+                handle.respond(error.response)
+            }
+        }
+    }
+
     /// - Throws: 503 if there are too many backups.
-    func checkRoom() throws(APIError) {
+    private func checkRoom() throws(APIError) {
         guard count < Backups.limit else {
             throw .overloaded("\(count) backups are being taken at this node; try again later")
         }
     }
 
-    func start(_ state: StateMachine, _ handle: ResponseHandle) {
+    private func start(_ state: StateMachine, _ handle: ResponseHandle) {
         let backup = Backup(state)
         count += 1
         let head = HTTPResponse(

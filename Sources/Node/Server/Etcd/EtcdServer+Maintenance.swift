@@ -93,9 +93,12 @@ extension EtcdServer {
 
     // MARK: Snapshots
 
+    /// Each keeps its state in memory, as far as that has changed since.
+    private static let maximumSnapshots = 4
+
     /// raftd's own backup, padded to a multiple of 512 bytes and followed by its SHA-256: `etcdctl snapshot save` checks that.
     func snapshot(_: EmptyRequest, _ call: EtcdCall) throws(EtcdError) {
-        guard snapshotCount < Backups.limit else { throw .tooManyRequests }
+        guard snapshotCount < EtcdServer.maximumSnapshots else { throw .tooManyRequests }
         snapshotCount += 1
         call.onEnd = { self.snapshotCount -= 1 }
         ask(.read(.snapshot, .linearizable), for: call) { answer in

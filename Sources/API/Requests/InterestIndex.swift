@@ -1,8 +1,7 @@
-import API
-import StateMachine
+public import StateMachine
 
 /// Finds those whom a change concerns, without asking all others.
-struct InterestIndex<Follower: AnyObject> {
+public struct InterestIndex<Follower: AnyObject> {
     // The nested types are not private: Swift 6.3.1 crashes on those when it optimises file by file.
 
     /// Those who follow the same thing.
@@ -29,7 +28,9 @@ struct InterestIndex<Follower: AnyObject> {
         repeating: 0, count: 1 + (AccessRules.Resource.allCases.map { Int($0.rawValue) }.max() ?? 0))
     private var search: UInt64 = 0
 
-    mutating func add(_ follower: Follower, _ interest: Interest) {
+    public init() {}
+
+    public mutating func add(_ follower: Follower, _ interest: Interest) {
         for subject in subjects(of: interest) {
             if let group = groups[subject] {
                 group.followers.append(follower)
@@ -44,7 +45,7 @@ struct InterestIndex<Follower: AnyObject> {
     }
 
     /// - Complexity: O(followers of the same).
-    mutating func remove(_ follower: Follower, _ interest: Interest) {
+    public mutating func remove(_ follower: Follower, _ interest: Interest) {
         for subject in subjects(of: interest) {
             guard let group = groups[subject], let place = group.followers.firstIndex(where: { $0 === follower }) else {
                 continue
@@ -58,16 +59,18 @@ struct InterestIndex<Follower: AnyObject> {
     }
 
     /// True if somebody follows names of that kind.
-    func follows(_ resource: AccessRules.Resource) -> Bool { scopeCounts[Int(resource.rawValue)] > 0 }
+    public func follows(_ resource: AccessRules.Resource) -> Bool { scopeCounts[Int(resource.rawValue)] > 0 }
 
     /// Those who follow the lists of session logs and heaps.
-    var listFollowers: [Follower] { groups[.lists]?.followers ?? [] }
+    public var listFollowers: [Follower] { groups[.lists]?.followers ?? [] }
 
     /// Begins a search: until the next one, each group is found once.
-    mutating func beginSearch() { search += 1 }
+    public mutating func beginSearch() { search += 1 }
 
     /// - Complexity: O(different lengths of prefixes), and O(1) for each follower.
-    func forEachFollower(of resource: AccessRules.Resource, _ name: ArraySlice<UInt8>, _ body: (Follower) -> Void) {
+    public func forEachFollower(
+        of resource: AccessRules.Resource, _ name: ArraySlice<UInt8>, _ body: (Follower) -> Void
+    ) {
         visit(.name(resource, name), body)
         for length in lengths {
             guard length <= name.count else { break }
@@ -75,7 +78,7 @@ struct InterestIndex<Follower: AnyObject> {
         }
     }
 
-    func forEachFollower(of session: MCPSessionID, _ body: (Follower) -> Void) { visit(.session(session), body) }
+    public func forEachFollower(of session: MCPSessionID, _ body: (Follower) -> Void) { visit(.session(session), body) }
 
     private func visit(_ subject: Subject, _ body: (Follower) -> Void) {
         guard let group = groups[subject], group.search != search else { return }

@@ -1,10 +1,9 @@
-import API
-import Etcd
+public import Etcd
 import Replica
-import StateMachine
+public import StateMachine
 
 /// The watches of one call.
-final class WatchStream {
+public final class WatchStream {
     /// A place in the history, and no events: a slow client costs nothing.
     final class Watch {
         let id: Int64
@@ -38,7 +37,7 @@ final class WatchStream {
     fileprivate var isAwake = false
     fileprivate var isOpen = true
 
-    init(fragmentBytes: Int, isWritable: @escaping () -> Bool, send: @escaping (WatchResponse) -> Void) {
+    public init(fragmentBytes: Int, isWritable: @escaping () -> Bool, send: @escaping (WatchResponse) -> Void) {
         (self.fragmentBytes, self.isWritable, output) = (fragmentBytes, isWritable, send)
     }
 
@@ -52,7 +51,7 @@ final class WatchStream {
 /// All watches of etcd's API at a node, without I/O. Each change is looked at once, and makes the watches due that it concerns.
 ///
 /// Progress cannot overtake an event: it is told only when no watch of the stream is due, and both follow from the same keyspace.
-final class WatchHub {
+public final class WatchHub {
     private typealias Watch = WatchStream.Watch
 
     static let maximumWatches = 250_000
@@ -70,15 +69,15 @@ final class WatchHub {
     /// The changes up to this revision have made their watches due.
     private var routed: Int64 = 0
     private var isPlanned = false
-    private(set) var count = 0
+    public private(set) var count = 0
 
-    init(keyspace: @escaping () -> Keyspace, later: @escaping (@escaping () -> Void) -> Void) {
+    public init(keyspace: @escaping () -> Keyspace, later: @escaping (@escaping () -> Void) -> Void) {
         (self.keyspace, self.later) = (keyspace, later)
     }
 
     // MARK: Requests
 
-    func create(_ request: WatchCreateRequest, on stream: WatchStream) {
+    public func create(_ request: WatchCreateRequest, on stream: WatchStream) {
         guard !request.keys.isEmpty else { return refuse("mvcc: watcher range is empty", on: stream) }
         guard request.watchID == 0 || stream.watches[request.watchID] == nil else {
             return refuse("mvcc: duplicate watch ID provided on the WatchStream", on: stream)
@@ -103,22 +102,22 @@ final class WatchHub {
     }
 
     /// Answers a request for a watch that does not come to be.
-    func refuse(_ reason: String, on stream: WatchStream) {
+    public func refuse(_ reason: String, on stream: WatchStream) {
         stream.send(to: WatchHub.noWatch, at: keyspace().revision) {
             ($0.created, $0.canceled, $0.cancelReason) = (true, true, reason)
         }
     }
 
-    func cancel(_ id: Int64, on stream: WatchStream) {
+    public func cancel(_ id: Int64, on stream: WatchStream) {
         if remove(id, of: stream) { stream.send(to: id, at: keyspace().revision) { $0.canceled = true } }
     }
 
-    func requestProgress(on stream: WatchStream) {
+    public func requestProgress(on stream: WatchStream) {
         stream.wantsProgress = true
         wake(stream)
     }
 
-    func close(_ stream: WatchStream) {
+    public func close(_ stream: WatchStream) {
         for id in stream.watches.keys { remove(id, of: stream) }
         (stream.isOpen, stream.due, streams[ObjectIdentifier(stream)]) = (false, FIFO(), nil)
     }
@@ -165,7 +164,7 @@ final class WatchHub {
     }
 
     /// Gives a stream a turn: it has something to send, or its client takes more.
-    func wake(_ stream: WatchStream) {
+    public func wake(_ stream: WatchStream) {
         guard !stream.isAwake, stream.wantsProgress || !stream.due.isEmpty else { return }
         stream.isAwake = true
         awake.append(stream)
@@ -182,7 +181,7 @@ final class WatchHub {
     }
 
     /// Does a slice of the work, unless one is planned. Must be called when keys may have changed.
-    func serve() {
+    public func serve() {
         guard !isPlanned, count > 0 || !awake.isEmpty else { return }
         isPlanned = true
         let keyspace = route()
@@ -239,7 +238,7 @@ final class WatchHub {
     }
 
     /// Tells the watches that have asked for it, and had no event since the last call, how far they are.
-    func notifyProgress() {
+    public func notifyProgress() {
         route()
         for stream in streams.values {
             for watch in stream.watches.values where watch.request.progressNotify {

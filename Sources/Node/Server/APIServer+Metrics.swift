@@ -1,0 +1,29 @@
+import API
+import HTTP
+import Transport
+
+// `GET /metrics`.
+extension APIServer {
+    var metrics: HTTPResponse {
+        var document = MetricsDocument()
+        replica.addMetrics(to: &document)
+        certificates?.addMetrics(to: &document)
+        if let clientPort { addRequests(of: clientPort, to: &document) }
+        etcd.addMetrics(to: &document)
+        document.addFormerMetrics()
+        return document.response
+    }
+
+    private func addRequests(of port: HTTPServer, to document: inout MetricsDocument) {
+        let counters = port.counters
+        let classes = counters.responsesByClass.enumerated().map { ("\($0.offset + 1)xx", UInt64($0.element)) }
+        document.add(
+            "raftd_http_responses_total", "counter", "Answers on the client port by class.", by: "class", classes)
+        document.add("raftd_http_connections", "gauge", "Open client connections.", UInt64(port.openConnections))
+        document.add(
+            "raftd_http_connections_refused_total", "counter", "Client connections beyond the limit.",
+            UInt64(counters.connectionsRefused))
+        document.add("raftd_http_streams", "gauge", "Open streams of changes, of REST and MCP.", UInt64(streams.count))
+        document.add("raftd_http_watches", "gauge", "Those of them that are watches.", UInt64(streams.watchCount))
+    }
+}
