@@ -71,7 +71,8 @@ let package = Package(
         .target(name: "HTTP2", dependencies: ["CNGHTTP2"], swiftSettings: strict),
         .target(name: "Reactor", dependencies: ["CLibUV", "TLS"], swiftSettings: strict),
         .target(name: "Transport", dependencies: ["HTTP", "HTTP2", "Reactor", "TLS"], swiftSettings: strict),
-        .target(name: "Storage", dependencies: ["Raft", "StateMachine"], swiftSettings: strict),
+        .target(name: "CWriteback"),
+        .target(name: "Storage", dependencies: ["Raft", "StateMachine", "CWriteback"], swiftSettings: strict),
         .target(
             name: "Node",
             dependencies: [
@@ -116,7 +117,7 @@ let package = Package(
             swiftSettings: tests
         ),
         .testTarget(
-            name: "EtcdTests", dependencies: ["Etcd", "HTTP2", "Node", "API", "StateMachine", "Raft", "Bytes"],
+            name: "EtcdTests", dependencies: ["Etcd", "HTTP2", "API", "StateMachine", "Raft", "Bytes"],
             swiftSettings: tests),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP", "Bytes"], swiftSettings: tests),
         // Requests and their refusals, for the tests of the API and of who serves it.

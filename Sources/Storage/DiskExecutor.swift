@@ -28,11 +28,15 @@ public final class DiskExecutor: Sendable {
 
     /// Performs all operations, or stops at the first that fails; what came before it is done.
     /// Adjacent writes that continue each other leave in one call.
-    /// - Parameter stallsAtAnyError: true if only a failed sync is a failure.
-    public func perform(_ operations: [DiskOperation], stallsAtAnyError: Bool = false) -> DiskOutcome {
+    /// - Parameters:
+    ///   - stallsAtAnyError: true if only a failed sync is a failure.
+    ///   - isGentle: true to write in small slices. That takes longer, and a sync of the log beside waits for one at most.
+    public func perform(_ operations: [DiskOperation], stallsAtAnyError: Bool = false, isGentle: Bool = false)
+        -> DiskOutcome
+    {
         state.withLock { state in
             if let failure = state.failedSync { return .failed(failure) }
-            var job = DiskJobExecution(files: state.files)
+            var job = DiskJobExecution(files: state.files, isGentle: isGentle)
             let result = Result { () throws(DiskFailure) in try job.perform(operations) }
             state.files = job.files
             state.files.trim()

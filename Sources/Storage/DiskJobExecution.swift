@@ -1,3 +1,4 @@
+import CWriteback
 import Glibc
 import Raft
 
@@ -5,14 +6,18 @@ import Raft
 struct DiskJobExecution {
     /// Zeros are written and synced in slices of so many bytes, so that a sync of the log beside waits for one of them at most.
     static let sliceSize: UInt64 = 1 << 20
+    /// A gentle job gives the device so many bytes at a time.
+    static let gentleSliceSize = 256 << 10
 
     var files: FileCache
+    private let isGentle: Bool
     private(set) var timings = DiskTimings()
     private(set) var hasFailedToSync = false
     /// The number of operations done.
     private(set) var completed = 0
 
-    init(files: FileCache) {
+    init(files: FileCache, isGentle: Bool) {
+        self.isGentle = isGentle
         self.files = files
     }
 
@@ -21,6 +26,7 @@ struct DiskJobExecution {
         while let operation = rest.popFirst() {
             switch operation {
             case .create(let path): try files.create(path)
+            case .write(let path, let offset, let bytes) where isGentle: try writeGently(bytes, to: path, at: offset)
             case .write(let path, let offset, let bytes):
                 try write(
                     [bytes[...]] + takeContinuations(of: path, at: offset + UInt64(bytes.count), from: &rest), to: path,
@@ -66,6 +72,17 @@ struct DiskJobExecution {
             case .failure(let error):
                 throw failure("write at offset \(offset) of", path, code: error.code)
             }
+        }
+    }
+
+    private mutating func writeGently(_ bytes: [UInt8], to path: String, at offset: UInt64) throws(DiskFailure) {
+        for start in stride(from: 0, to: bytes.count, by: Self.gentleSliceSize) {
+            let (slice, offset) = (bytes[start...].prefix(Self.gentleSliceSize), offset + UInt64(start))
+            try write([slice], to: path, at: offset)
+            guard slice.endIndex < bytes.count else { return }
+            let code = writeback_range(try files.file(at: path).descriptor, Int64(offset), Int64(slice.count))
+            // A sandbox may lack the call. Any other error is told only once, so the sync that follows would not know of it.
+            guard [0, ENOSYS, EPERM].contains(code) else { throw failure("write back", path, code: code) }
         }
     }
 

@@ -24,7 +24,8 @@ import Testing
         "HTTP2": ["CNGHTTP2"],
         "Reactor": ["CLibUV", "TLS", "Glibc", "Synchronization"],
         "Transport": ["HTTP", "HTTP2", "Reactor", "TLS", "Glibc"],
-        "Storage": ["Raft", "StateMachine", "Glibc", "Synchronization"],
+        "CWriteback": [],
+        "Storage": ["Raft", "StateMachine", "CWriteback", "Glibc", "Synchronization"],
         "Node": [
             "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Reactor", "Transport", "Storage",
             "ArgumentParser", "Logging", "Glibc", "Synchronization", "MCP", "Console",

@@ -12,6 +12,7 @@ final class HeapTransfers {
     /// Makes the digests of whole uploads.
     let worker: DiskWorker
     let uploadBudget: ChunkBudget
+    let uploadPacer: UploadPacer
     let downloadBudget: ChunkBudget
     /// Tells whether a caller's token still holds.
     let isPermitted: (Caller) -> Bool
@@ -22,6 +23,7 @@ final class HeapTransfers {
         self.isPermitted = isPermitted
         worker = DiskWorker(on: loop)
         uploadBudget = ChunkBudget(on: loop)
+        uploadPacer = UploadPacer(on: loop, pauseMilliseconds: replica.takeUploadPause)
         downloadBudget = ChunkBudget(on: loop)
     }
 

@@ -68,7 +68,9 @@ final class HeapUpload {
 
     private func readChunk() {
         guard let chunk = cutter.next(isEnd: isRead) ?? (isRead ? [] : nil) else {
-            return handle.readPart(cutter.wantedCount, received)
+            return transfers.uploadPacer.schedule(byteCount: cutter.wantedCount) { [self] in
+                if stage == .reading { handle.readPart(cutter.wantedCount, received) }
+            }
         }
         (stage, unheld) = (.idle, unheld + 1)
         transfers.worker.submit(.digests, { [hasher] in hasher.add(chunk) }) { [self] in

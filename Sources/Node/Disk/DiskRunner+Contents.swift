@@ -9,7 +9,7 @@ import TLS
 extension DiskRunner {
     func perform(_ job: ChunkJob, completion: @escaping (ChunkJob.Result) -> Void) {
         let work = { @Sendable [image] in job.perform(in: image, digest: ContentDigest.sha256) }
-        guard case .read = job else { return worker.submit(.digests, work, completion: completion) }
+        guard case .read = job else { return run(.digests, work, completion) }
         throttle.schedule { [worker] in worker.submit(.contentReads, work, completion: completion) }
     }
 
@@ -18,6 +18,7 @@ extension DiskRunner {
         let (executor, folder) = (executor(for: .contents), "\(image.directory)/\(ChunkFile.directory)")
         let bytes = operations.reduce(0) { if case .write(_, _, let bytes) = $1 { $0 + bytes.count } else { $0 } }
         let reserve = reservedBytes?() ?? 0
+        let isGentle = contention.isLogInUse(now: loop.nowNanoseconds)
         let work = { @Sendable () -> DiskOutcome in
             do throws(DiskFailure) {
                 try PrivateFolder.make(folder)
@@ -28,9 +29,21 @@ extension DiskRunner {
             } catch {
                 return .stalled(error, completed: 0)
             }
-            return executor.perform(operations, stallsAtAnyError: true)
+            return executor.perform(operations, stallsAtAnyError: true, isGentle: isGentle)
         }
-        throttle.schedule { [worker] in worker.submit(.contents, work, completion: completion) }
+        throttle.schedule { [self] in run(.contents, work, completion) }
+    }
+
+    /// Runs work that uploads cause, here or at another node.
+    private func run<Output: Sendable>(
+        _ jobClass: DiskWorker.JobClass, _ work: @escaping @Sendable () -> Output,
+        _ completion: @escaping (Output) -> Void
+    ) {
+        contention.chunkJobBegins()
+        worker.submit(jobClass, work) { [self] in
+            contention.chunkJobEnds(now: loop.nowNanoseconds)
+            completion($0)
+        }
     }
 }
 

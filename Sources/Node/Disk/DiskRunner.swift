@@ -6,11 +6,12 @@ import Storage
 
 /// Performs the replica's disk jobs on a `DiskWorker`, with separate open files for each class of jobs.
 final class DiskRunner {
-    private let loop: EventLoop
+    let loop: EventLoop
     let worker: DiskWorker
     let image: FileDirectoryImage
     /// Delays large jobs while a sync of the log is late.
     let throttle: DiskThrottle
+    var contention = LogContention()
     private let executors: [DiskWorker.JobClass: DiskExecutor]
     /// The durations of log syncs.
     private(set) var syncs = RecentDurations()
@@ -57,7 +58,8 @@ final class DiskRunner {
         case .bulk: throttle.schedule { [self] in submit(job.operations, .bulk, completion) }
         case .log:
             throttle.logJobBegins()
-            submit(job.operations, .log) { [self] outcome in
+            submit(job.operations, .log) { [self, began = loop.nowNanoseconds] outcome in
+                contention.logJobEnds(began: began, now: loop.nowNanoseconds)
                 throttle.logJobEnds()
                 if case .done(let timings) = outcome { note(timings) }
                 measureSpace()

@@ -20,6 +20,8 @@ protocol ReplicaAccess: AnyObject {
 
     /// Sends a request to the replica. The answer comes later, once, on the loop. Only for ``submit(_:by:for:)``, which checks it before.
     func submit(_ question: ClientRequest.Body, for pending: PendingRequest)
+    /// The time for which the node's uploads rest after so many bytes, in milliseconds; see ``LogContention``.
+    func takeUploadPause(byteCount: Int) -> UInt64
     /// Writes a line of the audit log.
     func audit(_ event: AuditEvent)
     /// Passes on another node's message.

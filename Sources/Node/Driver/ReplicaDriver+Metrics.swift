@@ -72,6 +72,9 @@ extension ReplicaDriver {
             "raftd_contents_lost_heaps", "Heaps whose contents are on no member that answers.", status.lostHeaps)
         document.add(
             "raftd_contents_damaged_total", "Files of contents that were found rotten or gone.", status.damaged)
+        document.add(
+            "raftd_contents_upload_pause_seconds_total", "counter", "Pauses with which uploads gave way to the log.",
+            seconds: disk.contention.paused)
     }
 
     private func addState(_ status: ReplicaStatus, to document: inout MetricsDocument) {

@@ -122,6 +122,10 @@ final class ReplicaDriver: ReplicaAccess {
         pending.complete(answer)
     }
 
+    func takeUploadPause(byteCount: Int) -> UInt64 {
+        disk.contention.takePause(byteCount: byteCount, now: loop.nowNanoseconds) / 1_000_000
+    }
+
     func audit(_ event: AuditEvent) {
         switch event {
         case .administered(let change, let name):

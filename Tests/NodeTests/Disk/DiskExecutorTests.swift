@@ -28,6 +28,13 @@ import Testing
         #expect(timings.syncNanoseconds.count == 1)
     }
 
+    @Test(arguments: [0, 1]) func aGentleJobWritesTheSameBytes(beyondASlice: Int) throws {
+        let bytes = (0..<2 * DiskJobExecution.gentleSliceSize + beyondASlice).map { UInt8($0 % 251) }
+        try DiskExecutor(directory: folder.path, keepsFilesOpen: false)
+            .perform([.create(path: "a"), .write(path: "a", offset: 1, bytes: bytes)], isGentle: true).get()
+        #expect(try folder.contents("a") == [0] + bytes)
+    }
+
     /// More than one call takes, an empty one and a gap among them.
     @Test func adjacentWritesAreGathered() throws {
         var operations: [DiskOperation] = [.create(path: "a")]

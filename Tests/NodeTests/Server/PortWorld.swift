@@ -164,6 +164,8 @@ final class StubReplica: ReplicaAccess {
         loop?.defer { [self] in complete(answer ?? result(of: question)) }
     }
 
+    func takeUploadPause(byteCount: Int) -> UInt64 { 0 }
+
     func audit(_ event: AuditEvent) { events.append(event) }
 
     /// Gives the answers that were kept.

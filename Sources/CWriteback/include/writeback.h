@@ -1,0 +1,5 @@
+#include <stdint.h>
+
+/// Writes that range of a file to the device, and waits for it: sync_file_range(2), which Swift's Glibc lacks. Nothing
+/// becomes durable by it. Returns 0, or the errno.
+int writeback_range(int descriptor, int64_t offset, int64_t count);

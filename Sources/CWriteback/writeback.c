@@ -1,0 +1,11 @@
+#define _GNU_SOURCE
+
+#include "writeback.h"
+
+#include <errno.h>
+#include <fcntl.h>
+
+int writeback_range(int descriptor, int64_t offset, int64_t count) {
+    unsigned int flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    return sync_file_range(descriptor, offset, count, flags) == 0 ? 0 : errno;
+}
