@@ -47,7 +47,7 @@ struct BackupCommand: ClusterCommand {
     {
         if let folder {
             var copy = ContentsCopy()
-            for (heap, chunk) in ContentsCopy.chunks(of: state, lackedBy: folder) {
+            for (heap, chunk) in ContentsCopy.chunks(of: state, for: folder) where copy.needs(chunk, in: folder) {
                 try copy.add(client.bytes(of: chunk), as: chunk, of: heap, to: folder)
             }
             try copy.finish(folder)

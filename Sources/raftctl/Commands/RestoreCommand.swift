@@ -76,7 +76,7 @@ struct RestoreCommand: ParsableCommand {
             }
             var copy = ContentsCopy()
             try cluster.write(into: unfinished) { (folder) throws(DiskFailure) in
-                for (heap, chunk) in ContentsCopy.chunks(of: backup, lackedBy: folder) {
+                for (heap, chunk) in ContentsCopy.chunks(of: backup, for: folder) where copy.needs(chunk, in: folder) {
                     try copy.add(
                         source?.has(chunk) == true ? source?.read(chunk) : nil, as: chunk, of: heap, to: folder)
                 }

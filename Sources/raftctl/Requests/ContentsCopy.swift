@@ -1,4 +1,5 @@
 import Bytes
+import Console
 import HTTP
 import Raft
 import StateMachine
@@ -11,12 +12,26 @@ struct ContentsCopy {
     private(set) var newBytes: UInt64 = 0
     /// The heaps of which a chunk could not be had.
     private(set) var incomplete: [[UInt8]] = []
+    /// The chunks that were written, or checked.
+    private var sound: Set<Chunk.ID> = []
 
-    /// The chunks that are to be copied. Each is looked for when its turn has come, so none is copied twice.
-    static func chunks(of state: StateMachine, lackedBy folder: ChunkFolder) -> some Sequence<([UInt8], Chunk)> {
-        state.contents.all.lazy.flatMap { heap, stored in stored.manifest.chunks.map { (heap, $0) } }.filter {
-            !folder.has($1)
+    /// The chunks of all heaps. Those without a file come first: a sweep may take them while the others are checked.
+    static func chunks(of state: StateMachine, for folder: ChunkFolder) -> [(heap: [UInt8], chunk: Chunk)] {
+        let all = state.contents.all.flatMap { heap, stored in stored.manifest.chunks.map { (heap, $0) } }
+        return all.filter { !folder.has($1) } + all.filter { folder.has($1) }
+    }
+
+    /// True unless the folder has the chunk's very bytes. A file that has rotted is named on stderr.
+    mutating func needs(_ chunk: Chunk, in folder: ChunkFolder) -> Bool {
+        guard !sound.contains(chunk.id) else { return false }
+        guard folder.has(chunk) else { return true }
+        // discarded: a file that cannot be read is replaced, too
+        guard let bytes = try? folder.read(chunk), SHA256.digest(bytes) == chunk.id.bytes else {
+            Console.complain("\(folder.path)/\(chunk.id) is damaged, and is copied again: check that disk")
+            return true
         }
+        sound.insert(chunk.id)
+        return false
     }
 
     /// - Parameter bytes: checked here; `nil` if there were none.
@@ -27,6 +42,7 @@ struct ContentsCopy {
             return
         }
         try folder.write(bytes, as: chunk)
+        sound.insert(chunk.id)
         newBytes += UInt64(bytes.count)
         StandardIO.progress("\(Printable.size(newBytes)) of contents copied")
     }

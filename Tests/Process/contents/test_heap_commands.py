@@ -71,3 +71,12 @@ def test_contents_can_follow_a_restore(raftctl, member, tmp_path):
     shutil.copytree(tmp_path / "chunks", member.directory / "contents", dirs_exist_ok=True)
     wait_verdict(member, "Healthy")
     expect(member, "h", data)
+
+
+def test_a_backup_mends_its_own_rotten_files(raftctl, member, tmp_path):
+    data = store(member, "h", b"sound")
+    raftctl("backup first --contents chunks")
+    (file,) = (tmp_path / "chunks").iterdir()
+    file.write_bytes(b"round")
+    assert f"{file.name} is damaged" in raftctl("backup second --contents chunks")
+    assert file.read_bytes() == data
