@@ -49,22 +49,21 @@ public enum Base64 {
         guard text.count.isMultiple(of: 4) else { return nil }
         let padding = text.suffix(2).reversed().prefix { $0 == pad }.count
         let values = values
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(text.count / 4 * 3)
-        // The bits read but not yet written are the lowest `pending` of `bits`.
-        var bits: UInt32 = 0
-        var pending = 0
-        for character in text.dropLast(padding) {
-            let value = values[Int(character)]
-            guard value != invalid else { return nil }
-            bits = bits << 6 | UInt32(value)
-            pending += 6
-            if pending >= 8 {
-                pending -= 8
-                bytes.append(UInt8(truncatingIfNeeded: bits >> pending))
+        var bytes = [UInt8](repeating: 0, count: text.count / 4 * 3)
+        var output = bytes.mutableSpan
+        var seen: UInt8 = 0
+        for group in 0..<text.count / 4 {
+            var bits: UInt32 = 0
+            for step in 0..<4 {
+                let place = 4 &* group &+ step
+                let value = place < text.count &- padding ? values[Int(text[place])] : 0
+                (bits, seen) = (bits << 6 | UInt32(value), seen | value)
             }
+            for step in 0..<3 { output[3 &* group &+ step] = UInt8(truncatingIfNeeded: bits >> (16 - 8 * step)) }
         }
-        let unused = bits & ((1 << pending) - 1)
-        return unused == 0 ? bytes : nil
+        // The unused bits lie in the bytes that the padding stands for.
+        guard seen != invalid, bytes.suffix(padding).allSatisfy({ $0 == 0 }) else { return nil }
+        bytes.removeLast(padding)
+        return bytes
     }
 }

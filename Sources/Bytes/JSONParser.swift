@@ -160,7 +160,9 @@ extension JSONParser {
 
     /// Passes over bytes that stand for themselves.
     private mutating func skipPlain() {
-        while let byte = peek, byte >= 0x20, byte != UInt8(ascii: "\""), byte != UInt8(ascii: "\\") { position += 1 }
+        position =
+            bytes[position...].firstIndex { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }
+            ?? bytes.endIndex
     }
 
     private func text(_ content: ArraySlice<UInt8>, from opening: Int) throws(Failure) -> String {

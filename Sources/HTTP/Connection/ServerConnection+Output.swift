@@ -96,10 +96,10 @@ extension ServerConnection {
     /// Encodes the responses whose turn has come, until `limits.outputBytes` are waiting to be sent.
     mutating func emit() {
         guard !isFinished else { return }
-        while output.count < limits.outputBytes, let slot = slots.first {
-            if let response = slot.response {
+        while output.count < limits.outputBytes, !slots.isEmpty {
+            if let response = slots[0].response {
                 unencodedBytes -= response.bodyByteCount
-                emit(response, of: slot)
+                emit(response, of: slots[0])
             } else if !emitStream() {
                 if isReadingParts, slots.count == 1 { emitContinue() }
                 return

@@ -58,7 +58,8 @@ extension ServerConnection {
     /// Encodes what is there of a stream that answers the first request.
     /// - Returns: true if the stream has ended and is completely encoded.
     mutating func emitStream() -> Bool {
-        guard let slot = slots.first, let stream = slot.stream else { return false }
+        guard let stream = slots[0].stream else { return false }
+        let slot = slots[0]
         let closes = closes(slot, stream.head) || slot.isHTTP10
         if !stream.hasBegun {
             slots[0].stream?.hasBegun = true

@@ -9,10 +9,10 @@ public enum RequestEncoder {
         _ request: HTTPClientRequest, _ headers: [HTTPHeader] = [], authority: String, to output: inout [UInt8]
     ) {
         output.reserveCapacity(output.count + request.target.utf8.count + request.body.count + 256)
-        output.append(contentsOf: request.method.name.utf8)
+        output.append(utf8: request.method.name)
         output.append(ASCII.space)
-        output.append(contentsOf: request.target.utf8)
-        output.append(contentsOf: " HTTP/1.1\r\n".utf8)
+        output.append(utf8: request.target)
+        output.append(" HTTP/1.1\r\n")
         output.appendHeader("Host", authority)
         switch request.framing {
         case .whole:
@@ -22,7 +22,7 @@ public enum RequestEncoder {
         }
         for header in request.headers { output.appendHeader(header.name, header.value) }
         for header in headers { output.appendHeader(header.name, header.value) }
-        output.append(contentsOf: "\r\n".utf8)
+        output.append("\r\n")
         output.append(contentsOf: request.body)
     }
 
@@ -86,14 +86,18 @@ public enum ResponseEncoder {
 
     /// The status line and the content type.
     private static func appendStart(_ response: HTTPResponse, to output: inout [UInt8]) {
-        output.append("HTTP/1.1 ")
-        output.appendDecimal(Int(response.status.code))
-        output.append(ASCII.space)
-        output.append(contentsOf: response.status.reason.utf8)
-        output.append("\r\n")
+        if response.status == .ok {
+            output.append("HTTP/1.1 200 OK\r\n")
+        } else {
+            output.append("HTTP/1.1 ")
+            output.appendDecimal(Int(response.status.code))
+            output.append(ASCII.space)
+            output.append(utf8: response.status.reason)
+            output.append("\r\n")
+        }
         guard let contentType = response.contentType else { return }
         output.append("Content-Type: ")
-        output.append(contentsOf: contentType.utf8)
+        output.append(utf8: contentType)
         output.append("\r\n")
     }
 
@@ -121,6 +125,11 @@ extension [UInt8] {
         text.withUTF8Buffer { unsafe append(contentsOf: $0) }
     }
 
+    fileprivate mutating func append(utf8 text: consuming String) {
+        // Safe: the buffer does not leave the closure. It is copied at once, which the view `utf8` is not.
+        text.withUTF8 { unsafe append(contentsOf: $0) }
+    }
+
     /// Appends `number` in decimal, without making a string.
     fileprivate mutating func appendDecimal(_ number: Int) {
         precondition(number >= 0, "lengths and statuses are not negative")
@@ -130,9 +139,9 @@ extension [UInt8] {
 
     /// Appends `name: value` and the line end.
     fileprivate mutating func appendHeader(_ name: String, _ value: String) {
-        append(contentsOf: name.utf8)
+        append(utf8: name)
         append(": ")
-        append(contentsOf: value.utf8)
+        append(utf8: value)
         append("\r\n")
     }
 

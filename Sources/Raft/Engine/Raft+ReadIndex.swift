@@ -73,7 +73,9 @@ extension Raft {
 
     /// The highest round that a majority has answered.
     private var confirmedRound: UInt64 {
-        var rounds = progress.filter { !$0.isLearner }.map(\.ackedRound)
+        var rounds: [UInt64] = []
+        rounds.reserveCapacity(progress.count + 1)
+        for place in progress.indices where !progress[place].isLearner { rounds.append(progress[place].ackedRound) }
         if isVoter { rounds.append(readRounds.current) }
         return Quorum.reached(rounds)
     }
