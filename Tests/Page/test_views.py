@@ -130,3 +130,13 @@ def test_leases(world: World) -> None:
     page = world.open("leases")
     expect(page.locator("main tbody").filter(has_text="task-2")).to_contain_text("worker-2")
     expect(page.locator("main tbody")).to_have_count(4)
+
+
+def test_heaps_with_contents_and_keys_that_are_no_text(world: World) -> None:
+    filler = Filler(world.cluster.nodes[0])
+    filler.write("PUT", "/v1/heaps/stored", bytes(123))
+    filler.write("POST", "/v3/kv/put", {"key": "Ynl0ZXMv/w=="})
+    page = world.open("heaps")
+    page.get_by_role("link", name="Heaps with contents").click()
+    expect(page.locator("main tbody").filter(has_text="stored")).to_contain_text("123")
+    expect(world.open("keys?prefix=bytes/").locator("main tbody")).to_contain_text("Ynl0ZXMv/w== (Base64)")
