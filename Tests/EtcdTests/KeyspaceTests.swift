@@ -79,4 +79,15 @@ import Testing
         #expect(store.command { $0.revoke = .with { $0.id = 7 } }.revision == 5)
         #expect(store.listing() == "a=@3 b=@4")
     }
+
+    @Test func withoutAnOrderOnlyTheFirstKeysAreSorted() {
+        let store = Store()
+        for key in ["c", "b", "a"] { store.write(.set(key)) }
+        var oldest = RequestOp.all()
+        oldest.range?.sortTarget = .mod
+        oldest.range?.limit = 1
+        #expect(store.state.keyspace.read(oldest).response?.range?.kvs.map(\.text) == ["b=@3"])
+        oldest.range?.sortOrder = .ascend
+        #expect(store.state.keyspace.read(oldest).response?.range?.kvs.map(\.text) == ["c=@2"])
+    }
 }

@@ -54,14 +54,14 @@ public struct Keyspace: Sendable {
         var response = RangeResponse()
         response.header = .at(revision)
         let limit = request.limit > 0 ? Int(request.limit) : .max
-        let isInOrder = request.isInKeyOrder
+        let stopsAtLimit = request.stopsAtLimit
         map.forEach(in: request.keys) { key, entry in
             response.count += 1
             if request.admits(entry), !request.countOnly { response.kvs.append(KeyValue(key, entry)) }
-            return !request.countOnly && !(isInOrder && response.kvs.count > limit)
+            return !request.countOnly && !(stopsAtLimit && response.kvs.count > limit)
         }
         if !request.keys.isSingle { response.count = Int64(map.count(in: request.keys)) }
-        if !isInOrder {
+        if !request.isInKeyOrder {
             response.kvs.sort {
                 request.sortOrder == .descend ? request.sorts($1, before: $0) : request.sorts($0, before: $1)
             }
@@ -115,6 +115,8 @@ extension Compare {
 
 extension RangeRequest {
     fileprivate var isInKeyOrder: Bool { sortTarget == .key && sortOrder != .descend }
+    /// Without an order etcd sorts only the first `limit + 1` keys, whatever the target is.
+    fileprivate var stopsAtLimit: Bool { isInKeyOrder || sortOrder == .none && !isFiltered }
     fileprivate var isFiltered: Bool { minModRevision | maxModRevision | minCreateRevision | maxCreateRevision != 0 }
 
     fileprivate func admits(_ entry: KeyEntry) -> Bool {

@@ -36,7 +36,7 @@ enum Samples {
                     ],
                     leaderCommit: 8))),
         request(header, .heartbeat(Heartbeat(leaderCommit: 3, round: 12))),
-        request(header, .readIndex), request(header, .renewLeases([7, .max])),
+        request(header, .readIndex), request(header, .leaseTime(7)), request(header, .renewLeases([7, .max])),
         request(header, .propose(Propose(commands: [[1, 2, 3], []]))),
         request(header, .installSnapshot(piece)),
         request(header, .timeoutNow),
@@ -97,6 +97,7 @@ enum Samples {
         response(header, .chunks(.missing)),
         response(header, .chunks(.bytes([1, 2]))),
         response(header, .chunks(.inventory(applied: 7, missingBytes: 9))),
+        response(header, .leaseTime(9)),
         response(header, .refused(.wiped)),
         response(
             header,

@@ -6,7 +6,8 @@ import { test } from "node:test";
 import { AbortError, Client, Conflict, InvalidRequest, NotFound } from "raftd";
 import { startCluster, take } from "./cluster.js";
 
-const client = new Client(...(await startCluster()).urls);
+const { urls } = await startCluster();
+const client = new Client(...urls);
 const BYTES = Uint8Array.of(0, 255, 128);
 
 test("keys with conditions, odd names and pages", async () => {
@@ -86,4 +87,9 @@ test("mistakes are named", async () => {
   await assert.rejects(client.put("k", { an: "object" }), /serialize/);
   await assert.rejects(client.put("k", "", { lease: "two\nlines" }), TypeError);
   await assert.rejects(client.put("k".repeat(2000), ""), InvalidRequest);
+});
+
+test("a key that is no text does not break a list", async () => {
+  await fetch(`${urls[0]}/v3/kv/put`, { method: "POST", body: JSON.stringify({ key: btoa("binary/\xff") }) });
+  assert.deepEqual((await take(client.list("binary/"))).map(({ key }) => key), ["binary/\ufffd"]);
 });

@@ -2,6 +2,7 @@
 
 import asyncio
 import inspect
+from urllib.request import urlopen
 
 import pytest
 import raftd
@@ -241,3 +242,9 @@ def test_a_watch_of_forgotten_changes_says_so(urls: list[str]) -> None:
             next(client.watch("forgotten", from_revision=first))
         # The node that was asked may lag behind.
         assert first < caught.value.revision <= latest
+
+
+def test_a_key_that_is_no_text_is_listed_and_watched(urls: list[str]) -> None:
+    with Client(*urls) as client, client.watch("bytes/") as changes:
+        urlopen(f"{urls[0]}/v3/kv/put", b'{"key": "Ynl0ZXMv/w=="}').close()
+        assert [found.key for found in client.list("bytes/")] == [next(iter(changes)).key] == ["bytes/\udcff"]

@@ -1,0 +1,15 @@
+import Foundation
+import StateMachine
+import Testing
+
+@Suite struct ReleasedSnapshotTests {
+    /// The file is `/v1/backup` of release 0.3 on the data beside it. Reading it checks the hash of the state, too.
+    @Test func aStateWithoutContentsAndEtcdHasTheBytesOfTheLastRelease() throws {
+        let released = Array(try Data(contentsOf: URL(filePath: #filePath + "/../../Released/0.3/backup").standardized))
+        var decoder = SnapshotDecoder()
+        try decoder.add(released[...])
+        var (encoder, written) = (SnapshotEncoder(try decoder.finish().0), [UInt8]())
+        while let frame = encoder.next() { written += frame }
+        #expect(written == released)
+    }
+}
