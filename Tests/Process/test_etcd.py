@@ -54,3 +54,9 @@ def test_a_restored_snapshot_goes_on_at_higher_revisions(programs, member, tmp_p
     found = json.loads(output_of(*ctl, "get", "key", "-w", "json"))
     assert found["header"]["revision"] > 1_000_000 and found["kvs"][0]["mod_revision"] == 2
     assert b"has been compacted" in call(api(member), "kv/range", key=b"key", revision=2).body
+
+
+def test_the_oldest_contender_leads_whatever_its_name(node):
+    for name in b"cba":
+        call(api(node), "kv/put", key=b"vote/%c" % name)
+    assert json.loads(call(api(node), "election/leader", name=b"vote").body)["kv"]["create_revision"] == "2"

@@ -75,6 +75,8 @@ extension EtcdServer {
     // MARK: Watches
 
     func watch(_ request: WatchRequest, _ call: EtcdCall) {
+        // It waits for the election. If none succeeds, `review` ends the call.
+        if call.requiresLeader, !standing.hasLeader { return later(call) { self.watch(request, call) } }
         let stream =
             call.watches ?? openWatches(of: call) { [unowned call] in call.send($0, revision: $0.header?.revision) }
         countRevisions(for: call) { [self] in

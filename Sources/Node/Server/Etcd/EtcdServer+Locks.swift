@@ -133,6 +133,7 @@ extension RequestOp {
     /// Reads the oldest key; or the one created at that revision, and the one before it.
     fileprivate static func contenders(for name: [UInt8], downFrom revision: Int64? = nil) -> RequestOp {
         var range = RangeRequest.with { ($0.keys, $0.sortTarget, $0.limit) = (.contenders(for: name), .create, 1) }
+        range.sortOrder = .ascend
         if let revision { (range.sortOrder, range.maxCreateRevision, range.limit) = (.descend, revision, 2) }
         return .with { $0.range = range }
     }
