@@ -8,7 +8,9 @@ import Testing
         let loop = try EventLoop()
         let pacer = UploadPacer(on: loop) { UInt64($0) }
         var started: [Int] = []
-        for (place, pause) in [0, 2, 0, 1, 0].enumerated() { pacer.schedule(byteCount: pause) { started.append(place) } }
+        for (place, pause) in [0, 2, 0, 1, 0].enumerated() {
+            pacer.schedule(byteCount: pause) { started.append(place) }
+        }
         #expect(started == [0, 1])
         loop.run()
         #expect(started == [0, 1, 2, 3, 4])
