@@ -82,7 +82,10 @@ struct DiskJobExecution {
             guard slice.endIndex < bytes.count else { return }
             let code = writeback_range(try files.file(at: path).descriptor, Int64(offset), Int64(slice.count))
             // A sandbox may lack the call. Any other error is told only once, so the sync that follows would not know of it.
-            guard [0, ENOSYS, EPERM].contains(code) else { throw failure("write back", path, code: code) }
+            guard [0, ENOSYS, EPERM].contains(code) else {
+                hasFailedToSync = true
+                throw failure("write back", path, code: code)
+            }
         }
     }
 

@@ -82,6 +82,7 @@ final class HeapUpload {
 
     private func received(_ bytes: [UInt8], isLast: Bool) {
         guard stage == .reading else { return }
+        transfers.uploadPacer.refund(byteCount: cutter.wantedCount - bytes.count)
         size += UInt64(bytes.count)
         do throws(APIError) {
             try call.checkSize(size)

@@ -5,6 +5,8 @@ final class UploadPacer {
     private let loop: EventLoop
     private let pauseMilliseconds: (_ byteCount: Int) -> UInt64
     private var waiting: [(byteCount: Int, start: () -> Void)] = []
+    /// The bytes that were paused for, and have not come.
+    private var credit = 0
     /// Runs during a pause.
     private var timer: Timer?
 
@@ -20,10 +22,15 @@ final class UploadPacer {
         giveTurns()
     }
 
+    /// A read has brought so many bytes fewer than it was scheduled with. The next ones need no pause.
+    func refund(byteCount: Int) { credit += max(0, byteCount) }
+
     private func giveTurns() {
         while timer == nil, !waiting.isEmpty {
             let (byteCount, start) = waiting.removeFirst()
-            pause(pauseMilliseconds(byteCount))
+            let covered = min(credit, byteCount)
+            credit -= covered
+            pause(pauseMilliseconds(byteCount - covered))
             start()
         }
     }

@@ -18,7 +18,8 @@ struct ContentsCopy {
     /// The chunks of all heaps. Those without a file come first: a sweep may take them while the others are checked.
     static func chunks(of state: StateMachine, for folder: ChunkFolder) -> [(heap: [UInt8], chunk: Chunk)] {
         let all = state.contents.all.flatMap { heap, stored in stored.manifest.chunks.map { (heap, $0) } }
-        return all.filter { !folder.has($1) } + all.filter { folder.has($1) }
+        let byPresence = Dictionary(grouping: all) { folder.has($0.1) }
+        return byPresence[false, default: []] + byPresence[true, default: []]
     }
 
     /// True unless the folder has the chunk's very bytes. A file that has rotted is named on stderr.
