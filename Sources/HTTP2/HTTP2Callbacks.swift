@@ -70,7 +70,7 @@ extension HTTP2Connection {
         if frame.pointee.isRequest,
             let place = keptFields.firstIndex(where: { $0.count == name.count && $0.elementsEqual(name) })
         {
-            stream.fields[place] = Array(value)
+            stream.fields[place] = Array(value.prefix(Self.maximumFieldBytes))
         }
         return 0
     }
@@ -98,6 +98,7 @@ extension HTTP2Connection {
     private func closed(_ id: Int32) -> Int32 {
         guard let stream = streams.removeValue(forKey: id) else { return 0 }
         pendingBytes -= stream.pendingBytes
+        if stream.trailers != nil { finishingStreams -= 1 }
         (stream.body, stream.sent, stream.isClosed) = ([], 0, true)
         events.append(.closed(stream))
         return 0

@@ -19,6 +19,8 @@ public final class HTTP2Connection {
     /// Not a few hundred: Go's clients wait silently for a free stream, and each watch may take one.
     public static let maximumStreams = 10_000
     public static let maximumHeaderBytes = 16 << 10
+    /// A kept field is cut to so many bytes: with HPACK one byte repeats 4 KiB, on each stream.
+    public static let maximumFieldBytes = 128
     /// The resets that a client may send at once, or make this side send (CVE-2023-44487, CVE-2025-8671), and how many more each second.
     public static let resets = (burst: 1000, rate: 33)
     /// The bytes that a client may send ahead, on a stream and on the connection.
@@ -34,6 +36,8 @@ public final class HTTP2Connection {
     private var hasFailed = false
     /// The sum over the streams.
     public internal(set) var pendingBytes = 0
+    /// The number of open streams whose response is complete.
+    public internal(set) var finishingStreams = 0
 
     /// - Parameter keptFields: the names of the request fields that the owner needs. Others are dropped.
     public init(keeping keptFields: [[UInt8]]) {
@@ -113,6 +117,7 @@ public final class HTTP2Connection {
     public func finish(_ stream: HTTP2Stream, _ trailers: HTTP2Fields) {
         guard !stream.isClosed, stream.trailers == nil else { return }
         stream.trailers = trailers
+        finishingStreams += 1
         guard !stream.hasResponded else { return resume(stream) }
         check(nghttp2_submit_response(session, stream.id, trailers.pairs, trailers.pairs.count, nil))
     }

@@ -70,6 +70,12 @@ private enum Frame: UInt8 {
 
     @Test func pings() { expectGuard(few: 90, many: 200) { [$0.flatMap { _ in Frame.ping(0, bytes("12345678")) }] } }
 
+    @Test func aLongFieldIsNotKeptWhole() {
+        // `:path` with a literal of 127 + 8 * 128 bytes.
+        let head = Frame.headers(1, flags: 4, [0x04, 0x7F, 0x80, 8] + Array(repeating: UInt8(ascii: "a"), count: 1151))
+        #expect(feed([Self.opening, head]).events == String(repeating: "a", count: HTTP2Connection.maximumFieldBytes))
+    }
+
     @Test func streamsAndHeadersAreLimited() {
         let requests = (0...HTTP2Connection.maximumStreams).map { Self.request(2 * $0 + 1) }
         #expect(feed([Self.opening] + requests).events.count == HTTP2Connection.maximumStreams)

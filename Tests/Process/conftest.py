@@ -4,6 +4,7 @@ from contextlib import ExitStack, closing
 
 import pytest
 from support.commands import Command
+from support.grpc import Channel
 from support.nodes import start
 from support.waiting import eventually
 from testbed.cluster import Cluster
@@ -29,6 +30,12 @@ def cleanup(tmp_path):
 def spawn(cleanup):
     """Starts a `Command`."""
     return lambda *words, **options: cleanup.enter_context(closing(Command(*words, **options)))
+
+
+@pytest.fixture
+def connect(cleanup):
+    """Opens a `Channel` of gRPC."""
+    return lambda *arguments, **options: cleanup.enter_context(closing(Channel(*arguments, **options)))
 
 
 def kill_running(*nodes):

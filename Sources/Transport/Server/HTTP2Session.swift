@@ -19,6 +19,8 @@ public struct HTTP2Service {
 public final class HTTP2Session {
     /// The most that is framed at once: so a large response takes turns with the streams beside it, and with other connections.
     private static let outputBytes = 256 << 10
+    /// The bytes that may wait for each client, however much waits for others.
+    private static let fairBytes = 1 << 20
 
     private let connection: HTTP2Connection
     private let service: HTTP2Service
@@ -40,16 +42,25 @@ public final class HTTP2Session {
 
     public var client: HTTPClientIdentity { HTTPClientIdentity(connection: tcp) }
 
-    /// True if so much waits for clients of this server that a large response should not be given.
-    public var isServerCongested: Bool { server.waitingBytes > server.options.waitingBytes }
+    /// False if so much waits for the clients of this server that a response of this size should not be given to this one.
+    public func hasRoom(for byteCount: Int) -> Bool {
+        !isServerCongested || byteCount <= ServerSession.largeBytes && pendingBytes < HTTP2Session.fairBytes
+    }
 
-    /// The bytes of responses that are not framed yet.
-    var pendingBytes: Int { connection.pendingBytes }
+    /// The memory of responses that are not framed yet. A stream that is open only for them counts as a KiB.
+    var pendingBytes: Int { connection.pendingBytes + connection.finishingStreams << 10 }
+
+    /// True if the client must take some of it in time. It may keep its windows shut on a few messages, but not on many.
+    var isHoarding: Bool {
+        pendingBytes > (isServerCongested ? HTTP2Session.fairBytes : server.options.waitingBytes / 16)
+    }
+
+    private var isServerCongested: Bool { server.waitingBytes > server.options.waitingBytes }
 
     /// See ``HTTP2/HTTP2Connection/write(_:to:head:)``.
     public func write(_ bytes: [UInt8], to stream: HTTP2Stream, head: HTTP2Fields) {
         connection.write(bytes, to: stream, head: head)
-        if bytes.count > ServerSession.largeBytes { owner?.countWaitingBytes() }
+        if pendingBytes > ServerSession.largeBytes { owner?.countWaitingBytes() }
         plan()
     }
 

@@ -167,8 +167,7 @@ final class ServerSession: TCPConnectionDelegate {
             return tcp.close()
         }
         let pendingBytes = tcp.pendingBytes
-        // A client of HTTP/2 may keep its windows shut on a few messages, but not on many.
-        let isWaiting = pendingBytes > 0 || http2?.pendingBytes ?? 0 > server.options.waitingBytes / 16
+        let isWaiting = pendingBytes > 0 || http2?.isHoarding == true
         if !isWaiting || writtenBytes - pendingBytes > takenBytes { stalledSince = now }
         takenBytes = writtenBytes - pendingBytes
         countWaitingBytes()

@@ -28,6 +28,8 @@ enum EtcdPromises {
                 if case .end(let stream) = event { connection.finish(stream, head) }
             }
             try promise(connection.takeOutput(atMost: .max).count <= 256 + 8 * bytes.count, "few bytes lead to many")
+            try promise(
+                (0...connection.openStreams.count).contains(connection.finishingStreams), "streams are miscounted")
             let waiting = connection.openStreams.reduce(0) { $0 + $1.pendingBytes }
             try promise(
                 connection.pendingBytes == waiting, "\(connection.pendingBytes) bytes are counted, and \(waiting) wait")

@@ -40,3 +40,10 @@ def test_only_a_certificate_of_the_clients_authority_names_a_token(programs, sec
     foreign = secure.authority.issue("kubernetes")
     assert run(*ctl, "--cert", foreign, "--key", foreign, "--command-timeout=2s", "get", "a").status != 0
     assert "user name is empty" in run(*ctl, "get", "a").output
+
+
+def test_http2_is_only_for_clients_that_offer_nothing_else(secure):
+    address = f"127.0.0.1:{secure.cluster.nodes[0].client_port}"
+    for offered, chosen in [("h2", "h2"), ("grpc-exp,h2", "h2"), ("h2,http/1.1", "http/1.1")]:
+        told = run("sh", "-c", f"openssl s_client -connect {address} -alpn {offered} </dev/null").output
+        assert f"ALPN protocol: {chosen}\n" in told

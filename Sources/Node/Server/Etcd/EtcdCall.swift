@@ -19,6 +19,8 @@ protocol EtcdChannel: AnyObject {
 final class EtcdCall {
     /// The most requests of a stream that wait for their turn, or for their client to read.
     private static let maximumWaiting = 100_000
+    /// The size from which on a request is taken only from a caller with rights, in bytes.
+    private static let largeBytes = 64 << 10
 
     let method: EtcdMethod
     let credentials: Authenticator.Credentials
@@ -40,6 +42,11 @@ final class EtcdCall {
     var onEnd: (() -> Void)?
     /// True while the server looks after its time and its token.
     var isLasting = false
+    private(set) lazy var allowance: CallAllowance = server.knows(credentials) ? server.knownCallers : server.strangers
+    /// The last progress of a request that is due and not whole, in monotonic nanoseconds.
+    private(set) var awaitsBytesSince: UInt64?
+    /// The size of what has come of that request.
+    private var partBytes = 0
     /// `nil` once the call is over.
     private var channel: (any EtcdChannel)?
     private var waiting: ArraySlice<ArraySlice<UInt8>> = []
@@ -55,6 +62,7 @@ final class EtcdCall {
         (self.method, self.channel, self.server, self.credentials) = (method, channel, server, credentials)
         (self.requiresLeader, self.timeoutMilliseconds) = (requiresLeader, timeoutMilliseconds)
         (encoding, begunAt) = (channel.encoding, server.loop.nowNanoseconds)
+        if method.shape != .conversation { awaitsBytesSince = begunAt }
     }
 
     /// True if it fails at once without a leader. A conversation outlasts an election: the watches of a dead leader come back
@@ -66,28 +74,47 @@ final class EtcdCall {
 
     // MARK: From the channel
 
+    /// Counts the beginning of a request, which the channel keeps.
+    /// - Parameter byteCount: all that has come of it.
+    func receivePart(byteCount: Int) throws(EtcdError) {
+        guard isOpen else { return }
+        let becomesLarge = partBytes < EtcdCall.largeBytes && byteCount >= EtcdCall.largeBytes
+        allowance.bytes += byteCount - partBytes
+        (partBytes, awaitsBytesSince) = (byteCount, server.loop.nowNanoseconds)
+        guard allowance.hasRoomForBytes else { throw .tooManyRequests }
+        if becomesLarge { try server.admitLargeRequest(of: self) }
+    }
+
+    private func releasePart() {
+        if partBytes > 0 { allowance.bytes -= partBytes }
+        (partBytes, awaitsBytesSince) = (0, nil)
+    }
+
     func receive(_ message: ArraySlice<UInt8>) {
         guard isOpen else { return }
+        releasePart()
         guard method.shape == .conversation else {
+            if method.shape == .unary { server.forget(self) }
             return isHandling ? finish(EtcdError(.internal, "this call takes one request")) : handle(message)
         }
-        guard waiting.count < EtcdCall.maximumWaiting, server.hasRoomForRequests else {
+        // One that need not wait needs no room: leases are renewed while others fill the allowance.
+        let mustWait = isHandling || !isWritable || !waiting.isEmpty
+        guard !mustWait || waiting.count < EtcdCall.maximumWaiting && allowance.hasRoomForBytes else {
             return finish(.tooManyRequests)
         }
         // A slice would keep all that has come with it.
         waiting.append(Array(message)[...])
-        server.requestBytes += message.count + 64
+        allowance.bytes += message.count + 64
         proceed()
     }
 
     /// The client sends no more. Watches go on nevertheless.
     func receiveEnd() {
         hasAllRequests = true
-        if method.shape == .conversation {
-            proceed()
-        } else if !isHandling {
-            finish(EtcdError(.internal, "the call has no request"))
+        guard awaitsBytesSince == nil else {
+            return finish(EtcdError(.internal, "the call has ended before its request was whole"))
         }
+        if method.shape == .conversation { proceed() }
     }
 
     func becameWritable() {
@@ -98,7 +125,8 @@ final class EtcdCall {
     /// Ends the call without a word: its client is gone, or has cancelled it.
     func close() {
         guard channel.take() != nil else { return }
-        for message in waiting { server.requestBytes -= message.count + 64 }
+        for message in waiting { allowance.bytes -= message.count + 64 }
+        releasePart()
         (waiting, onWritable) = ([], nil)
         server.forget(self)
         onEnd.take()?()
@@ -117,7 +145,7 @@ final class EtcdCall {
         isInLoop = true
         defer { isInLoop = false }
         while !isHandling, isWritable, let message = waiting.popFirst() {
-            server.requestBytes -= message.count + 64
+            allowance.bytes -= message.count + 64
             handle(message)
         }
         if hasAllRequests, waiting.isEmpty, !isHandling, watches == nil { finish() }

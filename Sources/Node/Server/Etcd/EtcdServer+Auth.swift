@@ -51,6 +51,12 @@ extension EtcdServer {
         }
     }
 
+    /// True if the cluster is open, or this node knows the token.
+    func knows(_ credentials: Authenticator.Credentials) -> Bool {
+        // discarded: `identify` tells a stranger why
+        if case .caller = try? authenticator.identify(credentials, isCurrent: true) { true } else { false }
+    }
+
     /// The rest of a large request is not received from somebody who may do nothing.
     func admitLargeRequest(of call: EtcdCall) throws(EtcdError) {
         // discarded: the caller is found again when the request is whole

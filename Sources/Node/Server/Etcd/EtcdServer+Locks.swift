@@ -43,13 +43,20 @@ extension EtcdServer {
         countRevisions(for: call) { () throws(EtcdError) in try self.tellLeader(of: request.name, call, unless: nil) }
     }
 
-    private func tellLeader(of name: [UInt8], _ call: EtcdCall, unless told: KeyValue?) throws(EtcdError) {
-        try perform(.contenders(for: name), for: call) { [self] result in
+    /// - Parameter revision: 0 for the present. Each change is read at its own, so that an observer misses no proclamation.
+    private func tellLeader(of name: [UInt8], at revision: Int64 = 0, _ call: EtcdCall, unless told: KeyValue?)
+        throws(EtcdError)
+    {
+        var contenders = RequestOp.contenders(for: name)
+        contenders.range?.revision = revision
+        contenders.range?.serializable = revision != 0
+        try perform(contenders, for: call) { [self] result in
+            let revision = revision == 0 ? result.revision : revision
             let first = result.response?.range?.kvs.first
-            if let first, first != told { call.send(LeaderResponse.with { $0.kv = first }, revision: result.revision) }
-            awaitChange(of: [first.map { KeyRange($0.key) } ?? .contenders(for: name)], after: result.revision, call) {
-                () throws(EtcdError) in
-                try self.tellLeader(of: name, call, unless: first)
+            if let first, first != told { call.send(LeaderResponse.with { $0.kv = first }, revision: revision) }
+            awaitChange(of: [first.map { KeyRange($0.key) } ?? .contenders(for: name)], after: revision, call) {
+                (changed) throws(EtcdError) in
+                try self.tellLeader(of: name, at: changed, call, unless: first)
             }
         }
     }
@@ -97,21 +104,23 @@ extension EtcdServer {
             let line = result.response?.range?.kvs ?? []
             guard line.first?.key == own.key else { throw .sessionExpired }
             guard line.count > 1 else { return step() }
-            awaitChange(of: line.map { KeyRange($0.key) }, after: result.revision, call) { () throws(EtcdError) in
+            awaitChange(of: line.map { KeyRange($0.key) }, after: result.revision, call) { (_) throws(EtcdError) in
                 try self.awaitTurn(of: own, call, then: step)
             }
         }
     }
 
+    /// - Parameter step: gets the revision of the change; 0 if that is not kept any more.
     private func awaitChange(
         of ranges: [KeyRange], after revision: Int64, _ call: EtcdCall,
-        then step: @escaping () throws(EtcdError) -> Void
+        then step: @escaping (Int64) throws(EtcdError) -> Void
     ) {
         guard call.isOpen else { return }
         let stream = openWatches(of: call) { [self] response in
             guard !response.created else { return response.canceled ? call.finish(.tooManyRequests) : () }
             if let stream = call.watches.take() { hub.close(stream) }
-            loop.defer { call.attempt(step) }
+            let changed = response.events.first?.kv?.modRevision ?? 0
+            loop.defer { call.attempt { () throws(EtcdError) in try step(changed) } }
         }
         for range in ranges where call.watches === stream {
             hub.create(.with { ($0.keys, $0.startRevision) = (range, revision + 1) }, on: stream)

@@ -15,11 +15,7 @@ extension EtcdServer {
 
     /// A caller without a token is told only where clients are served.
     private func tellMembers(_ call: EtcdCall, without id: UInt64? = nil) {
-        var scheme: String?
-        // discarded: the list is for everybody
-        if case .caller = try? authenticator.identify(call.credentials, isCurrent: true) {
-            scheme = options.security.clusterAuthority == nil ? "http" : "https"
-        }
+        let scheme = knows(call.credentials) ? (options.security.clusterAuthority == nil ? "http" : "https") : nil
         call.reply(MemberListResponse.with { $0.members = node.etcdMembers(peerScheme: scheme).filter { $0.id != id } })
     }
 
@@ -93,12 +89,9 @@ extension EtcdServer {
 
     // MARK: Snapshots
 
-    /// Each keeps its state in memory, as far as that has changed since.
-    private static let maximumSnapshots = 4
-
     /// raftd's own backup, padded to a multiple of 512 bytes and followed by its SHA-256: `etcdctl snapshot save` checks that.
     func snapshot(_: EmptyRequest, _ call: EtcdCall) throws(EtcdError) {
-        guard snapshotCount < EtcdServer.maximumSnapshots else { throw .tooManyRequests }
+        guard snapshotCount < Backups.limit else { throw .tooManyRequests }
         snapshotCount += 1
         call.onEnd = { self.snapshotCount -= 1 }
         ask(.read(.snapshot, .linearizable), for: call) { answer in

@@ -1,5 +1,6 @@
 import API
 import Etcd
+import HTTP
 import Raft
 import Reactor
 import Replica
@@ -10,8 +11,8 @@ final class EtcdServer {
     /// The time for which a call waits for a leader, as in etcd, and the pause between two looks at calls that last, in milliseconds.
     private static let patienceMilliseconds: UInt64 = 5_000
     private static let tickMilliseconds: UInt64 = 100
-    /// The most calls that last: streams, and those that wait.
-    private static let maximumLasting = 100_000
+    /// The time for which a request that is not whole may make no progress, as a body of HTTP/1.1.
+    private static let silenceMilliseconds = ServerTimeouts().bodyMilliseconds
 
     let loop: EventLoop
     let replica: any ReplicaAccess
@@ -20,16 +21,18 @@ final class EtcdServer {
     /// Carries out long reads, and encodes large answers.
     let worker: DiskWorker
     let hub: WatchHub
+    let knownCallers = CallAllowance(calls: 100_000, bytes: 256 << 20)
+    let strangers = CallAllowance(calls: 10_000, bytes: 16 << 20)
     /// The node's address for clients.
     var clientAddress: String?
-    /// The bytes of requests that are not whole yet, or wait for their turn.
-    var requestBytes = 0
     var snapshotCount = 0
     /// The calls that have ended, by their status code.
     private var endedCalls = [UInt64](repeating: 0, count: 17)
     /// Valid until the replica's next turn.
     private var knownStanding: ReplicaStanding?
     private var lasting: [ObjectIdentifier: EtcdCall] = [:]
+    /// The unary calls that have begun in this turn.
+    private var arrivals: [EtcdCall] = []
     private var nextTick: [() -> Void] = []
     /// Runs while calls last.
     private var timer: Timer?
@@ -45,7 +48,6 @@ final class EtcdServer {
     /// The keys and values of one request may have one and a half times `--max-value-size`: by default what etcd takes.
     var maximumRequestBytes: Int { options.maxValueSize + options.maxValueSize / 2 }
     var maximumMessageBytes: Int { maximumRequestBytes + 512 << 10 }
-    var hasRoomForRequests: Bool { requestBytes < 256 << 20 }
 
     var standing: ReplicaStanding {
         let standing = knownStanding ?? replica.standing
@@ -73,7 +75,15 @@ final class EtcdServer {
 
     func begin(_ call: EtcdCall) {
         if call.isImpatient, !standing.hasLeader { return call.finish(.noLeader) }
-        if call.method.shape != .unary { keep(call) }
+        guard call.method.shape == .unary else { return keep(call) }
+        if arrivals.isEmpty { loop.defer(keepIncompleteArrivals) }
+        arrivals.append(call)
+    }
+
+    /// Most requests come with their head, and need no looking after.
+    private func keepIncompleteArrivals() {
+        for call in arrivals where call.isOpen && call.awaitsBytesSince != nil { keep(call) }
+        arrivals.removeAll(keepingCapacity: true)
     }
 
     func count(_ error: EtcdError?) { endedCalls[Int(error?.code.rawValue ?? 0)] += 1 }
@@ -91,7 +101,8 @@ final class EtcdServer {
     func forget(_ call: EtcdCall) {
         guard call.isLasting else { return }
         if let stream = call.watches.take() { hub.close(stream) }
-        lasting[ObjectIdentifier(call)] = nil
+        (call.isLasting, lasting[ObjectIdentifier(call)]) = (false, nil)
+        call.allowance.calls -= 1
     }
 
     /// Ends all calls that last: their clients go on at another node.
@@ -103,7 +114,9 @@ final class EtcdServer {
 
     private func keep(_ call: EtcdCall) {
         guard !isStopping else { return call.finish(.stopped) }
-        guard call.isLasting || lasting.count < EtcdServer.maximumLasting else { return call.finish(.tooManyRequests) }
+        guard !call.isLasting else { return }
+        guard call.allowance.hasRoomForCall else { return call.finish(.tooManyRequests) }
+        call.allowance.calls += 1
         (call.isLasting, lasting[ObjectIdentifier(call)]) = (true, call)
         guard timer == nil else { return }
         leaderlessTicks = 0
@@ -138,8 +151,10 @@ final class EtcdServer {
         for call in lasting.values {
             if isStopping || !standing.mayRecover {
                 call.finish(replica.corruptionReason.map { EtcdError(.unavailable, $0) } ?? .stopped)
-            } else if call.hasClientLeft || age(of: call) >= call.timeoutMilliseconds ?? .max {
+            } else if call.hasClientLeft || milliseconds(since: call.begunAt) >= call.timeoutMilliseconds ?? .max {
                 call.finish(.deadlineExceeded)
+            } else if let since = call.awaitsBytesSince, milliseconds(since: since) >= EtcdServer.silenceMilliseconds {
+                call.finish(EtcdError(.deadlineExceeded, "the rest of the request has not come: send it again"))
             } else if call.requiresLeader, isLeaderless {
                 call.finish(.noLeader)
             } else if call.caller !== Caller.nobody, !authenticator.isPermitted(call.caller) {
@@ -148,12 +163,12 @@ final class EtcdServer {
         }
     }
 
-    private func age(of call: EtcdCall) -> UInt64 { (loop.nowNanoseconds - call.begunAt) / 1_000_000 }
+    private func milliseconds(since start: UInt64) -> UInt64 { (loop.nowNanoseconds - start) / 1_000_000 }
 
     /// True if what was certainly not done should be tried again: a leader may come.
     func mayWait(_ call: EtcdCall) -> Bool {
         standing.mayRecover && (standing.hasLeader || !call.isImpatient)
-            && (call.method.shape == .waiting || age(of: call) < EtcdServer.patienceMilliseconds)
+            && (call.method.shape == .waiting || milliseconds(since: call.begunAt) < EtcdServer.patienceMilliseconds)
     }
 
     // MARK: The replica

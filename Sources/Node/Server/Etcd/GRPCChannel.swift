@@ -15,8 +15,6 @@ final class GRPCChannel: EtcdChannel {
     private static let headFields: [HTTP2Field] = [(":status", "200"), ("content-type", "application/grpc")]
     private static let head = HTTP2Fields(headFields)
     private static let success = HTTP2Fields([("grpc-status", "0")])
-    /// The size from which on a message counts as large, in bytes.
-    private static let largeBytes = 64 << 10
 
     private let stream: HTTP2Stream
     private let session: HTTP2Session
@@ -33,7 +31,7 @@ final class GRPCChannel: EtcdChannel {
             case .data(let stream, let bytes): of(stream)?.receive(bytes)
             case .end(let stream): of(stream)?.call?.receiveEnd()
             case .drained(let stream): of(stream)?.call?.becameWritable()
-            case .closed(let stream): of(stream)?.close()
+            case .closed(let stream): of(stream)?.call.take()?.close()
             }
         }
     }
@@ -65,23 +63,14 @@ final class GRPCChannel: EtcdChannel {
 
     private func receive(_ bytes: [UInt8]) {
         guard let call, call.isOpen else { return }
-        let before = input.count
-        defer { server.requestBytes += input.count - before }
         if input.isEmpty { input = bytes[...] } else { input += bytes }
         call.attempt { () throws(EtcdError) in
             while let message = try GRPC.takeMessage(from: &input, maximumSize: server.maximumMessageBytes) {
                 call.receive(message)
             }
-            guard input.isEmpty || server.hasRoomForRequests else { throw .tooManyRequests }
-            if before < GRPCChannel.largeBytes, input.count >= GRPCChannel.largeBytes {
-                try server.admitLargeRequest(of: call)
-            }
+            if !input.isEmpty { try call.receivePart(byteCount: input.count) }
         }
-    }
-
-    private func close() {
-        server.requestBytes -= input.count
-        call.take()?.close()
+        if !call.isOpen { input = [] }
     }
 
     var encoding: Encoding { .protobuf }
@@ -89,7 +78,7 @@ final class GRPCChannel: EtcdChannel {
     var isWritable: Bool { stream.pendingBytes < 16 << 10 }
 
     func send(_ message: [UInt8]) -> Bool {
-        guard message.count < GRPCChannel.largeBytes || !session.isServerCongested else { return false }
+        guard session.hasRoom(for: message.count) else { return false }
         hasSent = true
         session.write(GRPC.frame(message), to: stream, head: GRPCChannel.head)
         return true

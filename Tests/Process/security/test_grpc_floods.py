@@ -1,0 +1,62 @@
+"""Clients of gRPC that hold what they can: others are served nevertheless."""
+
+from collections import Counter
+
+from support.callers import api
+from support.grpc import KEEP_ALIVE, OK, PUT, RANGE, TOO_MANY, WATCH, message, request
+from support.waiting import eventually
+
+
+def assert_served(channel):
+    """A watch, and a request of many frames."""
+    watch = channel.start(WATCH, request(message(b"key")))
+    channel.wait(lambda: channel.bodies[watch] or watch in channel.statuses)
+    assert channel.ask(PUT, request(b"key", bytes(1 << 20))) == OK
+    assert watch not in channel.statuses
+
+
+def refusals(channel):
+    channel.settle()
+    return Counter(channel.statuses.values())
+
+
+def test_streams_of_strangers_do_not_crowd_out_callers(node, admin, connect):
+    strangers, refused = [connect(node) for _ in range(21)], Counter()
+    for stranger in strangers:
+        for path in [WATCH, PUT] * 250:
+            stranger.start(path, ends=False)
+        refused += refusals(stranger)
+    assert refused == {TOO_MANY: 500}
+    assert_served(connect(node, admin.access.token))
+    strangers[0].close()
+    eventually("room", lambda: strangers[-1].ask(WATCH, request())[1] == "etcdserver: user name is empty")
+
+
+def test_halves_of_strangers_do_not_crowd_out_callers(node, admin, connect):
+    stranger = connect(node)
+    for _ in range(300):
+        stranger.start(PUT, request(b"key", bytes(100_000))[:60_000], ends=False)
+    assert refusals(stranger) == {TOO_MANY: 300 - (16 << 20) // 60_000}
+    assert_served(connect(node, admin.access.token))
+
+
+def test_halves_of_requests_are_bounded_and_end(node, connect):
+    hoarder, other = connect(node), connect(node)
+    idle = other.start(KEEP_ALIVE, ends=False)
+    calls = [hoarder.start(PUT, request(b"key", bytes(1 << 20))[: 1 << 20], ends=False) for _ in range(260)]
+    calls.append(hoarder.start(PUT, ends=False))
+    late = (4, "the rest of the request has not come: send it again")
+    assert Counter(map(hoarder.status, calls)) == {late: 256, TOO_MANY: 5}
+    assert_served(other)
+    assert idle not in other.statuses
+
+
+def test_answers_that_nobody_takes_are_bounded(node, connect):
+    api(node).put("key", bytes(60_000))
+    hoarder, other = connect(node, window=0), connect(node)
+    calls = [hoarder.start(RANGE, request(b"key")) for _ in range(5000)]
+    assert hoarder.status(calls[-1]) == (14, "too many answers wait for clients that do not read them")
+    assert other.ask(RANGE, request(b"key")) == OK
+    hoarder.set_window(1 << 20)
+    assert {hoarder.status(call) for call in calls[:4000]} == {OK}
+    assert_served(other)
