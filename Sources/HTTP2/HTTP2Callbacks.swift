@@ -79,6 +79,10 @@ extension HTTP2Connection {
         guard let stream = stream(frame.pointee.hd.stream_id) else { return 0 }
         if frame.pointee.isRequest { events.append(.request(stream)) }
         if frame.pointee.endsStream { events.append(.end(stream)) }
+        if frame.pointee.hd.type == NGHTTP2_RST_STREAM.rawValue, !stream.hasResponded {
+            resetCredit -= 1
+            if resetCredit == 0 { goAway() }
+        }
         return 0
     }
 

@@ -22,6 +22,7 @@ public final class HTTP2Connection {
     /// A kept field is cut to so many bytes: with HPACK one byte repeats 4 KiB, on each stream.
     public static let maximumFieldBytes = 128
     /// The resets that a client may send at once, or make this side send (CVE-2023-44487, CVE-2025-8671), and how many more each second.
+    /// Each response earns one, and to reset a stream that has one is free: so end all watches and renewals of Go's clients.
     public static let resets = (burst: 1000, rate: 33)
     /// The bytes that a client may send ahead, on a stream and on the connection.
     private static let window: Int32 = 4 << 20
@@ -31,7 +32,7 @@ public final class HTTP2Connection {
     /// The open streams; nghttp2 refers to them without owning them.
     var streams: [Int32: HTTP2Stream] = [:]
     var events: [Event] = []
-    /// The resets that this side may still send for a client's errors.
+    /// The resets that are left.
     var resetCredit = HTTP2Connection.resets.burst
     private var hasFailed = false
     /// The sum over the streams.
@@ -48,7 +49,8 @@ public final class HTTP2Connection {
         // etcd's clients send a whole URL as `:authority`, which HTTP forbids. No field is passed on to anybody.
         nghttp2_option_set_no_http_messaging(options, 1)
         nghttp2_option_set_no_closed_streams(options, 1)
-        nghttp2_option_set_stream_reset_rate_limit(options, UInt64(Self.resets.burst), UInt64(Self.resets.rate))
+        // `resetCredit` stands in for this limit, which counts every reset.
+        nghttp2_option_set_stream_reset_rate_limit(options, .max, 0)
         // Floods of CONTINUATION frames, of settings, and of pings whose answers nobody reads.
         nghttp2_option_set_max_continuations(options, 8)
         nghttp2_option_set_max_settings(options, 32)
@@ -109,6 +111,7 @@ public final class HTTP2Connection {
         if stream.body.isEmpty { stream.body = bytes } else { stream.body += bytes }
         guard !stream.hasResponded else { return resume(stream) }
         stream.hasResponded = true
+        earnResets(1)
         var provider = Self.provider
         check(nghttp2_submit_response(session, stream.id, head.pairs, head.pairs.count, &provider))
     }
@@ -139,7 +142,9 @@ public final class HTTP2Connection {
                 session, 0, nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_NO_ERROR.rawValue, nil, 0))
     }
 
-    public func secondPassed() { resetCredit = min(Self.resets.burst, resetCredit + Self.resets.rate) }
+    public func secondPassed() { earnResets(Self.resets.rate) }
+
+    private func earnResets(_ count: Int) { resetCredit = min(Self.resets.burst, resetCredit + count) }
 
     /// An error that is not fatal is of one stream, which is closing.
     private func check(_ status: Int32) { if nghttp2_is_fatal(status) != 0 { hasFailed = true } }

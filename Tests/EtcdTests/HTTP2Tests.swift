@@ -52,6 +52,20 @@ private enum Frame: UInt8 {
         }
     }
 
+    @Test func aClientThatIsServedMayCancelAsOften() {
+        let (connection, head) = (HTTP2Connection(keeping: []), HTTP2Fields([(":status", "200")]))
+        Self.opening.withUnsafeBytes(connection.receive)
+        for id in stride(from: 1, to: 20_000, by: 4) {
+            Self.request(id).withUnsafeBytes(connection.receive)
+            for stream in connection.openStreams { connection.write([1], to: stream, head: head) }
+            #expect(!connection.takeOutput(atMost: .max).isEmpty)
+            let cancellations =
+                Frame.reset(id, [0, 0, 0, 8]) + Self.request(id + 2) + Frame.reset(id + 2, [0, 0, 0, 8])
+            cancellations.withUnsafeBytes(connection.receive)
+        }
+        #expect(!connection.isFinished)
+    }
+
     @Test func resetsThatTheClientProvokes() {
         expectGuard(few: 900, many: 1100) {
             $0.map { (place: Int) in

@@ -76,6 +76,17 @@ def test_a_request_is_the_same_at_every_split_point(node, connect):
         assert (channel.status(started), api(node).get("key").body) == (OK, b"%02d" % cut)
 
 
+def test_a_burst_of_large_writes_waits_for_room(node, connect):
+    """They become whole at once, and are more than the 64 MiB that a node has under way."""
+    channel, put = connect(node), request(b"key", bytes(1 << 20))
+    calls = [channel.start(PUT, put[:-1], ends=False) for _ in range(70)]
+    channel.settle()
+    for started in calls:
+        channel.http2.send_data(started, put[-1:], end_stream=True)
+    # A slow disk may take too long for some.
+    assert set(map(channel.status, calls)) - {(14, "etcdserver: request timed out")} == {OK}
+
+
 def test_an_observer_misses_no_proclamation(node, connect):
     channel, values = connect(node), [b"value%02d" % number for number in range(50)]
     assert channel.ask(PUT, request(b"vote/1", values[0])) == OK

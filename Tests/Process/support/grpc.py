@@ -1,6 +1,7 @@
 """A client of gRPC that does only what a test says: it keeps no deadline, repeats nothing, and reads when asked."""
 
 import socket
+import time
 from collections import defaultdict
 
 from h2 import events
@@ -94,7 +95,9 @@ class Channel:
             self.wait(lambda before=self.pongs: self.pongs > before)
 
     def wait(self, condition):
+        deadline = time.monotonic() + 90
         while not condition():
+            assert time.monotonic() < deadline, "waited 90 s in vain"
             self.socket.sendall(self.http2.data_to_send())
             data = self.socket.recv(1 << 20)
             assert data, "the node has closed the connection"

@@ -1,7 +1,7 @@
 /// The share of a node that waiting calls may hold. Callers without a valid token have one of their own, so they cannot crowd out the others.
 final class CallAllowance {
     private let maximumCalls, maximumBytes: Int
-    /// The calls that last: streams, and those that wait for their request or for a leader.
+    /// The calls that last: streams, and those that wait for their request, for a leader or for room.
     var calls = 0
     /// The bytes of requests that are not whole yet, or wait for their turn.
     var bytes = 0

@@ -47,6 +47,8 @@ final class EtcdCall {
     private(set) var awaitsBytesSince: UInt64?
     /// The size of what has come of that request.
     private var partBytes = 0
+    /// The size of the request that is being handled, and how much of that the allowance counts.
+    private var (handledBytes, heldBytes): (Int, Int) = (0, 0)
     /// `nil` once the call is over.
     private var channel: (any EtcdChannel)?
     private var waiting: ArraySlice<ArraySlice<UInt8>> = []
@@ -127,6 +129,7 @@ final class EtcdCall {
         guard channel.take() != nil else { return }
         for message in waiting { allowance.bytes -= message.count + 64 }
         releasePart()
+        releaseRequest()
         (waiting, onWritable) = ([], nil)
         server.forget(self)
         onEnd.take()?()
@@ -134,8 +137,22 @@ final class EtcdCall {
 
     // MARK: From the handler
 
+    /// Counts the request, which has to wait. Up to a KiB it counts as part of the call.
+    func holdRequest() throws(EtcdError) {
+        guard heldBytes == 0, handledBytes > 1 << 10 else { return }
+        guard allowance.hasRoomForBytes else { throw .tooManyRequests }
+        heldBytes = handledBytes
+        allowance.bytes += heldBytes
+    }
+
+    private func releaseRequest() {
+        if heldBytes > 0 { allowance.bytes -= heldBytes }
+        heldBytes = 0
+    }
+
     /// Goes on with the next request of a conversation.
     func handled() {
+        releaseRequest()
         isHandling = false
         proceed()
     }
@@ -152,7 +169,7 @@ final class EtcdCall {
     }
 
     private func handle(_ message: ArraySlice<UInt8>) {
-        isHandling = true
+        (isHandling, handledBytes) = (true, message.count)
         attempt { () throws(EtcdError) in try method.handle(message, self) }
     }
 

@@ -8,7 +8,7 @@ import StateMachine
 
 /// etcd's v3 API at this node: what all calls share. `EtcdMethods.swift` lists them, and each service has an extension.
 final class EtcdServer {
-    /// The time for which a call waits for a leader, as in etcd, and the pause between two looks at calls that last, in milliseconds.
+    /// The time for which a call waits for a leader or for room, as in etcd, and the pause between two looks at calls that last, in milliseconds.
     private static let patienceMilliseconds: UInt64 = 5_000
     private static let tickMilliseconds: UInt64 = 100
     /// The time for which a request that is not whole may make no progress, as a body of HTTP/1.1.
@@ -126,6 +126,7 @@ final class EtcdServer {
 
     /// Goes on with a call in a moment.
     func later(_ call: EtcdCall, _ step: @escaping () throws(EtcdError) -> Void) {
+        call.attempt(call.holdRequest)
         guard call.isOpen else { return }
         keep(call)
         nextTick.append { call.attempt(step) }
@@ -165,7 +166,7 @@ final class EtcdServer {
 
     private func milliseconds(since start: UInt64) -> UInt64 { (loop.nowNanoseconds - start) / 1_000_000 }
 
-    /// True if what was certainly not done should be tried again: a leader may come.
+    /// True if what was certainly not done should be tried again: a leader may come, or a burst pass. etcd's clients repeat no write.
     func mayWait(_ call: EtcdCall) -> Bool {
         standing.mayRecover && (standing.hasLeader || !call.isImpatient)
             && (call.method.shape == .waiting || milliseconds(since: call.begunAt) < EtcdServer.patienceMilliseconds)
@@ -182,7 +183,7 @@ final class EtcdServer {
         replica.ask(question, by: caller ?? call.caller) { [self] answer in
             call.attempt { () throws(EtcdError) in
                 switch answer {
-                case .unavailable where mayWait(call):
+                case .unavailable where mayWait(call), .overloaded where mayWait(call):
                     later(call) { self.ask(question, for: call, by: caller, then: step) }
                 case .outcome(.etcd), .keyspace, .revision, .renewed, .leaseTime, .snapshot: try step(answer)
                 default: throw EtcdError(answer, standing)
