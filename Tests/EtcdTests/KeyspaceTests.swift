@@ -31,6 +31,26 @@ import Testing
             ])
     }
 
+    @Test func pagesAndSingleKeysOfThePastAreWhatTheyWere() {
+        let ranges = (0..<7).flatMap { [KeyRange(bytes("\($0)")), KeyRange(bytes("\($0)"), bytes("9"))] }
+        var answers: [(RangeRequest, RangeResponse)] = []
+        for step in 0..<60 {
+            let key = "\((step * step + step / 3) % 10)"
+            let revision = store.write(step % 4 == 3 ? .remove(key) : .set(key, "\(step)")).revision
+            for range in ranges {
+                for limit: Int64 in 0...3 {
+                    let request = RangeRequest.with { ($0.keys, $0.limit, $0.revision) = (range, limit, revision) }
+                    answers.append((request, store.state.keyspace.range(request)))
+                }
+            }
+            let changed = answers.first { request, then in
+                let now = store.state.keyspace.range(request)
+                return (now.kvs, now.count, now.more) != (then.kvs, then.count, then.more)
+            }
+            #expect(changed?.0 == nil)
+        }
+    }
+
     @Test func thePastIsDroppedByWholeRevisions() {
         store.write(.together([.set("a"), .set("b")]))
         store.write(.set("c"))

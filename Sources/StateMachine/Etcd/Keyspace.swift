@@ -1,4 +1,4 @@
-public import Etcd
+import Etcd
 
 /// The keys as etcd's clients see them, now and at earlier revisions. It may be read on any thread; while it lives, writes copy what they change.
 public struct Keyspace: Sendable {
@@ -17,32 +17,6 @@ public struct Keyspace: Sendable {
         if wanted > 0, wanted < compacted { throw .compacted }
     }
 
-    /// The places of the changes that came after a revision.
-    func changes(after wanted: Int64) -> Range<Int> {
-        wanted > 0 && wanted < revision ? revisions.places(from: wanted + 1) : 0..<0
-    }
-
-    /// The keys with all later changes undone. Only those of the range are right.
-    private func keys(at wanted: Int64, in range: KeyRange) -> OrderedMap<KeyEntry> {
-        var map = keys.map
-        for change in changes(after: wanted).reversed().lazy.map({ revisions[$0] }) where range.contains(change.key) {
-            if let before = change.before { map.put(change.key, before) } else { map.remove(change.key) }
-        }
-        return map
-    }
-
-    /// A hash of all keys at a revision, the same on every member.
-    public func hash(at wanted: Int64) throws(EtcdError) -> UInt32 {
-        try check(wanted)
-        var hash = keys.hash
-        for place in changes(after: wanted) {
-            hash -= revisions[place].after?.hash ?? .zero
-            hash += revisions[place].before?.hash ?? .zero
-        }
-        // Inverted, since clients take 0 for no hash.
-        return ~UInt32(truncatingIfNeeded: hash.low)
-    }
-
     /// The keys that end with a lease, ascending.
     public func keys(ofLease id: Int64) -> [[UInt8]] { keys.keys(ofLease: id) }
 
@@ -50,7 +24,7 @@ public struct Keyspace: Sendable {
 
     /// - Precondition: its revision was checked.
     func range(_ request: RangeRequest) -> RangeResponse {
-        let map = keys(at: request.revision, in: request.keys)
+        let (map, missing) = past(for: request)
         var response = RangeResponse()
         response.header = .at(revision)
         let limit = request.limit > 0 ? Int(request.limit) : .max
@@ -60,7 +34,7 @@ public struct Keyspace: Sendable {
             if request.admits(entry), !request.countOnly { response.kvs.append(KeyValue(key, entry)) }
             return !request.countOnly && !(stopsAtLimit && response.kvs.count > limit)
         }
-        if !request.keys.isSingle { response.count = Int64(map.count(in: request.keys)) }
+        if !request.keys.isSingle { response.count = Int64(map.count(in: request.keys) + missing) }
         if !request.isInKeyOrder {
             response.kvs.sort {
                 request.sortOrder == .descend ? request.sorts($1, before: $0) : request.sorts($0, before: $1)
@@ -74,8 +48,7 @@ public struct Keyspace: Sendable {
 
     /// About the number of keys and changes that a range looks at.
     func work(of request: RangeRequest) -> Int {
-        let isCut = request.limit > 0 && request.isInKeyOrder && !request.isFiltered
-        let most = request.countOnly ? 1 : isCut ? Int(request.limit) : .max
+        let most = request.countOnly ? 1 : request.isPage ? Int(request.limit) : .max
         return min(work(in: request.keys), most) + changes(after: request.revision).count
     }
 
@@ -114,6 +87,8 @@ extension Compare {
 }
 
 extension RangeRequest {
+    /// True if it returns the first keys of its range, whatever they are.
+    var isPage: Bool { limit > 0 && isInKeyOrder && !isFiltered }
     fileprivate var isInKeyOrder: Bool { sortTarget == .key && sortOrder != .descend }
     /// Without an order etcd sorts only the first `limit + 1` keys, whatever the target is.
     fileprivate var stopsAtLimit: Bool { isInKeyOrder || sortOrder == .none && !isFiltered }
