@@ -52,8 +52,12 @@ final class PeerLinks {
         let message = HTTPClientRequest(
             .post, PeerPath(request.body).rawValue, headers: PeerLinks.headers,
             body: PeerCodec.encode(request))
+        let recipient = request.header.recipient
         client.send(message, timeoutMilliseconds: timeout(of: .channel(channel))) { [weak self] result in
-            self?.onInput?(PeerLinks.input(from: result, of: client.serverNames, context))
+            let input = PeerLinks.input(from: result, of: client.serverNames, context)
+            // Somebody else has the IP address that the name had, and would keep this connection alive for ever.
+            if case .success = result, !input.isAnswer(of: recipient) { client.followName() }
+            self?.onInput?(input)
         }
     }
 
@@ -211,5 +215,13 @@ final class PeerLinks {
         case .relay: settings.requestTimeoutMilliseconds
         case .report: max(300, settings.raft.electionTimeoutMinMilliseconds)
         }
+    }
+}
+
+extension Input {
+    /// - Parameter instance: `.none` for any node.
+    fileprivate func isAnswer(of instance: InstanceID) -> Bool {
+        guard case .peerResponse(let answer, _) = self else { return false }
+        return instance == .none || answer.header.sender.instance == instance
     }
 }

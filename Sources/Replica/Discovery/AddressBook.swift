@@ -18,6 +18,13 @@ struct AddressBook {
         let instance: InstanceID
         let advertised: String
         let isExplicit: Bool
+
+        /// True if a member that says it has not moved answers to the host name of another: it has got that one's IP address, as pods do.
+        func isByOutdatedName(for member: Member, in configuration: Configuration) -> Bool {
+            let isName = !address.hasPrefix("[") && address.contains(where: \.isLetter)
+            return isName && isExplicit && advertised == member.address && address != member.address
+                && configuration.members.contains { $0.address == address }
+        }
     }
 
     /// A member that moved.
@@ -135,7 +142,10 @@ struct AddressBook {
             if let own = found.first(where: { $0.isExplicit && $0.address == $0.advertised }) {
                 enter(own, for: member)
             } else if !isHeard(member) {
-                enter(found.first { $0.address == member.address } ?? first, for: member)
+                let credible = found.filter { !$0.isByOutdatedName(for: member, in: configuration) }
+                if let best = credible.first(where: { $0.address == member.address }) ?? credible.first {
+                    enter(best, for: member)
+                }
             }
         }
         return copies

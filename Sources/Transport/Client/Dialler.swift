@@ -17,6 +17,8 @@ final class Dialler {
     private var state = State.idle
     /// The index of the address to try first.
     private var preferredAddress = 0
+    /// The address of the last connection.
+    private var reached: SocketAddress?
 
     /// - Parameters:
     ///   - host: a name or an IP address, without brackets.
@@ -41,6 +43,15 @@ final class Dialler {
         }
     }
 
+    /// Calls `step` from the loop if the name no longer stands for the address of the last connection.
+    func ifNameHasMoved(_ step: @escaping () -> Void) {
+        resolver.resolve(host: host, port: port) { [weak self] result in
+            if case .success(let addresses) = result, let reached = self?.reached, !addresses.contains(reached) {
+                step()
+            }
+        }
+    }
+
     func cancel() {
         if case .connecting(let pending) = state { pending.cancel() }
         state = .idle
@@ -59,7 +70,7 @@ final class Dialler {
             guard let self else { return discard(result) }
             switch result {
             case .success(let tcp):
-                preferredAddress = place
+                (preferredAddress, reached) = (place, addresses[place])
                 finish(.success(tcp), completion)
             case .failure(let error):
                 let isRefused = isRefused && error.isConnectionRefused

@@ -33,10 +33,7 @@ public final class HTTPClient {
     private var failure: HTTPClientError?
     /// The TLS of the next connection; nil for plain HTTP. After a change the present one closes as soon as it has answered all it was asked.
     public var tls: ClientTLS? {
-        didSet {
-            isOutdated = isConnected
-            closeIfOutdated()
-        }
+        didSet { outdate() }
     }
     private var isOutdated = false
     /// True if the next connection is made without TLS; see ``ClientTLS/mayFallBack``.
@@ -110,6 +107,14 @@ public final class HTTPClient {
         waiting.append(exchange)
         arm(for: deadline)
         advance()
+    }
+
+    /// Connects anew if the host's name leads elsewhere by now. Requests that were sent are answered first.
+    public func followName() { dialler.ifNameHasMoved { [weak self] in self?.outdate() } }
+
+    private func outdate() {
+        isOutdated = isConnected
+        closeIfOutdated()
     }
 
     /// Closes the connection and fails all requests. The client cannot be used afterwards. Idempotent.
@@ -247,7 +252,7 @@ extension HTTPClient: TCPConnectionDelegate {
 
     private func closeIfOutdated() {
         guard isOutdated, inFlight.isEmpty, case .connected(let tcp) = state else { return }
-        disconnect(tcp, .lost("its TLS is outdated"))
+        disconnect(tcp, .lost("its TLS or its address is outdated"))
     }
 
     public func receivedEnd(on tcp: TCPConnection) {
