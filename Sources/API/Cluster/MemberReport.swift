@@ -34,6 +34,7 @@ public struct MemberReport {
         document["contents_missing"] = JSONValue(status.heapContents.missing)
         document["contents_garbage"] = JSONValue(status.heapContents.garbage)
         // The others are for whoever makes the whole of the parts.
+        document["log_format"] = JSONValue(status.logContents.rawValue)
         document["term"] = JSONValue(status.term)
         document["leader_id"] = status.leaderID.map { .string($0) } ?? .null
         document["commit_index"] = JSONValue(status.commitIndex)

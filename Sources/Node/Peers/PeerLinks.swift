@@ -25,6 +25,7 @@ final class PeerLinks {
     }
 
     private static let headers = [HTTPHeader("Content-Type", PeerPath.contentType)]
+    private static let reportPath = "/raft/report"
 
     private let loop: EventLoop
     private let resolver: NameResolver
@@ -107,7 +108,7 @@ final class PeerLinks {
             return loop.defer { completion(nil) }
         }
         client.send(
-            HTTPClientRequest(.get, "/raft/report"), timeoutMilliseconds: timeout(of: .report)
+            HTTPClientRequest(.get, PeerLinks.reportPath), timeoutMilliseconds: timeout(of: .report)
         ) { result in
             switch result {
             case .success(let response) where [.ok, .notFound].contains(response.status): completion(response.body)
@@ -116,16 +117,19 @@ final class PeerLinks {
         }
     }
 
-    /// Asks a node for its release.
+    /// Asks a node for its release. Its report needs no token; a release before 0.3 has neither, and is asked for its status.
     /// - Parameter completion: called with nil if it has not told in time.
-    func release(at address: String, completion: @escaping (ToldRelease?) -> Void) {
+    func release(at address: String, path: String = reportPath, completion: @escaping (ToldRelease?) -> Void) {
         guard let client = client(for: Key(address: address, lane: .report)) else {
             return loop.defer { completion(nil) }
         }
         client.send(
-            HTTPClientRequest(.get, "/raft/status"), timeoutMilliseconds: timeout(of: .report)
-        ) { result in
-            guard case .success(let response) = result else { return completion(nil) }
+            HTTPClientRequest(.get, path), timeoutMilliseconds: timeout(of: .report)
+        ) { [weak self] result in
+            guard let self, case .success(let response) = result else { return completion(nil) }
+            if response.status == .notFound, path == PeerLinks.reportPath {
+                return release(at: address, path: "/raft/status", completion: completion)
+            }
             // discarded: what is no JSON names no release
             let status = (try? JSONParser.parse(response.body))?.object
             completion(

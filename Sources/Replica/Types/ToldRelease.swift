@@ -1,6 +1,6 @@
 public import Raft
 
-/// The release of a node, as `GET /raft/status` tells it.
+/// The release of a node, as `GET /raft/report` tells it.
 public struct ToldRelease: Sendable {
     /// Such as `0.4.0`.
     public let version: String
