@@ -6,7 +6,7 @@ import ssl
 import pytest
 from support import frames
 from support.callers import Caller, peer, refusal
-from support.secure import Authority
+from support.secure import Authority, secure_cluster
 from support.waiting import eventually
 from testbed.client import NoAnswer, NotSent
 
@@ -95,3 +95,16 @@ def test_a_node_tells_nothing_to_who_is_none_of_its_cluster(has_certificate, sec
         heard = eventually("the node to say something", lambda: first_words(impostor, certificate))
     assert heard.startswith(b"refused" if has_certificate else TLS_HANDSHAKE)
     assert b"/raft/" not in heard and b"RAFT" not in heard
+
+
+def test_a_node_that_wants_tokens_tells_the_leader_its_release(programs, tmp_path):
+    """An upgrade ends by that, and a node that has left comes back."""
+    with secure_cluster(programs, tmp_path) as secure:
+        # The first leader has asked all before there were tokens.
+        secure.cluster.restart(secure.cluster.wait_leader())
+        leader = secure.cluster.wait_leader()
+        node = next(node for node in secure.cluster.nodes if node is not leader)
+        name = {"node_id": node.node_id}
+        eventually("it to leave", lambda: leader.administer("/raft/leave", name).status == 200)
+        joining = name | {"addr": node.cluster_address}
+        eventually("it to join", lambda: leader.administer("/raft/join", joining).status == 200)
