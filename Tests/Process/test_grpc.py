@@ -1,6 +1,7 @@
 """How calls of gRPC end: by deadlines, cancellation, a missing leader, and requests that cannot be taken."""
 
 import re
+import signal
 
 from support.callers import api
 from support.commands import output_of
@@ -85,6 +86,23 @@ def test_a_burst_of_large_writes_waits_for_room(node, connect):
         channel.http2.send_data(started, put[-1:], end_stream=True)
     # A slow disk may take too long for some.
     assert set(map(channel.status, calls)) - {(14, "etcdserver: request timed out")} == {OK}
+
+
+def test_progress_on_request_covers_what_another_node_has_acknowledged(started_cluster, connect):
+    cluster = started_cluster("--election-timeout-min=3000", "--election-timeout-max=4000")
+    leader = cluster.wait_leader()
+    follower = next(node for node in cluster.nodes if node is not leader)
+    writer, watcher = connect(leader), connect(follower)
+    watch = watcher.start(WATCH, request(message(b"key")), ends=False)
+    watcher.wait(lambda: watcher.bodies.pop(watch, None))
+    for revision in range(2, 12):
+        follower.send_signal(signal.SIGSTOP)
+        assert writer.ask(PUT, request(b"elsewhere")) == OK
+        # The request for progress is field 3; so is the revision in the answer's header, before the term.
+        watcher.send(watch, b"\0\0\0\0\2\x1a\0", ends=False)
+        follower.send_signal(signal.SIGCONT)
+        watcher.wait(lambda: watcher.bodies[watch])
+        assert b"\x18%c\x20" % revision in watcher.bodies.pop(watch)
 
 
 def test_an_observer_misses_no_proclamation(node, connect):

@@ -90,9 +90,19 @@ extension EtcdServer {
                 }
             }
             if let cancellation = request.cancelRequest { hub.cancel(cancellation.watchID, on: stream) }
-            if request.progressRequest != nil { hub.requestProgress(on: stream) }
+            if request.progressRequest != nil { tellProgress(on: stream, call) } else { call.handled() }
+        }
+    }
+
+    /// The client waits for a revision that it may have from another node, so this one catches up first, if it can.
+    private func tellProgress(on stream: WatchStream, _ call: EtcdCall) {
+        let tell: () -> Void = { [hub] in
+            guard call.isOpen else { return }
+            hub.requestProgress(on: stream)
             call.handled()
         }
+        guard standing.hasLeader else { return tell() }
+        replica.ask(.read(.revision, .linearizable)) { _ in tell() }
     }
 
     /// Gives a call a stream of watches, which ends with it.
