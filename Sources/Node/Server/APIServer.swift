@@ -56,7 +56,8 @@ final class APIServer {
         leaseWaits = LeaseWaits(
             on: loop, replica: replica, limit: max(1, connections.clients / 2), isPermitted: authenticator.isPermitted)
         transfers = HeapTransfers(on: loop, replica: replica, isPermitted: authenticator.isPermitted)
-        etcd = EtcdServer(on: loop, replica: replica, authenticator: authenticator, options: options)
+        etcd = EtcdServer(
+            on: loop, replica: replica, authenticator: authenticator, options: options, maximumSnapshots: Backups.limit)
         streams.isPermitted = authenticator.isPermitted
     }
 

@@ -91,7 +91,7 @@ extension EtcdServer {
 
     /// raftd's own backup, padded to a multiple of 512 bytes and followed by its SHA-256: `etcdctl snapshot save` checks that.
     func snapshot(_: EmptyRequest, _ call: EtcdCall) throws(EtcdError) {
-        guard snapshotCount < Backups.limit else { throw .tooManyRequests }
+        guard snapshotCount < maximumSnapshots else { throw .tooManyRequests }
         snapshotCount += 1
         call.onEnd = { self.snapshotCount -= 1 }
         ask(.read(.snapshot, .linearizable), for: call) { answer in

@@ -25,6 +25,7 @@ final class EtcdServer {
     let strangers = CallAllowance(calls: 10_000, bytes: 16 << 20)
     /// The node's address for clients.
     var clientAddress: String?
+    let maximumSnapshots: Int
     var snapshotCount = 0
     /// The calls that have ended, by their status code.
     private var endedCalls = [UInt64](repeating: 0, count: 17)
@@ -39,7 +40,11 @@ final class EtcdServer {
     private var (ticks, leaderlessTicks, tokenRevision): (UInt64, UInt64, UInt64) = (0, 0, 0)
     private var isStopping = false
 
-    init(on loop: EventLoop, replica: any ReplicaAccess, authenticator: Authenticator, options: Options) {
+    init(
+        on loop: EventLoop, replica: any ReplicaAccess, authenticator: Authenticator, options: Options,
+        maximumSnapshots: Int
+    ) {
+        self.maximumSnapshots = maximumSnapshots
         (self.loop, self.replica, self.authenticator, self.options) = (loop, replica, authenticator, options)
         worker = DiskWorker(on: loop)
         hub = WatchHub(keyspace: { replica.stateMachine.keyspace }, later: { loop.deferLong($0) })
