@@ -151,6 +151,24 @@ struct ServerStreamTests {
         #expect(connection.isFinished && !connection.canResume)
     }
 
+    @Test("winding down ends a connection with a stream only if its head has said so")
+    func windDown() {
+        var connection = connection()
+        let first = ids(connection.receive(get("/stream").span, now: 0))[0]
+        connection.startStream(first, head, now: 0)
+        connection.windDown()
+        connection.endStream(first, now: 0)
+        expect(text(connection.takeOutput()[...]) == chunkedHead + "\r\n0\r\n\r\n")
+        #expect(!connection.isFinished)
+        for second in ids(connection.receive(get("/stream").span, now: 0)) {
+            connection.startStream(second, head, now: 0)
+            expect(connection.receive(get("/late").span, now: 0).isEmpty)
+            connection.endStream(second, now: 0)
+        }
+        expect(text(connection.takeOutput()[...]).contains("Connection: close\r\n"))
+        #expect(connection.isFinished)
+    }
+
     @Test("a client that has sent its last byte still gets its stream")
     func halfClose() {
         var connection = connection()

@@ -60,8 +60,10 @@ extension ServerConnection {
     mutating func emitStream() -> Bool {
         guard let stream = slots[0].stream else { return false }
         let slot = slots[0]
-        let closes = closes(slot, stream.head) || slot.isHTTP10
         if !stream.hasBegun {
+            // What the head says holds: a client that was not told of a close sends its next request as soon as the stream ends.
+            let closes = closes(slot, stream.head) || slot.isHTTP10
+            slots[0].keepAlive = !closes
             slots[0].stream?.hasBegun = true
             ResponseEncoder.appendHead(
                 stream.head, slot.headers, date, length: stream.length, isChunked: slot.isChunked,
@@ -72,8 +74,9 @@ extension ServerConnection {
         }
         guard stream.hasEnded else { return false }
         if slot.isChunked, !slot.isHead { output.append(contentsOf: "0\r\n\r\n".utf8) }
+        let isLast = !slots[0].keepAlive
         removeFirstSlot()
-        if closes { finish() }
+        if isLast { finish() }
         return true
     }
 
