@@ -54,7 +54,17 @@ public final class TCPListener {
         startAccepting()
     }
 
-    /// Accepts the waiting connections, then stops listening, so that later clients are refused and can try another node. Idempotent.
+    /// Refuses new connections, so that their clients try another node, and still accepts those whose handshake has begun. A socket that
+    /// closes resets these, and their clients cannot know whether a request was taken.
+    public func refuseNewConnections() {
+        guard onAccept != nil else { return }
+        // No SYN finds a socket that is bound to an interface which does not exist. Before Linux 5.7 that needs a privilege.
+        var interface = Int32.max
+        let size = socklen_t(MemoryLayout<Int32>.size)
+        if setsockopt(descriptor, SOL_SOCKET, SO_BINDTOIFINDEX, &interface, size) != 0 { finish() }
+    }
+
+    /// Accepts the waiting connections, then stops listening. Idempotent.
     public func finish() {
         // Bounded, in case new connections keep coming; those left are reset.
         for _ in 0..<Self.turnsAtTheEnd where onAccept != nil && retryTimer == nil {

@@ -37,6 +37,37 @@ extension ReactorTests {
             #expect(accepted == 1)
         }
 
+        @Test func aListenerThatRefusesNewConnectionsCompletesAHandshakeThatHasBegun() throws {
+            var events: [String] = []
+            try onLoop { loop in
+                var listener: TCPListener?
+                let giveUp = Timer(on: loop) { listener?.close() }
+                giveUp.start(afterMilliseconds: 60_000)
+                giveUp.unref()
+                listener = try TCPListener(on: loop, address: anyPort) { connection in
+                    events.append("accepted")
+                    connection.close()
+                    listener?.close()
+                }
+                let address = try #require(listener?.address)
+                let client = try deafClient(of: address)
+                listener?.refuseNewConnections()
+                TCPConnection.connect(on: loop, to: address, timeoutMilliseconds: 10_000) { result in
+                    switch result {
+                    case .success(let connection): connection.close()
+                    case .failure(let error): events.append(error.name)
+                    }
+                    // It hears the SYN-ACK when that is repeated, after a second.
+                    var unused: Int32 = 0
+                    #expect(setsockopt(client, SOL_SOCKET, SO_DETACH_FILTER, &unused, 4) == 0)
+                }
+                loop.run()
+                giveUp.close()
+                close(client)
+            }
+            #expect(events == ["ECONNREFUSED", "accepted"])
+        }
+
         /// In a process of its own, since the limit holds for everything in it.
         @Test func runningOutOfDescriptorsPausesAcceptingAndLosesNobody() async {
             await #expect(processExitsWith: .success) {
@@ -79,6 +110,22 @@ private func blockingClient(of address: SocketAddress) throws -> Int32 {
     let client = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     let status = address.withSockaddr { connect(client, $0, $1) }
     try #require(status == 0)
+    return client
+}
+
+/// A socket that has sent its SYN, and drops all that comes until its filter is detached.
+private func deafClient(of address: SocketAddress) throws -> Int32 {
+    let client = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue), 0)
+    // A `sock_fprog` of one instruction, "return 0" (socket(7)).
+    let dropAll: (code: UInt16, jumps: UInt16, value: UInt32) = (6, 0, 0)
+    let status = withUnsafePointer(to: dropAll) { instruction in
+        withUnsafeBytes(of: (UInt16(1), instruction)) {
+            setsockopt(client, SOL_SOCKET, SO_ATTACH_FILTER, $0.baseAddress, socklen_t($0.count))
+        }
+    }
+    try #require(status == 0)
+    let code = address.withSockaddr { connect(client, $0, $1) == 0 ? 0 : errno }
+    try #require(code == EINPROGRESS)
     return client
 }
 

@@ -10,8 +10,7 @@ import Transport
 
 /// The HTTP servers of a node, on the client port and the cluster port. It executes requests according to `API.Routes`.
 final class APIServer {
-    /// The time for which idle connections stay open during shutdown: enough for requests on their way, and for a proxy to notice the closed
-    /// port.
+    /// The time for which idle connections stay open when a port is taken over or closed: enough for requests on their way.
     private static let idleMilliseconds: UInt64 = 300
 
     private let loop: EventLoop
@@ -139,7 +138,8 @@ final class APIServer {
             guard let request, routes.speaksJSONRPC(request.route) else { return error.response }
             return sse?.refuse(request, APIError(error)) ?? MCPEndpoint.response(to: error, of: request)
         }
-        server.replace(options: options) { [unowned self] request, handle in
+        server.replace(options: options, idleMilliseconds: APIServer.idleMilliseconds) {
+            [unowned self] request, handle in
             self.handle(request, handle, routes)
         }
     }

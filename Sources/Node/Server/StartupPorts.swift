@@ -26,7 +26,10 @@ final class StartupPorts {
             settings.maxLingering = limit.lingering
             settings.policy = { _, _ in StartupPorts.policy(progress()) }
             let server = try HTTPServer(on: loop, address: address, options: settings) { request, handle in
-                handle.respond(StartupPorts.response(to: request, of: options.nodeID, progress()))
+                var response = StartupPorts.response(to: request, of: options.nodeID, progress())
+                // Only new connections are served when the start is over.
+                response.closesConnection = true
+                handle.respond(response)
             }
             server.tls = tls
             return server

@@ -8,6 +8,11 @@ public final class HTTPServer {
     /// Called for each request. The handle sends the response, at once or later.
     public typealias Handler = (HTTPRequest, ResponseHandle) -> Void
 
+    /// The time that a server which stops leaves for the TCP handshakes that have begun: a round trip.
+    private static let arrivalMilliseconds: UInt64 = 50
+    /// The most idle times that a retired connection is given, see `retireConnections`.
+    private static let idleRounds = 8
+
     /// The listening address, with the actual port.
     public private(set) var address: SocketAddress
     public internal(set) var counters = HTTPServerCounters()
@@ -30,9 +35,11 @@ public final class HTTPServer {
     private(set) var handler: Handler
     let date = DateHeader()
 
+    /// Nil once the port is closed.
     private var listener: TCPListener?
-    private var sweeper: Timer?
-    private var drainTimer: Timer?
+    /// All are closed when the server has stopped.
+    private var timers: [Timer] = []
+    /// The timer that closes retired connections.
     private var idleTimer: Timer?
     private var whenDrained: (() -> Void)?
     private var sessions: [ServerSession] = []
@@ -63,14 +70,14 @@ public final class HTTPServer {
         self.listener = listener
         let sweeper = Timer(on: loop) { [weak self] in self?.sweep() }
         sweeper.start(afterMilliseconds: options.sweepMilliseconds, repeatingMilliseconds: options.sweepMilliseconds)
-        self.sweeper = sweeper
+        timers.append(sweeper)
     }
 
-    /// Serves new connections in this way from now on. Those that are open end when they have been answered.
-    public func replace(options: HTTPServerOptions, handler: @escaping Handler) {
+    /// Serves new connections in this way from now on. Those that are open are served as before, and end as in `drain`.
+    public func replace(options: HTTPServerOptions, idleMilliseconds: UInt64, handler: @escaping Handler) {
         self.options = options
         self.handler = handler
-        for session in sessions { session.drain() }
+        retireConnections(idleMilliseconds: idleMilliseconds)
     }
 
     /// The number of open connections, including those about to close.
@@ -79,47 +86,70 @@ public final class HTTPServer {
     /// Stops gracefully: accepts no new connections, asks streams to end, and answers all other requests with `Connection: close`.
     ///
     /// - Parameters:
-    ///   - idleMilliseconds: how long idle connections stay open. Closing one loses a request that is on its way; in this time clients can
-    ///     notice that the port is closed.
+    ///   - idleMilliseconds: the time for which idle connections stay open after the last one was used. Closing one loses a request that is
+    ///     on its way.
     ///   - milliseconds: the time after which all connections are closed.
     ///   - completion: called once from the loop, when all connections are closed.
     public func drain(
         withinMilliseconds milliseconds: UInt64, idleMilliseconds: UInt64 = 0, completion: @escaping () -> Void
     ) {
         precondition(!isStopping, "the server is already stopping")
-        listener?.finish()
         isStopping = true
         whenDrained = completion
+        listener?.refuseNewConnections()
         if idleMilliseconds == 0 {
-            for session in sessions { session.drain() }
+            closePort()
         } else {
-            for session in sessions { session.windDown() }
-            let idleTimer = Timer(on: loop) { [weak self] in
-                guard let self else { return }
-                for session in sessions { session.drain() }
-            }
-            idleTimer.start(afterMilliseconds: idleMilliseconds)
-            self.idleTimer = idleTimer
+            after(min(idleMilliseconds, HTTPServer.arrivalMilliseconds)) { $0.closePort() }
         }
-        let timer = Timer(on: loop) { [weak self] in
-            guard let self else { return }
-            for session in sessions { session.close() }
-        }
-        timer.start(afterMilliseconds: milliseconds)
-        drainTimer = timer
-        loop.defer { self.finishIfEmpty() }
+        retireConnections(idleMilliseconds: idleMilliseconds)
+        after(milliseconds) { $0.close() }
     }
 
     /// Closes the port and every connection at once.
     public func close() {
         isStopping = true
-        listener?.close()
+        listener.take()?.close()
         for session in sessions { session.close() }
         loop.defer { self.finishIfEmpty() }
     }
 
+    private func closePort() {
+        listener.take()?.finish()
+        loop.defer { self.finishIfEmpty() }
+    }
+
+    /// Ends each open connection with its next response. The rest is closed once none has ended for `idleMilliseconds`: a proxy that is
+    /// still using up its pool would soon send on one of them.
+    private func retireConnections(idleMilliseconds: UInt64) {
+        for session in sessions { session.windDown() }
+        closeRetired(idleMilliseconds: idleMilliseconds, rounds: idleMilliseconds == 0 ? 0 : HTTPServer.idleRounds)
+    }
+
+    private func closeRetired(idleMilliseconds: UInt64, rounds: Int) {
+        guard rounds > 0 else {
+            for session in retired { session.drain() }
+            return
+        }
+        let before = retired.count
+        idleTimer?.close()
+        idleTimer = after(idleMilliseconds) { server in
+            let isQuiet = server.retired.count == before
+            server.closeRetired(idleMilliseconds: idleMilliseconds, rounds: isQuiet ? 0 : rounds - 1)
+        }
+    }
+
+    private var retired: [ServerSession] { sessions.filter { $0.isDraining && $0.isConnected } }
+
+    @discardableResult
+    private func after(_ milliseconds: UInt64, _ step: @escaping (HTTPServer) -> Void) -> Timer {
+        let timer = Timer(on: loop) { [weak self] in self.map(step) }
+        timer.start(afterMilliseconds: milliseconds)
+        timers.append(timer)
+        return timer
+    }
+
     private func accept(_ tcp: TCPConnection) {
-        guard !isStopping else { return tcp.close() }
         counters.connectionsAccepted += 1
         let refusal = refusal(of: tcp)
         let hasRoom = sessions.count < options.maxConnections + options.maxLingering
@@ -135,6 +165,7 @@ public final class HTTPServer {
         sessions.append(session)
         countOfAddress[session.ip, default: 0] += 1
         if let refusal { session.refuse(refusal) } else { session.start() }
+        if isStopping { session.windDown() }
     }
 
     /// The response to a connection that is not served; nil for one that is.
@@ -184,60 +215,10 @@ public final class HTTPServer {
     }
 
     private func finishIfEmpty() {
-        guard isStopping, sessions.isEmpty else { return }
-        sweeper?.close()
-        drainTimer?.close()
-        idleTimer?.close()
-        (sweeper, drainTimer, idleTimer, listener) = (nil, nil, nil, nil)
-        let completion = whenDrained
-        whenDrained = nil
-        completion?()
+        guard isStopping, listener == nil, sessions.isEmpty else { return }
+        for timer in timers { timer.close() }
+        whenDrained.take()?()
     }
-}
-
-/// The options of an HTTP server.
-public struct HTTPServerOptions {
-    public var limits = HTTPLimits()
-    public var timeouts = ServerTimeouts()
-    /// The maximum number of connections; further ones get 503 `overloaded` and are closed.
-    public var maxConnections = 4096
-    /// The maximum number of further connections that are closing, after a 503 or their last response. Beyond both limits connections are
-    /// closed without a response, to save descriptors.
-    public var maxLingering = 256
-    /// Decides from a request's head how to receive it; nil applies `limits` alone.
-    public var policy: ((HTTPRequest, HTTPClientIdentity) -> RequestPolicy)?
-    /// Decides from its address whether a connection is served; returns the response to one that is not.
-    public var admission: ((SocketAddress?) -> HTTPResponse?)?
-    /// The maximum number of connections of one IP address; further ones get 503 `overloaded`.
-    public var maxConnectionsPerAddress = Int.max
-    /// True if an idle connection without a certificate and a `ResponseHandle.connectionTag` closes when a new one has no room.
-    public var prefersKnownClients = false
-    /// Nil for a server of HTTP/1 alone.
-    public var http2: HTTP2Service?
-    /// The treatment of clients without TLS, if the server has it.
-    public var plainText = PlainTextPolicy.accept
-    /// True if the TLS handshakes and large responses of this server come before those of others.
-    public var isUrgent = false
-    /// The time within which a TLS handshake must be complete.
-    public var handshakeMilliseconds: UInt64 = 10_000
-    /// Makes the response to a request that cannot be parsed, from the error and the request's head if that was parsed; nil sends the
-    /// error's own response.
-    public var refusal: ((HTTPParseError, HTTPRequest?) -> HTTPResponse)?
-    /// The number of bytes of responses that may wait for all clients together. Beyond it large responses are not given.
-    public var waitingBytes = 256 << 20
-    /// The number of bytes waiting for a client at which its stream stops being writable.
-    public var streamBytes = 128 << 10
-    /// The same for a stream that stays open. The kernel keeps `streamBytes` more for it.
-    public var liveStreamBytes = 16 << 10
-    /// The interval at which deadlines are checked.
-    public var sweepMilliseconds: UInt64 = 500
-    /// The time for which input is read and ignored after the last response. Closing with unread input would reset the connection, and the client
-    /// might lose the response (RFC 9112, section 9.6).
-    public var lingerMilliseconds: UInt64 = 1_000
-    /// The time after which a connection is reset if its client accepts no data.
-    public var writeStallMilliseconds: UInt64 = 30_000
-
-    public init() {}
 }
 
 /// The counters of a server since its start.

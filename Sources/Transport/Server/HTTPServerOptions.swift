@@ -1,0 +1,47 @@
+public import HTTP
+public import Reactor
+
+/// The options of an HTTP server.
+public struct HTTPServerOptions {
+    public var limits = HTTPLimits()
+    public var timeouts = ServerTimeouts()
+    /// The maximum number of connections; further ones get 503 `overloaded` and are closed.
+    public var maxConnections = 4096
+    /// The maximum number of further connections that are closing, after a 503 or their last response. Beyond both limits connections are
+    /// closed without a response, to save descriptors.
+    public var maxLingering = 256
+    /// Decides from a request's head how to receive it; nil applies `limits` alone.
+    public var policy: ((HTTPRequest, HTTPClientIdentity) -> RequestPolicy)?
+    /// Decides from its address whether a connection is served; returns the response to one that is not.
+    public var admission: ((SocketAddress?) -> HTTPResponse?)?
+    /// The maximum number of connections of one IP address; further ones get 503 `overloaded`.
+    public var maxConnectionsPerAddress = Int.max
+    /// True if an idle connection without a certificate and a `ResponseHandle.connectionTag` closes when a new one has no room.
+    public var prefersKnownClients = false
+    /// Nil for a server of HTTP/1 alone.
+    public var http2: HTTP2Service?
+    /// The treatment of clients without TLS, if the server has it.
+    public var plainText = PlainTextPolicy.accept
+    /// True if the TLS handshakes and large responses of this server come before those of others.
+    public var isUrgent = false
+    /// The time within which a TLS handshake must be complete.
+    public var handshakeMilliseconds: UInt64 = 10_000
+    /// Makes the response to a request that cannot be parsed, from the error and the request's head if that was parsed; nil sends the
+    /// error's own response.
+    public var refusal: ((HTTPParseError, HTTPRequest?) -> HTTPResponse)?
+    /// The number of bytes of responses that may wait for all clients together. Beyond it large responses are not given.
+    public var waitingBytes = 256 << 20
+    /// The number of bytes waiting for a client at which its stream stops being writable.
+    public var streamBytes = 128 << 10
+    /// The same for a stream that stays open. The kernel keeps `streamBytes` more for it.
+    public var liveStreamBytes = 16 << 10
+    /// The interval at which deadlines are checked.
+    public var sweepMilliseconds: UInt64 = 500
+    /// The time for which input is read and ignored after the last response. Closing with unread input would reset the connection, and the client
+    /// might lose the response (RFC 9112, section 9.6).
+    public var lingerMilliseconds: UInt64 = 1_000
+    /// The time after which a connection is reset if its client accepts no data.
+    public var writeStallMilliseconds: UInt64 = 30_000
+
+    public init() {}
+}
