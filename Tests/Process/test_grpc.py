@@ -116,6 +116,22 @@ def test_an_observer_misses_no_proclamation(node, connect):
     assert re.findall(rb"value\d\d", channel.bodies[observer]) == values
 
 
+def test_a_node_that_stops_ends_its_watches_and_answers_the_write_that_has_begun(cluster, connect):
+    node = cluster.wait_leader()
+    channel, put = connect(node), request(b"key", b"value")
+    watch = channel.start(WATCH, request(message(b"other")), ends=False)
+    channel.wait(lambda: channel.bodies[watch])
+    write = channel.start(PUT, put[:-1], ends=False)
+    channel.settle()
+    node.ask_to_stop()
+    channel.wait(lambda: channel.http2.is_told_to_go)
+    assert channel.status(watch) == (14, "etcdserver: server stopped")
+    channel.send(write, put[-1:])
+    assert channel.status(write) == OK
+    assert node.wait_stopped() == 0
+    assert api(cluster.wait_leader()).get("key").body == b"value"
+
+
 def test_a_watch_goes_on_elsewhere_while_each_node_is_restarted(cluster, spawn):
     watch = spawn(*etcdctl(*cluster.nodes), "watch", "key", "--rev=1")
     for node in cluster.nodes:

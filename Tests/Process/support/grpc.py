@@ -33,6 +33,16 @@ def request(*fields):
     return len(body).to_bytes(5) + body
 
 
+class Connection(H2Connection):
+    """Goes on with its open streams after GOAWAY (RFC 9113, section 6.8), which h2 takes for the end."""
+
+    is_told_to_go = False
+
+    def _receive_goaway_frame(self, frame):
+        self.is_told_to_go = True
+        return [], []
+
+
 class Channel:
     """One connection. A call is the number of its stream."""
 
@@ -42,7 +52,7 @@ class Channel:
         self.metadata = {"token": token} if token else {}
         self.bodies, self.statuses = defaultdict(bytes), {}
         self.pongs = 0
-        self.http2 = H2Connection(H2Configuration(header_encoding="ascii"))
+        self.http2 = Connection(H2Configuration(header_encoding="ascii"))
         self.http2.initiate_connection()
         self.http2.increment_flow_control_window(1 << 30)
         self.set_window(window)

@@ -110,15 +110,15 @@ final class EtcdServer {
         call.allowance.calls -= 1
     }
 
-    /// Ends all calls that last: their clients go on at another node.
+    /// Ends streams and waits: their clients go on at another node. Unary calls are answered, since no client repeats a write.
     func stop() {
         isStopping = true
         review()
-        timer.take()?.close()
+        if lasting.isEmpty { timer.take()?.close() }
     }
 
     private func keep(_ call: EtcdCall) {
-        guard !isStopping else { return call.finish(.stopped) }
+        guard !isStopping || call.method.shape == .unary else { return call.finish(.stopped) }
         guard !call.isLasting else { return }
         guard call.allowance.hasRoomForCall else { return call.finish(.tooManyRequests) }
         call.allowance.calls += 1
@@ -155,7 +155,7 @@ final class EtcdServer {
         let isLeaderless =
             leaderlessTicks * EtcdServer.tickMilliseconds >= 3 * options.raftSettings.electionTimeoutMinMilliseconds
         for call in lasting.values {
-            if isStopping || !standing.mayRecover {
+            if isStopping || !standing.mayRecover, call.method.shape != .unary {
                 call.finish(replica.corruptionReason.map { EtcdError(.unavailable, $0) } ?? .stopped)
             } else if call.hasClientLeft || milliseconds(since: call.begunAt) >= call.timeoutMilliseconds ?? .max {
                 call.finish(.deadlineExceeded)
