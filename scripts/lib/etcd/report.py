@@ -137,7 +137,7 @@ def _method(results: dict) -> str:
     return f"""## How it was measured
 
 `scripts/measure/etcd` measures it all again and writes this page, the plot and [all figures](etcd.json). `--help` says
-what it needs.
+what it needs. [Other figures](../PERFORMANCE.md#through-etcds-api) compare the two with the same protocol, etcd's.
 
 - {machine["date"]}, Linux {machine["kernel"]}, {hardware}.
 - Both systems run with their default settings, on a fresh directory of the same disk in each round, never at the same
