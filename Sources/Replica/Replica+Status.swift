@@ -45,6 +45,8 @@ public struct ReplicaStatus: Sendable {
     public var heapContents = ContentsStatus()
     /// The contents of the log that this node's `FORMAT` permits.
     public var logContents = FormatFile.LogContents.first
+    /// The reason why what came with this release may not be logged yet; `nil` if it may.
+    public var upgradeNeed: String?
 }
 
 extension Replica {
@@ -88,7 +90,8 @@ extension Replica {
             faultTolerance: raft.faultTolerance(now: now), isReady: reason == nil, reason: reason ?? "",
             leaderlessMilliseconds: raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0,
             peers: peerStatuses(configuration, now: now), contentBytes: admission.contentBytes,
-            contentLimit: admission.stateLimit, heapContents: contentsStatus, logContents: storage.logContents)
+            contentLimit: admission.stateLimit, heapContents: contentsStatus, logContents: storage.logContents,
+            upgradeNeed: mayLogNewest ? nil : upgradeNeed(.withUpgrades))
     }
 
     /// The reason why clients should use another node; `nil` if this one is ready.

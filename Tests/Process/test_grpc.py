@@ -7,7 +7,8 @@ from support.callers import api
 from support.commands import output_of
 from support.etcd import call, etcdctl
 from support.grpc import LOCK, OK, PUT, RANGE, WATCH, message, request
-from support.waiting import eventually, wait_status
+from support.nodes import start
+from support.waiting import eventually, wait_logged, wait_status
 
 
 def test_a_contender_leaves_the_line_at_its_deadline_or_when_it_cancels(node, connect):
@@ -49,6 +50,25 @@ def test_only_calls_that_require_a_leader_end_without_one(cluster, connect):
     eventually("a write", lambda: channel.ask(PUT, request(b"key", b"later")) == OK)
     channel.wait(lambda: b"later" in channel.bodies[patient])
     assert b"lost" not in channel.bodies[patient]
+
+
+def test_a_founder_that_is_lost_before_it_tells_its_release_is_named(new_cluster, connect):
+    """It dies before the first election."""
+    cluster = new_cluster("--election-timeout-min=6000", "--election-timeout-max=7000")
+    lost, node, other = cluster.nodes
+    start(*cluster.nodes)
+    wait_logged(other, "a majority has met")
+    lost.kill()
+    cluster.wait_ready([node, other])
+    channel, put = connect(node), request(b"key", b"value")
+    assert node.get("/health").status == 503
+    assert lost.node_id in output_of(*etcdctl(node), "endpoint", "status")
+    code, reason = channel.ask(PUT, put, grpc_timeout="4S")
+    assert code == 14 and lost.node_id in reason
+    cluster.start([lost])
+    eventually("health", lambda: node.get("/health").status == 200)
+    lost.kill()
+    assert channel.ask(PUT, put) == OK
 
 
 def test_a_request_that_cannot_be_taken_ends_only_its_call(node, connect):

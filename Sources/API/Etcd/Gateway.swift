@@ -10,13 +10,14 @@ public enum Gateway {
 
     static let version = HTTPResponse.json(.ok, Array(#"{"etcdserver":"\#(etcdVersion)","etcdcluster":"3.5.0"}"#.utf8))
 
+    /// Healthy is a node that is ready, in a cluster that takes etcd's writes. Anybody may ask, so the reason names no member.
     @Sendable static func health(_ node: NodeState) -> HTTPResponse {
-        guard let failed = node.checks.first(where: { $0.failure != nil }) else {
-            return .json(.ok, Array(#"{"health":"true"}"#.utf8))
+        let failed = node.checks.first { $0.failure != nil }.map { "\($0.name): see /readyz" }
+        let upgrade = node.status.upgradeNeed.map { _ in
+            "not every member has confirmed its release: see etcdctl endpoint status"
         }
-        return .json(
-            .serviceUnavailable,
-            (["health": "false", "reason": .string("\(failed.name): see /readyz")] as JSONValue).encoded)
+        guard let reason = failed ?? upgrade else { return .json(.ok, Array(#"{"health":"true"}"#.utf8)) }
+        return .json(.serviceUnavailable, (["health": "false", "reason": .string(reason)] as JSONValue).encoded)
     }
 
     /// The path of a call, behind `/v3/` or the like.

@@ -103,11 +103,12 @@ extension Replica {
     func upgradeNeed(_ release: Release) -> String {
         let old = raft.configuration.members.filter { stateMachine.mayRun($0, before: release) }
         guard !old.isEmpty else {
-            return "the upgrade to release \(release.provisionalText) is being finished; ask again"
+            return
+                "not every member has confirmed release \(release.provisionalText) yet: ask again, and start any that is down"
         }
         let names = old.map { member in
             let version = member.instance.flatMap(stateMachine.attributes)?.version
-            return "\(member.name) (\(version ?? "which has not told its release yet"))"
+            return "\(member.name) (\(version ?? "which has not told its release yet: start it if it is down"))"
         }
         return
             "this needs release \(release.provisionalText) or later on every member: upgrade \(names.joined(separator: ", "))"

@@ -173,8 +173,11 @@ final class EtcdServer {
 
     /// True if what was certainly not done should be tried again: a leader may come, or a burst pass. etcd's clients repeat no write.
     func mayWait(_ call: EtcdCall) -> Bool {
-        standing.mayRecover && (standing.hasLeader || !call.isImpatient)
-            && (call.method.shape == .waiting || milliseconds(since: call.begunAt) < EtcdServer.patienceMilliseconds)
+        guard standing.mayRecover, standing.hasLeader || !call.isImpatient else { return false }
+        guard call.method.shape != .waiting else { return true }
+        // A leader's refusal has a reason, which the client hears only before its deadline.
+        let beforeDeadline = standing.hasLeader ? call.timeoutMilliseconds.map { $0 - $0 / 4 } : nil
+        return milliseconds(since: call.begunAt) < min(EtcdServer.patienceMilliseconds, beforeDeadline ?? .max)
     }
 
     // MARK: The replica
