@@ -34,7 +34,10 @@ def test_a_cancelled_task_holds_nothing(urls: list[str]) -> None:
     assert asyncio.run(cancel()) == []
 
 
-def test_an_interrupted_program_holds_nothing(urls: list[str]) -> None:
+def test_an_interrupted_program_holds_nothing(urls: list[str], request: pytest.FixtureRequest) -> None:
+    # A job that a shell has put into the background ignores SIGINT.
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    request.addfinalizer(lambda: signal.signal(signal.SIGINT, before))
     with Client(*urls) as client:
         for number in range(TRIES):
             timer = Timer(number / 5000, _thread.interrupt_main)
