@@ -42,6 +42,7 @@ let package = Package(
     ],
     targets: [
         // The pure core: values in, values out.
+        .target(name: "Invariants", swiftSettings: pure),
         .target(name: "CCRC32C"),
         .target(name: "Bytes", dependencies: ["CCRC32C"], swiftSettings: pure),
         .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: pure),
@@ -57,6 +58,9 @@ let package = Package(
 
         .target(
             name: "MCP", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API"], swiftSettings: pure),
+        .target(
+            name: "EtcdAPI", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Etcd"],
+            swiftSettings: pure),
 
         // What clients saw, judged: knows nothing of how raftd works.
         .target(name: "History", dependencies: ["Bytes"], swiftSettings: pure),
@@ -77,7 +81,7 @@ let package = Package(
             name: "Node",
             dependencies: [
                 "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "MCP", "Reactor", "Transport",
-                "Storage", "Console", "TLS", "Etcd", "HTTP2",
+                "Storage", "Console", "TLS", "Etcd", "EtcdAPI", "HTTP2",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
             ],
@@ -95,7 +99,8 @@ let package = Package(
 
         // The same Replica under a virtual clock, network and disk.
         .target(
-            name: "Simulation", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd"],
+            name: "Simulation",
+            dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd", "HTTP", "API", "EtcdAPI"],
             swiftSettings: pure),
         .executableTarget(name: "raftsim", dependencies: ["Simulation", "Console"], swiftSettings: strict),
 
@@ -117,7 +122,8 @@ let package = Package(
             swiftSettings: tests
         ),
         .testTarget(
-            name: "EtcdTests", dependencies: ["Etcd", "HTTP2", "API", "StateMachine", "Raft", "Bytes"],
+            name: "EtcdTests",
+            dependencies: ["EtcdAPI", "Etcd", "HTTP2", "HTTP", "API", "Replica", "StateMachine", "Raft", "Bytes"],
             swiftSettings: tests),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP", "Bytes"], swiftSettings: tests),
         // Requests and their refusals, for the tests of the API and of who serves it.
@@ -137,8 +143,7 @@ let package = Package(
             name: "NodeTests",
             dependencies: [
                 "Node", "Transport", "Reactor", "Storage", "Replica", "StateMachine", "Raft", "HTTP", "API", "Bytes",
-                "MCP",
-                "Requests",
+                "MCP", "Etcd", "EtcdAPI", "TLS", "Requests",
             ],
             swiftSettings: tests),
         .testTarget(
@@ -157,3 +162,24 @@ let package = Package(
             name: "FuzzTests", dependencies: ["Fuzzing"], path: "Tests/Fuzz/Replay", swiftSettings: tests),
     ] + fuzzer
 )
+
+for target in package.targets where target.swiftSettings != nil && !target.isTest && target.name != "Invariants" {
+    target.dependencies.append("Invariants")
+    target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-import-module", "-Xfrontend", "Invariants"]))
+}
+
+// RAFTD_TARGETS="raftd raftctl" reduces the package to these targets and their dependencies. SwiftPM itself builds one
+// product or all of them, and always every test target.
+if let names = Context.environment["RAFTD_TARGETS"] {
+    var kept: Set<String> = []
+    var needed = Set(names.split(separator: " ").map(String.init))
+    while let name = needed.popFirst() {
+        guard kept.insert(name).inserted else { continue }
+        for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name })?.dependencies ?? []
+        {
+            needed.insert(dependency)
+        }
+    }
+    package.targets.removeAll { !kept.contains($0.name) }
+    package.products.removeAll { !kept.contains($0.name) }
+}

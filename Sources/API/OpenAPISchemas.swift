@@ -5,165 +5,176 @@ import StateMachine
 enum OpenAPISchemas {
     static func reference(_ name: String) -> JSONValue { ["$ref": .string("#/components/schemas/\(name)")] }
 
-    static let all: JSONValue = [
-        "Name": [
-            "type": "string", "minLength": 1, "maxLength": .integer(Int64(Name.maximumCount)),
-            "description": "Any text of 1 to 512 bytes of UTF-8.",
-        ],
-        "Key": [
-            "type": "string", "minLength": 1, "maxLength": .integer(Int64(Key.maximumCount)),
-            "pattern": "^[^\\u0000]+$", "description": "Any text of 1 to 1024 bytes of UTF-8 without NUL.",
-        ],
-        "Error": object(["error": text, "code": text]),
-        "Written": object(["revision": count]),
-        "Cluster": object([
-            "status": status(["healthy", "degraded", "critical"]), "verdict": text, "cure": nullable("string"),
-            "troubles": list(
-                object(["status": status(["degraded", "critical"]), "message": text, "cure": text])),
-            "asked": text, "cluster_id": nullable("string"), "leader_id": nullable("string"), "term": count,
-            "fault_tolerance": count,
-            "members": list(
-                object([
-                    "node_id": text, "address": text,
-                    "role": status(["leader", "follower", "candidate", "learner", "removed", "starting", "silent"]),
-                    "silent_for": nullable("number"), "lag": nullable("integer"), "client_address": nullable("string"),
-                    "version": nullable("string"), "started": nullable("string"), "last_applied": nullable("integer"),
-                    "sync_p99": nullable("number"), "request_p99": nullable("number"), "requests": nullable("integer"),
-                    "disk_free": nullable("integer"), "state_size": nullable("integer"),
-                    "state_limit": nullable("integer"), "contents_size": nullable("integer"),
-                    "contents_limit": nullable("integer"), "contents_missing": nullable("integer"),
-                    "contents_garbage": nullable("integer"),
-                ])),
-            "events": list(
-                object(["time": time, "node_id": text, "level": status(["info", "warning", "error"]), "message": text])),
-        ]),
-        "Keys": [
-            "oneOf": [
-                object([
-                    "revision": count,
-                    "entries": list([
-                        "oneOf": [
-                            value(["key": text], and: ["revision": count]),
-                            value(["key_base64": base64], and: ["revision": count]),
-                        ]
-                    ]),
-                    "next": nullable("string"),
-                ]),
-                object(
-                    [
-                        "revision": count,
-                        "entries": list(
-                            object(
-                                ["key": text, "key_base64": base64, "size": count, "revision": count],
-                                required: ["size", "revision"])),
-                        "prefixes": list(text), "prefixes_base64": list(base64), "next": nullable("string"),
-                    ], required: ["revision", "entries", "prefixes", "next"]),
-            ]
-        ],
-        "DeletedKeys": object(["revision": count, "deleted": count, "next": nullable("string")]),
-        "Transaction": object(
-            ["compare": steps(comparison), "then": steps(operation), "else": steps(operation)], required: []),
-        "Transacted": object([
-            "succeeded": ["type": "boolean"], "revision": count,
-            "results": list([
+    /// Not optimized: the optimizer needs 17 s for a literal of this size.
+    @_optimize(none)
+    static func all() -> JSONValue {
+        [
+            "Name": [
+                "type": "string", "minLength": 1, "maxLength": .integer(Int64(Name.maximumCount)),
+                "description": "Any text of 1 to 512 bytes of UTF-8.",
+            ],
+            "Key": [
+                "type": "string", "minLength": 1, "maxLength": .integer(Int64(Key.maximumCount)),
+                "pattern": "^[^\\u0000]+$", "description": "Any text of 1 to 1024 bytes of UTF-8 without NUL.",
+            ],
+            "Error": object(["error": text, "code": text]),
+            "Written": object(["revision": count]),
+            "Cluster": object([
+                "status": status(["healthy", "degraded", "critical"]), "verdict": text, "cure": nullable("string"),
+                "troubles": list(
+                    object(["status": status(["degraded", "critical"]), "message": text, "cure": text])),
+                "asked": text, "cluster_id": nullable("string"), "leader_id": nullable("string"), "term": count,
+                "fault_tolerance": count,
+                "members": list(
+                    object([
+                        "node_id": text, "address": text,
+                        "role": status(["leader", "follower", "candidate", "learner", "removed", "starting", "silent"]),
+                        "silent_for": nullable("number"), "lag": nullable("integer"),
+                        "client_address": nullable("string"),
+                        "version": nullable("string"), "started": nullable("string"),
+                        "last_applied": nullable("integer"),
+                        "sync_p99": nullable("number"), "request_p99": nullable("number"),
+                        "requests": nullable("integer"),
+                        "disk_free": nullable("integer"), "state_size": nullable("integer"),
+                        "state_limit": nullable("integer"), "contents_size": nullable("integer"),
+                        "contents_limit": nullable("integer"), "contents_missing": nullable("integer"),
+                        "contents_garbage": nullable("integer"),
+                    ])),
+                "events": list(
+                    object([
+                        "time": time, "node_id": text, "level": status(["info", "warning", "error"]), "message": text,
+                    ])),
+            ]),
+            "Keys": [
                 "oneOf": [
-                    object(["put": object(["created": ["type": "boolean"]])]),
-                    object(["delete": object(["deleted": ["type": "boolean"]])]),
-                    object(["get": ["anyOf": [value([:], and: ["revision": count]), ["type": "null"]]]]),
+                    object([
+                        "revision": count,
+                        "entries": list([
+                            "oneOf": [
+                                value(["key": text], and: ["revision": count]),
+                                value(["key_base64": base64], and: ["revision": count]),
+                            ]
+                        ]),
+                        "next": nullable("string"),
+                    ]),
+                    object(
+                        [
+                            "revision": count,
+                            "entries": list(
+                                object(
+                                    ["key": text, "key_base64": base64, "size": count, "revision": count],
+                                    required: ["size", "revision"])),
+                            "prefixes": list(text), "prefixes_base64": list(base64), "next": nullable("string"),
+                        ], required: ["revision", "entries", "prefixes", "next"]),
+                ]
+            ],
+            "DeletedKeys": object(["revision": count, "deleted": count, "next": nullable("string")]),
+            "Transaction": object(
+                ["compare": steps(comparison), "then": steps(operation), "else": steps(operation)], required: []),
+            "Transacted": object([
+                "succeeded": ["type": "boolean"], "revision": count,
+                "results": list([
+                    "oneOf": [
+                        object(["put": object(["created": ["type": "boolean"]])]),
+                        object(["delete": object(["deleted": ["type": "boolean"]])]),
+                        object(["get": ["anyOf": [value([:], and: ["revision": count]), ["type": "null"]]]]),
+                    ]
+                ]),
+            ]),
+            "Mismatch": object(
+                [
+                    "error": text, "code": ["enum": ["head_mismatch", "index_mismatch", "lease_lost"]],
+                    "head": nullable("string"),
+                    "next_index": count,
+                ], required: ["error", "code"]),
+            // The name that release 0.1 had for a `Mismatch`, for generated clients.
+            "HeadMismatch": object(
+                ["error": text, "code": ["const": "head_mismatch"], "head": nullable("string")],
+                required: ["error", "code", "head"]),
+            "Entry": [
+                "type": "object", "additionalProperties": false,
+                "properties": [
+                    "index": count, "input_heap": nullable("string"), "output_heap": text,
+                    "output_fs": nullable("string"),
+                    "code": text, "timestamp": time, "meta": ["type": "object"],
+                ],
+            ],
+            "Append": object(
+                [
+                    "input_heap": optionalName, "output_heap": reference("Name"), "output_fs": optionalName,
+                    "code": text,
+                    "meta": nullable("object"), "expected_head": optionalName, "expected_index": optionalIndex,
+                    "tags": ["anyOf": [reference("Tags"), ["type": "null"]]],
+                ], required: ["output_heap", "code"]),
+            "Appended": object(["index": count, "revision": count]),
+            "Fork": object(["to": reference("Name"), "through": optionalIndex], required: ["to"]),
+            "Forked": object(["outcome": ["enum": .array(SessionOutcome.forkTexts.map(JSONValue.string))]]),
+            "Session": object(session),
+            "Trimmed": object(["revision": count, "removed": count]),
+            "Deleted": object(["revision": count, "deleted": ["type": "boolean"]]),
+            "Sessions": object([
+                "sessions": list(["anyOf": [text, object(.object(JSONObject(named(session))))]]),
+                "next": nullable("string"),
+            ]),
+            "Entries": object(["entries": list(reference("Entry")), "next": nullable("string")]),
+            "Acquire": object(
+                [
+                    "owner": reference("Name"), "ttl": seconds, "value": nullable("string"),
+                    "wait": [
+                        "type": ["number", "null"], "minimum": 0, "maximum": .unsigned(LeaseWait.maximumSeconds),
+                        "description": "The seconds to wait for it while another holds it.",
+                    ],
+                ], required: ["owner", "ttl"]),
+            "Renew": object(["token": index]),
+            "RenewAll": object([
+                "renew": [
+                    "type": "array", "minItems": 1, "maxItems": .integer(Int64(Leases.maxRenewed)),
+                    "items": object(["name": reference("Name"), "token": index]),
                 ]
             ]),
-        ]),
-        "Mismatch": object(
-            [
-                "error": text, "code": ["enum": ["head_mismatch", "index_mismatch", "lease_lost"]],
-                "head": nullable("string"),
-                "next_index": count,
-            ], required: ["error", "code"]),
-        // The name that release 0.1 had for a `Mismatch`, for generated clients.
-        "HeadMismatch": object(
-            ["error": text, "code": ["const": "head_mismatch"], "head": nullable("string")],
-            required: ["error", "code", "head"]),
-        "Entry": [
-            "type": "object", "additionalProperties": false,
-            "properties": [
-                "index": count, "input_heap": nullable("string"), "output_heap": text, "output_fs": nullable("string"),
-                "code": text, "timestamp": time, "meta": ["type": "object"],
-            ],
-        ],
-        "Append": object(
-            [
-                "input_heap": optionalName, "output_heap": reference("Name"), "output_fs": optionalName, "code": text,
-                "meta": nullable("object"), "expected_head": optionalName, "expected_index": optionalIndex,
-                "tags": ["anyOf": [reference("Tags"), ["type": "null"]]],
-            ], required: ["output_heap", "code"]),
-        "Appended": object(["index": count, "revision": count]),
-        "Fork": object(["to": reference("Name"), "through": optionalIndex], required: ["to"]),
-        "Forked": object(["outcome": ["enum": .array(SessionOutcome.forkTexts.map(JSONValue.string))]]),
-        "Session": object(session),
-        "Trimmed": object(["revision": count, "removed": count]),
-        "Deleted": object(["revision": count, "deleted": ["type": "boolean"]]),
-        "Sessions": object([
-            "sessions": list(["anyOf": [text, object(.object(JSONObject(named(session))))]]),
-            "next": nullable("string"),
-        ]),
-        "Entries": object(["entries": list(reference("Entry")), "next": nullable("string")]),
-        "Acquire": object(
-            [
-                "owner": reference("Name"), "ttl": seconds, "value": nullable("string"),
-                "wait": [
-                    "type": ["number", "null"], "minimum": 0, "maximum": .unsigned(LeaseWait.maximumSeconds),
-                    "description": "The seconds to wait for it while another holds it.",
-                ],
-            ], required: ["owner", "ttl"]),
-        "Renew": object(["token": index]),
-        "RenewAll": object([
-            "renew": [
-                "type": "array", "minItems": 1, "maxItems": .integer(Int64(Leases.maxRenewed)),
-                "items": object(["name": reference("Name"), "token": index]),
-            ]
-        ]),
-        "Lost": object(["lost": list(text)]),
-        "Granted": object(["token": index, "ttl": seconds]),
-        "Lease": object(["owner": text, "value": text, "token": index, "ttl": seconds]),
-        "LeaseHeld": object([
-            "error": text, "code": ["const": "lease_held"], "owner": text, "value": text, "token": index,
-            "ttl": seconds,
-        ]),
-        "Leases": object([
-            "leases": list(object(["name": text, "owner": text, "value": text, "token": index, "ttl": seconds])),
-            "next": nullable("string"),
-        ]),
-        "Event": object(
-            [
-                "event": [
-                    "enum": [
-                        "put", "delete", "session_append", "session_fork", "session_trim", "session_delete",
-                        "heap_tags", "heap_write", "heap_delete",
-                        "progress", "error",
-                    ]
-                ],
-                "id": ["type": "string", "description": "Send the last one as Last-Event-ID to go on after it."],
-                "data": ["type": "string", "description": "A JSON object."],
-            ], required: ["event", "data"]),
-        "Tags": tags(text),
-        "TagChanges": tags(nullable("string")),
-        "Tagged": object(["tags": reference("Tags")]),
-        "Stored": object(["revision": count, "size": count, "digest": nullable("string")]),
-        "Compose": object([
-            "parts": [
-                "type": "array", "items": reference("Name"), "minItems": 1,
-                "maxItems": .integer(Int64(ContentsCommand.maximumParts)),
-            ]
-        ]),
-        "Heaps": object([
-            "results": list(
-                object(
-                    [
-                        "heap": text, "size": count, "digest": nullable("string"), "type": text, "revision": count,
-                        "tags": reference("Tags"),
-                    ], required: ["heap", "tags"])), "next": nullable("string"),
-        ]),
-    ]
+            "Lost": object(["lost": list(text)]),
+            "Granted": object(["token": index, "ttl": seconds]),
+            "Lease": object(["owner": text, "value": text, "token": index, "ttl": seconds]),
+            "LeaseHeld": object([
+                "error": text, "code": ["const": "lease_held"], "owner": text, "value": text, "token": index,
+                "ttl": seconds,
+            ]),
+            "Leases": object([
+                "leases": list(object(["name": text, "owner": text, "value": text, "token": index, "ttl": seconds])),
+                "next": nullable("string"),
+            ]),
+            "Event": object(
+                [
+                    "event": [
+                        "enum": [
+                            "put", "delete", "session_append", "session_fork", "session_trim", "session_delete",
+                            "heap_tags", "heap_write", "heap_delete",
+                            "progress", "error",
+                        ]
+                    ],
+                    "id": ["type": "string", "description": "Send the last one as Last-Event-ID to go on after it."],
+                    "data": ["type": "string", "description": "A JSON object."],
+                ], required: ["event", "data"]),
+            "Tags": tags(text),
+            "TagChanges": tags(nullable("string")),
+            "Tagged": object(["tags": reference("Tags")]),
+            "Stored": object(["revision": count, "size": count, "digest": nullable("string")]),
+            "Compose": object([
+                "parts": [
+                    "type": "array", "items": reference("Name"), "minItems": 1,
+                    "maxItems": .integer(Int64(ContentsCommand.maximumParts)),
+                ]
+            ]),
+            "Heaps": object([
+                "results": list(
+                    object(
+                        [
+                            "heap": text, "size": count, "digest": nullable("string"), "type": text, "revision": count,
+                            "tags": reference("Tags"),
+                        ], required: ["heap", "tags"])), "next": nullable("string"),
+            ]),
+        ]
+    }
 
     private static let text: JSONValue = ["type": "string"]
     /// RFC 4648, section 4: with padding, and no bits that say nothing.

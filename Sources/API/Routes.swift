@@ -6,7 +6,7 @@ import HTTP
 extension Routes {
     private static let read: [HTTPMethod] = [.get, .head]
 
-    static let all: [Route] = peers + others
+    static let all: [Route] = peers + others()
 
     /// First, since messages between nodes are the most frequent.
     private static let peers = PeerPath.allCases.map {
@@ -14,203 +14,218 @@ extension Routes {
             [.post], PathPattern(stringLiteral: $0.rawValue), .node, .handler(.peer($0)), on: .cluster, body: .frame)
     }
 
-    private static let others: [Route] = [
-        // Keys
-        Route(
-            read, "/v1/kv/{key...}", .permitted, .ask(KeyValue.get), parameters: [.consistency],
-            OpenAPIOperation(
-                id: "getKey", summary: "The value of a key.", answer: .bytes, headers: [.ifChanged], isTagged: true)),
-        Route(
-            [.put], "/v1/kv/{key...}", .permitted, .ask(KeyValue.put), body: .value, parameters: [.ttl, .lease],
-            OpenAPIOperation(
-                id: "putKey", summary: "Sets the value of a key, for good or until a time or a lease ends.",
-                body: .bytes,
-                answer: "Written", created: true, condition: "Error", conflict: "Error",
-                headers: [.ifMatch, .ifAbsent],
-                isTagged: true)),
-        Route(
-            [.delete], "/v1/kv/{key...}", .permitted, .ask(KeyValue.delete),
-            OpenAPIOperation(
-                id: "deleteKey", summary: "Deletes a key.", answer: "Deleted", condition: "Error", headers: [.ifMatch])),
-        Route(
-            read, "/v1/kv", .permitted, .ask(KeyValue.list),
-            parameters: [.prefix, .delimiter, .values, .startAfter, .limit, .consistency],
-            OpenAPIOperation(id: "listKeys", summary: "The keys with a prefix and their values.", answer: "Keys")),
-        Route(
-            [.delete], "/v1/kv", .permitted, .ask(KeyValue.deleteAll), parameters: [.wantedPrefix],
-            OpenAPIOperation(
-                id: "deleteKeys", summary: "Deletes the keys with a prefix, up to 10,000 at once.",
-                answer: "DeletedKeys")),
-        Route(
-            [.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease],
-            OpenAPIOperation(
-                id: "transact", summary: "Compares keys, then does one of two lists of operations, all or nothing.",
-                body: "Transaction", answer: "Transacted", condition: "Error", conflict: "Error")),
-        Route(
-            read, "/v1/watch", .permitted, .handler(.watch), parameters: [.prefix, .sessions, .heaps, .fromRevision],
-            OpenAPIOperation(
-                id: "watch", summary: "Changes of keys, session logs and heaps, in one order, as they happen.",
-                answer: .events)),
+    /// Not optimized: it runs once, and large literals are slow to optimize.
+    @_optimize(none)
+    private static func others() -> [Route] {
+        [
+            // Keys
+            Route(
+                read, "/v1/kv/{key...}", .permitted, .ask(KeyValue.get), parameters: [.consistency],
+                OpenAPIOperation(
+                    id: "getKey", summary: "The value of a key.", answer: .bytes, headers: [.ifChanged], isTagged: true)
+            ),
+            Route(
+                [.put], "/v1/kv/{key...}", .permitted, .ask(KeyValue.put), body: .value, parameters: [.ttl, .lease],
+                OpenAPIOperation(
+                    id: "putKey", summary: "Sets the value of a key, for good or until a time or a lease ends.",
+                    body: .bytes,
+                    answer: "Written", created: true, condition: "Error", conflict: "Error",
+                    headers: [.ifMatch, .ifAbsent],
+                    isTagged: true)),
+            Route(
+                [.delete], "/v1/kv/{key...}", .permitted, .ask(KeyValue.delete),
+                OpenAPIOperation(
+                    id: "deleteKey", summary: "Deletes a key.", answer: "Deleted", condition: "Error",
+                    headers: [.ifMatch])),
+            Route(
+                read, "/v1/kv", .permitted, .ask(KeyValue.list),
+                parameters: [.prefix, .delimiter, .values, .startAfter, .limit, .consistency],
+                OpenAPIOperation(id: "listKeys", summary: "The keys with a prefix and their values.", answer: "Keys")),
+            Route(
+                [.delete], "/v1/kv", .permitted, .ask(KeyValue.deleteAll), parameters: [.wantedPrefix],
+                OpenAPIOperation(
+                    id: "deleteKeys", summary: "Deletes the keys with a prefix, up to 10,000 at once.",
+                    answer: "DeletedKeys")),
+            Route(
+                [.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease],
+                OpenAPIOperation(
+                    id: "transact", summary: "Compares keys, then does one of two lists of operations, all or nothing.",
+                    body: "Transaction", answer: "Transacted", condition: "Error", conflict: "Error")),
+            Route(
+                read, "/v1/watch", .permitted, .handler(.watch),
+                parameters: [.prefix, .sessions, .heaps, .fromRevision],
+                OpenAPIOperation(
+                    id: "watch", summary: "Changes of keys, session logs and heaps, in one order, as they happen.",
+                    answer: .events)),
 
-        // etcd's JSON gateway, whose calls stand in EtcdMethods.swift of Node
-        Route([.post], "/v3/{call...}", .etcd, .handler(.etcd), parameters: nil),
-        Route([.post], "/v3beta/{call...}", .etcd, .handler(.etcd), parameters: nil),
-        Route(read, "/version", .everybody, .tell { _ in Gateway.version }, parameters: nil),
-        Route(read, "/health", .everybody, .tell(Gateway.health), parameters: nil),
+            // etcd's JSON gateway, whose calls stand in EtcdMethods.swift of Node
+            Route([.post], "/v3/{call...}", .etcd, .handler(.etcd), parameters: nil),
+            Route([.post], "/v3beta/{call...}", .etcd, .handler(.etcd), parameters: nil),
+            Route(read, "/version", .everybody, .tell { _ in Gateway.version }, parameters: nil),
+            Route(read, "/health", .everybody, .tell(Gateway.health), parameters: nil),
 
-        // Session logs
-        Route(
-            read, "/v1/sessions", .permitted, .ask(Sessions.list),
-            parameters: [.prefix, .detail, .startAfter, .limit, .consistency],
-            OpenAPIOperation(
-                id: "listSessions", summary: "The names of all session logs, in byte order.", answer: "Sessions")),
-        Route(
-            read, "/v1/sessions/{name}", .permitted, .ask(Sessions.summary), parameters: [.consistency],
-            OpenAPIOperation(
-                id: "getSession", summary: "The indexes of a session log, and where it was forked from.",
-                answer: "Session")),
-        Route(
-            [.delete], "/v1/sessions/{name}", .permitted, .ask(Sessions.delete),
-            OpenAPIOperation(id: "deleteSession", summary: "Drops a session log.", answer: "Deleted")),
-        Route(
-            read, "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.entries),
-            parameters: [.startAfterIndex, .order, .contains, .limit, .fields, .consistency],
-            OpenAPIOperation(
-                id: "listEntries", summary: "The entries of a session log, in their order or the newest first.",
-                answer: "Entries")),
-        Route(
-            [.post], "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.append),
-            OpenAPIOperation(
-                id: "appendEntry", summary: "Appends an entry, which gets the next index and the time.", body: "Append",
-                answer: "Appended", status: "201", condition: "Mismatch")),
-        Route(
-            [.delete], "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.trim), parameters: [.before],
-            OpenAPIOperation(id: "trimSession", summary: "Drops the entries before an index.", answer: "Trimmed")),
-        Route(
-            read, "/v1/sessions/{name}/entries/latest", .permitted, .ask(Sessions.latest),
-            parameters: [.fields, .consistency],
-            OpenAPIOperation(id: "latestEntry", summary: "The newest entry of a session log.", answer: "Entry")),
-        Route(
-            [.post], "/v1/sessions/{name}/fork", .permitted, .ask(Sessions.fork),
-            OpenAPIOperation(
-                id: "forkSession", summary: "Copies a session log to a new name, wholly or through one entry.",
-                body: "Fork", answer: "Forked")),
+            // Session logs
+            Route(
+                read, "/v1/sessions", .permitted, .ask(Sessions.list),
+                parameters: [.prefix, .detail, .startAfter, .limit, .consistency],
+                OpenAPIOperation(
+                    id: "listSessions", summary: "The names of all session logs, in byte order.", answer: "Sessions")),
+            Route(
+                read, "/v1/sessions/{name}", .permitted, .ask(Sessions.summary), parameters: [.consistency],
+                OpenAPIOperation(
+                    id: "getSession", summary: "The indexes of a session log, and where it was forked from.",
+                    answer: "Session")),
+            Route(
+                [.delete], "/v1/sessions/{name}", .permitted, .ask(Sessions.delete),
+                OpenAPIOperation(id: "deleteSession", summary: "Drops a session log.", answer: "Deleted")),
+            Route(
+                read, "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.entries),
+                parameters: [.startAfterIndex, .order, .contains, .limit, .fields, .consistency],
+                OpenAPIOperation(
+                    id: "listEntries", summary: "The entries of a session log, in their order or the newest first.",
+                    answer: "Entries")),
+            Route(
+                [.post], "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.append),
+                OpenAPIOperation(
+                    id: "appendEntry", summary: "Appends an entry, which gets the next index and the time.",
+                    body: "Append",
+                    answer: "Appended", status: "201", condition: "Mismatch")),
+            Route(
+                [.delete], "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.trim), parameters: [.before],
+                OpenAPIOperation(id: "trimSession", summary: "Drops the entries before an index.", answer: "Trimmed")),
+            Route(
+                read, "/v1/sessions/{name}/entries/latest", .permitted, .ask(Sessions.latest),
+                parameters: [.fields, .consistency],
+                OpenAPIOperation(id: "latestEntry", summary: "The newest entry of a session log.", answer: "Entry")),
+            Route(
+                [.post], "/v1/sessions/{name}/fork", .permitted, .ask(Sessions.fork),
+                OpenAPIOperation(
+                    id: "forkSession", summary: "Copies a session log to a new name, wholly or through one entry.",
+                    body: "Fork", answer: "Forked")),
 
-        // Contents of heaps
-        Route(
-            read, "/v1/heaps/{name}", .permitted, .handler(.download), parameters: [.consistency],
-            OpenAPIOperation(
-                id: "getHeap", summary: "The contents of a heap, or a range of them.", answer: .contents,
-                headers: [.range, .ifMatch, .ifChanged], isTagged: true)),
-        Route(
-            [.put], "/v1/heaps/{name}", .permitted, .handler(.upload), body: .contents,
-            OpenAPIOperation(
-                id: "putHeap", summary: "Gives a heap these contents, once a majority has them on disk.", body: .bytes,
-                answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], isTagged: true)),
-        Route(
-            [.delete], "/v1/heaps/{name}", .permitted, .ask(ContentsWrites.delete),
-            OpenAPIOperation(
-                id: "deleteHeap", summary: "Deletes the contents and the tags of a heap.", answer: "Deleted",
-                headers: [.ifMatch])),
-        Route(
-            [.post], "/v1/heaps/{name}/compose", .permitted, .ask(ContentsWrites.compose),
-            OpenAPIOperation(
-                id: "composeHeap", summary: "Copies or joins the contents of heaps without moving a byte.",
-                body: "Compose", answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], isTagged: true)),
-        Route(read, "/v1/chunks/{name}", .administrator, .ask(ChunkReads.get)),
+            // Contents of heaps
+            Route(
+                read, "/v1/heaps/{name}", .permitted, .handler(.download), parameters: [.consistency],
+                OpenAPIOperation(
+                    id: "getHeap", summary: "The contents of a heap, or a range of them.", answer: .contents,
+                    headers: [.range, .ifMatch, .ifChanged], isTagged: true)),
+            Route(
+                [.put], "/v1/heaps/{name}", .permitted, .handler(.upload), body: .contents,
+                OpenAPIOperation(
+                    id: "putHeap", summary: "Gives a heap these contents, once a majority has them on disk.",
+                    body: .bytes,
+                    answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], isTagged: true)),
+            Route(
+                [.delete], "/v1/heaps/{name}", .permitted, .ask(ContentsWrites.delete),
+                OpenAPIOperation(
+                    id: "deleteHeap", summary: "Deletes the contents and the tags of a heap.", answer: "Deleted",
+                    headers: [.ifMatch])),
+            Route(
+                [.post], "/v1/heaps/{name}/compose", .permitted, .ask(ContentsWrites.compose),
+                OpenAPIOperation(
+                    id: "composeHeap", summary: "Copies or joins the contents of heaps without moving a byte.",
+                    body: "Compose", answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], isTagged: true)),
+            Route(read, "/v1/chunks/{name}", .administrator, .ask(ChunkReads.get)),
 
-        // Tags of heaps
-        Route(
-            read, "/v1/heaps", .permitted, .ask(Heaps.query),
-            parameters: [.tag, .contents, .prefix, .startAfter, .limit, .consistency],
-            OpenAPIOperation(
-                id: "queryHeaps",
-                summary: "The heaps that have all of these tags. A page may be short, or empty, before the end.",
-                answer: "Heaps")),
-        Route(
-            read, "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.tags), parameters: [.consistency],
-            OpenAPIOperation(id: "getTags", summary: "The tags of a heap.", answer: "Tagged")),
-        Route(
-            [.put], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.replaceTags),
-            OpenAPIOperation(
-                id: "setTags", summary: "Gives a heap these tags and no others.", body: "Tags", answer: "Tagged")),
-        Route(
-            [.patch], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.mergeTags),
-            OpenAPIOperation(
-                id: "mergeTags", summary: "Sets some tags, takes away those that are null, and keeps all others.",
-                body: "TagChanges", answer: "Tagged")),
-        Route(
-            [.delete], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.clearTags),
-            OpenAPIOperation(id: "deleteTags", summary: "Takes all tags away.", answer: "Deleted")),
+            // Tags of heaps
+            Route(
+                read, "/v1/heaps", .permitted, .ask(Heaps.query),
+                parameters: [.tag, .contents, .prefix, .startAfter, .limit, .consistency],
+                OpenAPIOperation(
+                    id: "queryHeaps",
+                    summary: "The heaps that have all of these tags. A page may be short, or empty, before the end.",
+                    answer: "Heaps")),
+            Route(
+                read, "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.tags), parameters: [.consistency],
+                OpenAPIOperation(id: "getTags", summary: "The tags of a heap.", answer: "Tagged")),
+            Route(
+                [.put], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.replaceTags),
+                OpenAPIOperation(
+                    id: "setTags", summary: "Gives a heap these tags and no others.", body: "Tags", answer: "Tagged")),
+            Route(
+                [.patch], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.mergeTags),
+                OpenAPIOperation(
+                    id: "mergeTags", summary: "Sets some tags, takes away those that are null, and keeps all others.",
+                    body: "TagChanges", answer: "Tagged")),
+            Route(
+                [.delete], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.clearTags),
+                OpenAPIOperation(id: "deleteTags", summary: "Takes all tags away.", answer: "Deleted")),
 
-        // Leases
-        Route(
-            read, "/v1/leases", .permitted, .ask(Leases.list),
-            parameters: [.prefix, .startAfter, .limit, .consistency],
-            OpenAPIOperation(id: "listLeases", summary: "The leases that are held, by name.", answer: "Leases")),
-        Route(
-            [.post], "/v1/leases", .permitted, .ask(Leases.renewAll),
-            OpenAPIOperation(
-                id: "renewLeases", summary: "Lets many leases last their times anew, and names those that have ended.",
-                body: "RenewAll", answer: "Lost", isWrite: false)),
-        Route(
-            read, "/v1/leases/{name}", .permitted, .ask(Leases.get), parameters: [.after, .wait, .consistency],
-            OpenAPIOperation(id: "getLease", summary: "The lease of this name, and who holds it.", answer: "Lease")),
-        Route(
-            [.put], "/v1/leases/{name}", .permitted, .ask(Leases.acquire),
-            OpenAPIOperation(
-                id: "acquireLease", summary: "Grants a lease that nobody holds.", body: "Acquire", answer: "Granted",
-                conflict: "LeaseHeld")),
-        Route(
-            [.delete], "/v1/leases/{name}", .permitted, .ask(Leases.release), parameters: [.token],
-            OpenAPIOperation(id: "releaseLease", summary: "Ends a lease before its time.", answer: "Deleted")),
-        Route(
-            [.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew),
-            OpenAPIOperation(
-                id: "renewLease", summary: "Lets a lease last its time anew.", body: "Renew", answer: "Granted",
-                condition: "Error", isWrite: false)),
+            // Leases
+            Route(
+                read, "/v1/leases", .permitted, .ask(Leases.list),
+                parameters: [.prefix, .startAfter, .limit, .consistency],
+                OpenAPIOperation(id: "listLeases", summary: "The leases that are held, by name.", answer: "Leases")),
+            Route(
+                [.post], "/v1/leases", .permitted, .ask(Leases.renewAll),
+                OpenAPIOperation(
+                    id: "renewLeases",
+                    summary: "Lets many leases last their times anew, and names those that have ended.",
+                    body: "RenewAll", answer: "Lost", isWrite: false)),
+            Route(
+                read, "/v1/leases/{name}", .permitted, .ask(Leases.get), parameters: [.after, .wait, .consistency],
+                OpenAPIOperation(id: "getLease", summary: "The lease of this name, and who holds it.", answer: "Lease")),
+            Route(
+                [.put], "/v1/leases/{name}", .permitted, .ask(Leases.acquire),
+                OpenAPIOperation(
+                    id: "acquireLease", summary: "Grants a lease that nobody holds.", body: "Acquire",
+                    answer: "Granted",
+                    conflict: "LeaseHeld")),
+            Route(
+                [.delete], "/v1/leases/{name}", .permitted, .ask(Leases.release), parameters: [.token],
+                OpenAPIOperation(id: "releaseLease", summary: "Ends a lease before its time.", answer: "Deleted")),
+            Route(
+                [.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew),
+                OpenAPIOperation(
+                    id: "renewLease", summary: "Lets a lease last its time anew.", body: "Renew", answer: "Granted",
+                    condition: "Error", isWrite: false)),
 
-        // Access tokens
-        Route(read, "/v1/tokens", .permitted, .ask(Tokens.list), on: .both),
-        Route([.post], "/v1/tokens", .permitted, .ask(Tokens.create), on: .both),
-        Route([.delete], "/v1/tokens", .permitted, .ask(Tokens.open), on: .both, parameters: [.confirm]),
-        Route([.post], "/v1/tokens/{name}/rotate", .permitted, .ask(Tokens.rotate), on: .both),
-        Route([.delete], "/v1/tokens/{name}", .permitted, .ask(Tokens.revoke), on: .both),
+            // Access tokens
+            Route(read, "/v1/tokens", .permitted, .ask(Tokens.list), on: .both),
+            Route([.post], "/v1/tokens", .permitted, .ask(Tokens.create), on: .both),
+            Route([.delete], "/v1/tokens", .permitted, .ask(Tokens.open), on: .both, parameters: [.confirm]),
+            Route([.post], "/v1/tokens/{name}/rotate", .permitted, .ask(Tokens.rotate), on: .both),
+            Route([.delete], "/v1/tokens/{name}", .permitted, .ask(Tokens.revoke), on: .both),
 
-        // The Model Context Protocol
-        Route([], "/mcp[/]", .permitted, .handler(.mcp), parameters: nil),
-        Route([.get], "/sse[/]", .permitted, .handler(.sse), parameters: nil),
-        Route([.post], "/message[/]", .permitted, .handler(.message), parameters: nil),
-        Route([.post], "/raft/message", .relay, .handler(.relayedMessage), on: .cluster, body: .frame, parameters: nil),
+            // The Model Context Protocol
+            Route([], "/mcp[/]", .permitted, .handler(.mcp), parameters: nil),
+            Route([.get], "/sse[/]", .permitted, .handler(.sse), parameters: nil),
+            Route([.post], "/message[/]", .permitted, .handler(.message), parameters: nil),
+            Route(
+                [.post], "/raft/message", .relay, .handler(.relayedMessage), on: .cluster, body: .frame, parameters: nil
+            ),
 
-        // The node and its cluster
-        Route(
-            read, "/v1/cluster", .metrics, .handler(.cluster), on: .both,
-            OpenAPIOperation(
-                id: "getCluster", summary: "What is wrong with the cluster and what to do, and its members.",
-                answer: "Cluster")),
-        Route(read, "/raft/report", .node, .tell(MemberReport.response), on: .cluster),
-        // HAProxy asks with OPTIONS whether a server lives, unless it is told otherwise.
-        Route(read + [.options], "/", .everybody, .tell { _ in OperatorPage.location }, parameters: nil),
-        Route(read, "/ui[/]", .everybody, .handler(.page), parameters: nil),
-        Route(read, "/v1/backup", .permitted, .handler(.backup)),
-        // Clients of MCP look here for an authorization server. Anything but 404 makes them begin an OAuth flow, which cannot end.
-        Route([], "/.well-known/{path...}", .everybody, .tell { _ in Routes.noMetadata }, on: .both, parameters: nil),
-        Route(read, "/openapi.json", .everybody, .tell { _ in OpenAPI.response }, parameters: nil),
-        Route(read, "/raft/status", .permitted, .tell(Status.response), on: .both),
-        Route(
-            [.post], "/raft/join", .joiningNode, .administer(Administration.join), on: .cluster, body: .administration),
-        Route(
-            [.post], "/raft/leave", .administrator, .administer(Administration.leave), on: .cluster,
-            body: .administration),
-        Route(
-            [.post], "/raft/replace", .administrator, .administer(Administration.replace), on: .cluster,
-            body: .administration),
-        Route(
-            [.post], "/raft/transfer", .administrator, .administer(Administration.transfer), on: .cluster,
-            body: .administration),
-        Route(read, "/livez", .everybody, .tell(Health.live), on: .both, parameters: nil),
-        Route(read, "/readyz", .everybody, .tell(Health.ready), on: .both, parameters: nil),
-        Route(read, "/metrics", .metrics, .handler(.metrics), on: .both, parameters: nil),
-    ]
+            // The node and its cluster
+            Route(
+                read, "/v1/cluster", .metrics, .handler(.cluster), on: .both,
+                OpenAPIOperation(
+                    id: "getCluster", summary: "What is wrong with the cluster and what to do, and its members.",
+                    answer: "Cluster")),
+            Route(read, "/raft/report", .node, .tell(MemberReport.response), on: .cluster),
+            // HAProxy asks with OPTIONS whether a server lives, unless it is told otherwise.
+            Route(read + [.options], "/", .everybody, .tell { _ in OperatorPage.location }, parameters: nil),
+            Route(read, "/ui[/]", .everybody, .handler(.page), parameters: nil),
+            Route(read, "/v1/backup", .permitted, .handler(.backup)),
+            // Clients of MCP look here for an authorization server. Anything but 404 makes them begin an OAuth flow, which cannot end.
+            Route(
+                [], "/.well-known/{path...}", .everybody, .tell { _ in Routes.noMetadata }, on: .both, parameters: nil),
+            Route(read, "/openapi.json", .everybody, .tell { _ in OpenAPI.response }, parameters: nil),
+            Route(read, "/raft/status", .permitted, .tell(Status.response), on: .both),
+            Route(
+                [.post], "/raft/join", .joiningNode, .administer(Administration.join), on: .cluster,
+                body: .administration),
+            Route(
+                [.post], "/raft/leave", .administrator, .administer(Administration.leave), on: .cluster,
+                body: .administration),
+            Route(
+                [.post], "/raft/replace", .administrator, .administer(Administration.replace), on: .cluster,
+                body: .administration),
+            Route(
+                [.post], "/raft/transfer", .administrator, .administer(Administration.transfer), on: .cluster,
+                body: .administration),
+            Route(read, "/livez", .everybody, .tell(Health.live), on: .both, parameters: nil),
+            Route(read, "/readyz", .everybody, .tell(Health.ready), on: .both, parameters: nil),
+            Route(read, "/metrics", .metrics, .handler(.metrics), on: .both, parameters: nil),
+        ]
+    }
 }

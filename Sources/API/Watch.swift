@@ -171,7 +171,7 @@ public final class Watch: EventSource {
                 .error("the client has taken nothing for too long; go on after the last event", code: "too_slow"))
         case .isForbidden:
             ServerSentEvents.error(.error("the token was revoked, or has expired", code: "unauthorized"))
-        case .stateIsWrong(let reason): ServerSentEvents.error(.error(reason, code: "unavailable"))
+        case .unavailable(let reason): ServerSentEvents.error(.error(reason, code: "unavailable"))
         case .nodeStops, .isOver, .replaced: ServerSentEvents.goodbye
         }
     }

@@ -7,6 +7,15 @@ public enum Printable {
         return "'\(text.unicodeScalars.map { isVisible($0) ? String($0) : $0.escaped(asASCII: true) }.joined())'"
     }
 
+    /// The longest prefix of whole Unicode scalars that has at most `limit` bytes of UTF-8.
+    public static func clipped(_ text: String, toBytes limit: Int) -> String {
+        guard text.utf8.count > limit else { return text }
+        var bytes = Array(text.utf8.prefix(limit + 1))
+        // Drops the first byte beyond the limit, and the rest of the scalar that it belongs to.
+        while let last = bytes.popLast(), UTF8.isContinuation(last) {}
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
     /// A time as `40 s`, `4 min`, `3 h` or `9 days`.
     public static func duration(seconds: Double) -> String {
         switch seconds {

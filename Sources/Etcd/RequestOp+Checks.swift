@@ -20,10 +20,15 @@ extension RequestOp {
 
     /// About the bytes of its keys and values.
     public var byteCount: Int {
-        if let put { return put.key.count + put.value.count }
-        guard let txn else { return (range?.keys ?? deleteRange?.keys).map { $0.key.count + $0.rangeEnd.count } ?? 0 }
-        let compared = txn.compare.reduce(0) { $0 + $1.key.count + $1.value.count }
-        return (txn.success + txn.failure).reduce(compared) { $0 + $1.byteCount }
+        switch self {
+        case .put(let put): put.key.count + put.value.count
+        case .range(let range): range.key.count + range.rangeEnd.count
+        case .deleteRange(let delete): delete.key.count + delete.rangeEnd.count
+        case .txn(let txn):
+            txn.compare.reduce(0) { $0 + $1.key.count + $1.value.count }
+                + (txn.success + txn.failure).reduce(0) { $0 + $1.byteCount }
+        case .empty, .ambiguous: 0
+        }
     }
 
     /// - Parameter longestKey: that may be written, in bytes.
@@ -35,23 +40,23 @@ extension RequestOp {
     }
 
     private func validate(_ longestKey: Int, operations: Int) throws(EtcdError) {
-        switch (range, put, deleteRange, txn) {
-        case (let range?, nil, nil, nil): if range.key.isEmpty { throw .emptyKey }
-        case (nil, nil, let delete?, nil): if delete.key.isEmpty { throw .emptyKey }
-        case (nil, let put?, nil, nil):
+        switch self {
+        case .range(let range): if range.key.isEmpty { throw .emptyKey }
+        case .deleteRange(let delete): if delete.key.isEmpty { throw .emptyKey }
+        case .put(let put):
             if put.key.isEmpty { throw .emptyKey }
             if put.key.count > longestKey { throw .requestTooLarge }
             if put.ignoreValue, !put.value.isEmpty { throw .valueProvided }
             if put.ignoreLease, put.lease != 0 { throw .leaseProvided }
-        case (nil, nil, nil, let txn?):
+        case .txn(let txn):
             let count = max(txn.compare.count, txn.success.count, txn.failure.count)
             if count > operations { throw .tooManyOperations }
             if txn.compare.contains(where: \.key.isEmpty) { throw .emptyKey }
             for operation in txn.success + txn.failure {
                 try operation.validate(longestKey, operations: operations - count)
             }
-        case (nil, nil, nil, nil): throw .keyNotFound
-        default: throw EtcdError(.invalidArgument, "an operation of a transaction is one request, not several")
+        case .empty: throw .keyNotFound
+        case .ambiguous: throw EtcdError(.invalidArgument, "an operation of a transaction is one request, not several")
         }
     }
 }

@@ -16,6 +16,8 @@ extension Replica {
         case .hello(let hello):
             if raft.isFormed { noteAddresses(in: hello, from: request.header.sender) }
             reply(.hello(answer(hello, request.header)), to: request.header, token: token)
+        case .appendEntries(let append) where contradictsCommittedEntry(append, term: request.header.term):
+            rejectContradiction(request.header, token: token)
         case .requestVote, .appendEntries, .heartbeat, .timeoutNow:
             raft.step(.request(request, token: token), now: now)
             if case .heartbeat(let heartbeat) = request.body {
@@ -43,6 +45,26 @@ extension Replica {
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             handleAdminRequest(admin, header: request.header, token: token, now: now)
         }
+    }
+
+    /// True if accepting the entries would replace a committed one. No correctly elected leader sends them.
+    private func contradictsCommittedEntry(_ append: AppendEntries, term: Term) -> Bool {
+        guard append.previous.index < raft.commitIndex, term >= raft.currentTerm else { return false }
+        return append.entries.contains {
+            (raft.log.base.index...raft.commitIndex).contains($0.index) && !raft.log.matches($0.position)
+        }
+    }
+
+    private func rejectContradiction(_ header: PeerHeader, token: UInt64) {
+        reply(.appendEntries(.staleTerm), to: header, token: token)
+        guard reported.contradictedTerm != header.term else { return }
+        reported.contradictedTerm = header.term
+        report(
+            .error,
+            """
+            rejected entries from \(header.sender) that contradict committed ones. The logs have diverged, for example \
+            because a data directory was copied or rolled back: back up every member before you replace any
+            """)
     }
 
     /// False for a message that claims to come from this very instance: a mistake or a forgery. A hello is answered nevertheless, so that
@@ -157,7 +179,7 @@ extension Replica {
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
         case .administer(let id): adminSendFailed(id, now: now)
         case .leaseTime(let request):
-            answer(.unavailable(reason: "the leader did not answer: \(failure.reason)"), to: request)
+            answer(.failed(.unavailable(reason: "the leader did not answer: \(failure.reason)")), to: request)
         case .chunks(let number): chunksAnswered(number, nil, now: now)
         case .dial(let id): dialFailed(id, failure, now: now)
         }

@@ -91,7 +91,7 @@ extension Replica {
             leaderlessMilliseconds: raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0,
             peers: peerStatuses(configuration, now: now), contentBytes: admission.contentBytes,
             contentLimit: admission.stateLimit, heapContents: contentsStatus, logContents: storage.logContents,
-            upgradeNeed: mayLogNewest ? nil : upgradeNeed(.withUpgrades))
+            upgradeNeed: mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades))
     }
 
     /// The reason why clients should use another node; `nil` if this one is ready.

@@ -71,6 +71,7 @@ public struct Trial {
         let leases = LeaseLoad(simulation)
         let contents = ContentsLoad(simulation)
         let etcd = EtcdLoad(simulation)
+        let locks = LockLoad(simulation)
         let operators = Operator(simulation)
         let injector = FaultInjector(simulation, operators)
         simulation.startAll()
@@ -79,6 +80,7 @@ public struct Trial {
         // Without syncs its check would end the run before those of the log could.
         if !settings.ignoresSync { contents.start() }
         etcd.start(within: faults.milliseconds)
+        locks.start(within: faults.milliseconds)
         injector.schedule(plan)
         if faults.kinds != [] { operators.schedule() }
         simulation.run(forMilliseconds: faults.milliseconds)
@@ -87,12 +89,15 @@ public struct Trial {
         leases.stop()
         contents.stop()
         etcd.stop()
+        locks.stop()
+        // A long fault outlasts the load.
+        simulation.run(forMilliseconds: injector.lastEnd.milliseconds(since: simulation.now))
         if let violation = simulation.violation { throw violation }
         try simulation.converge { load.isIdle && contents.isIdle && etcd.isIdle && !operators.isWaiting }
         try simulation.awaitEqualContents()
         // A node may have joined meanwhile.
         try simulation.converge()
-        withExtendedLifetime(contents) {}
+        withExtendedLifetime((contents, locks)) {}
         try load.checkHistory()
         try leases.check()
         try etcd.check()

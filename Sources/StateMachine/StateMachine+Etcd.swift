@@ -39,21 +39,22 @@ extension StateMachine {
         var result = EtcdResult()
         do throws(EtcdError) {
             guard alarms.all.isEmpty || !command.mayGrowState else { throw .noSpace }
-            if let operation = command.operation {
+            switch command {
+            case .beginCounting: break
+            case .operation(let operation):
                 var plan = try plan(operation)
                 result.response = plan.run(operation) { perform($0) }
-            } else if let compaction = command.compaction {
+            case .compaction(let compaction):
                 guard compaction.revision > history.revisions.compacted else { throw .compacted }
                 guard compaction.revision <= etcdRevision else { throw .futureRevision }
                 history.revisions.compacted = compaction.revision
-            } else if let request = command.grant {
-                try grant(request)
-            } else if let name = command.revoke.map({ EtcdLease.name($0.id) }) {
+            case .grant(let request): try grant(request)
+            case .revoke(let request):
+                let name = EtcdLease.name(request.id)
                 guard let lease = leases.get(name) else { throw .leaseNotFound }
                 // discarded: it is held, so it ends
                 _ = perform(LeaseCommand.release(LeaseClaim(name: name, token: lease.token)))
-            } else if let alarm = command.alarm {
-                result.alarms = try alarms.perform(alarm)
+            case .alarm(let alarm): result.alarms = try alarms.perform(alarm)
             }
         } catch {
             result.error = error
@@ -89,11 +90,13 @@ extension StateMachine {
     }
 
     private mutating func perform(_ step: RequestOp) -> ResponseOp {
-        var response = ResponseOp()
-        if let request = step.range { response.range = keyspace.range(request) }
-        if let request = step.put { response.put = put(request) }
-        if let request = step.deleteRange { response.deleteRange = delete(request) }
-        return response
+        switch step {
+        case .range(let request): .range(keyspace.range(request))
+        case .put(let request): .put(put(request))
+        case .deleteRange(let request): .deleteRange(delete(request))
+        // A plan has no such step.
+        case .txn, .empty, .ambiguous: .empty
+        }
     }
 
     private mutating func put(_ request: PutRequest) -> PutResponse {

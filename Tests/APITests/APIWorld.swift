@@ -64,7 +64,7 @@ struct APIWorld {
             guard case .lease(.grantedBefore(let token)) = outcome else { return .outcome(outcome) }
             return state.answer(.regrant(LeaseClaim(name: operation.grantedLease ?? [], token: token)))
         case .read(let query, _): return state.answer(query)
-        case .contents: return .unavailable(reason: "there is no disk here")
+        case .contents: return .failed(.unavailable(reason: "there is no disk here"))
         }
     }
 }

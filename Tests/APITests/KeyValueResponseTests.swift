@@ -49,14 +49,14 @@ import Testing
 
     /// Only 504 leaves a write open; 503 says that it did not happen, and when to come again.
     @Test(arguments: [
-        (Answer.outcomeUnknown(reason: "r"), 504, "outcome_unknown", []),
+        (Answer.failed(.outcomeUnknown(reason: "r")), 504, "outcome_unknown", []),
         (.outcome(.superseded), 504, "outcome_unknown", []),
-        (.unavailable(reason: "r"), 503, "unavailable", ["1"]),
-        (.overloaded(reason: "r"), 503, "overloaded", ["1"]),
+        (.failed(.unavailable(reason: "r")), 503, "unavailable", ["1"]),
+        (.failed(.overloaded(reason: "r")), 503, "overloaded", ["1"]),
         (.outcome(.invalid(reason: "r")), 500, "invalid_command", []),
-        (.noSpace(reason: "r"), 507, "no_space", []),
-        (.quotaExceeded(reason: "r"), 507, "quota_exceeded", []),
-        (.forbidden(reason: "r"), 403, "forbidden", []),
+        (.failed(.noSpace(reason: "r")), 507, "no_space", []),
+        (.failed(.quotaExceeded(reason: "r")), 507, "quota_exceeded", []),
+        (.failed(.forbidden(reason: "r")), 403, "forbidden", []),
         (.outcome(.keyReused), 422, "idempotency_key_reused", []),
         (.outcome(.retryTableFull), 503, "retry_table_full", ["60"]),
     ])
@@ -68,9 +68,9 @@ import Testing
     }
 
     @Test(arguments: [
-        Answer.noSpace(reason: "no \"leader\""), .quotaExceeded(reason: "no \"leader\""),
-        .outcomeUnknown(reason: "no \"leader\""), .unavailable(reason: "no \"leader\""),
-        .overloaded(reason: "no \"leader\""), .outcome(.invalid(reason: "no \"leader\"")),
+        Answer.failed(.noSpace(reason: "no \"leader\"")), .failed(.quotaExceeded(reason: "no \"leader\"")),
+        .failed(.outcomeUnknown(reason: "no \"leader\"")), .failed(.unavailable(reason: "no \"leader\"")),
+        .failed(.overloaded(reason: "no \"leader\"")), .outcome(.invalid(reason: "no \"leader\"")),
     ])
     func failuresSayWhy(answer: Answer) throws {
         #expect(try response(answer).json().object?["error"]?.string?.contains("no \"leader\"") == true)

@@ -96,18 +96,18 @@ import Testing
         store.write(.set("a"))
         store.apply(.put(key: bytes("b"), value: [], condition: .none))
         if afterSnapshot { try store.reload() }
-        #expect(store.command { $0.revoke = .with { $0.id = 7 } }.revision == 5)
+        #expect(store.command(.revoke(.with { $0.id = 7 })).revision == 5)
         #expect(store.listing() == "a=@3 b=@4")
     }
 
     @Test func withoutAnOrderOnlyTheFirstKeysAreSorted() {
         let store = Store()
         for key in ["c", "b", "a"] { store.write(.set(key)) }
-        var oldest = RequestOp.all()
-        oldest.range?.sortTarget = .mod
-        oldest.range?.limit = 1
-        #expect(store.state.keyspace.read(oldest).response?.range?.kvs.map(\.text) == ["b=@3"])
-        oldest.range?.sortOrder = .ascend
-        #expect(store.state.keyspace.read(oldest).response?.range?.kvs.map(\.text) == ["c=@2"])
+        var oldest = RangeRequest.with { $0.keys = KeyRange([0], [0]) }
+        oldest.sortTarget = .mod
+        oldest.limit = 1
+        #expect(store.state.keyspace.read(.range(oldest)).response?.range?.kvs.map(\.text) == ["b=@3"])
+        oldest.sortOrder = .ascend
+        #expect(store.state.keyspace.read(.range(oldest)).response?.range?.kvs.map(\.text) == ["c=@2"])
     }
 }

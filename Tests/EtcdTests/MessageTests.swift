@@ -1,5 +1,6 @@
-import API
 import Etcd
+import EtcdAPI
+import StateMachine
 import Testing
 
 @Suite struct MessageTests {
@@ -24,6 +25,25 @@ import Testing
         for input in (1..<whole.count).map({ whole[..<$0] }) + [deep[...]] {
             #expect(throws: MalformedMessage.self) { try encoding.decode(input) as RequestOp }
         }
+    }
+
+    @Test(
+        arguments: [
+            (EtcdCommand.beginCounting, []), (.operation(.set("a")), [0x0A, 5, 0x12, 3, 0x0A, 1, 97]),
+            (.compaction(.with { $0.revision = 5 }), [0x12, 2, 8, 5]),
+            (.grant(.with { ($0.ttl, $0.id) = (5, 7) }), [0x1A, 4, 8, 5, 0x10, 7]),
+            (.revoke(.with { $0.id = 7 }), [0x22, 2, 8, 7]), (.alarm(AlarmRequest()), [0x2A, 0]),
+        ] as [(EtcdCommand, [UInt8])])
+    func commandsKeepTheirBytesInTheLog(command: EtcdCommand, encoded: [UInt8]) throws {
+        #expect(Encoding.protobuf.encode(command) == encoded)
+        #expect(try Encoding.protobuf.decode(encoded[...]) == command)
+    }
+
+    @Test(arguments: ["{}", #"{"request_put":{"key":"YQ=="},"request_txn":{}}"#])
+    func anOperationIsExactlyOneRequest(json: String) throws {
+        let operation: RequestOp = try Encoding.json.decode(bytes(json)[...])
+        #expect(operation == (json == "{}" ? .empty : .ambiguous))
+        #expect(throws: EtcdError.self) { try operation.validate(longestKey: 10) }
     }
 
     @Test func aLargeMessageIsRefusedByItsPrefix() {

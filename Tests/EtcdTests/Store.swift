@@ -17,18 +17,18 @@ final class Store {
     }
 
     @discardableResult
-    func command(_ fill: (inout EtcdCommand) -> Void) -> EtcdResult {
-        guard case .etcd(let result) = apply(.etcd(.with(fill))) else { preconditionFailure("no outcome of etcd") }
+    func command(_ command: EtcdCommand) -> EtcdResult {
+        guard case .etcd(let result) = apply(.etcd(command)) else { preconditionFailure("no outcome of etcd") }
         return result
     }
 
     @discardableResult
-    func write(_ operation: RequestOp) -> EtcdResult { command { $0.operation = operation } }
+    func write(_ operation: RequestOp) -> EtcdResult { command(.operation(operation)) }
 
     @discardableResult
-    func compact(_ revision: Int64) -> EtcdError? { command { $0.compaction = .with { $0.revision = revision } }.error }
+    func compact(_ revision: Int64) -> EtcdError? { command(.compaction(.with { $0.revision = revision })).error }
 
-    func grant(_ id: Int64) { #expect(command { $0.grant = .with { ($0.id, $0.ttl) = (id, 5) } }.error == nil) }
+    func grant(_ id: Int64) { #expect(command(.grant(.with { ($0.id, $0.ttl) = (id, 5) })).error == nil) }
 
     /// All keys at a revision, or the error.
     func listing(at revision: Int64 = 0) -> String {
@@ -52,18 +52,18 @@ extension KeyValue {
 
 extension RequestOp {
     static func set(_ key: String, _ value: String = "", lease: Int64 = 0) -> RequestOp {
-        .with { $0.put = .with { ($0.key, $0.value, $0.lease) = (bytes(key), bytes(value), lease) } }
+        .put(.with { ($0.key, $0.value, $0.lease) = (bytes(key), bytes(value), lease) })
     }
 
     static func remove(_ prefix: String) -> RequestOp {
-        .with { $0.deleteRange = .with { $0.keys = KeyRange(prefix: bytes(prefix)) } }
+        .deleteRange(.with { $0.keys = KeyRange(prefix: bytes(prefix)) })
     }
 
     static func all(at revision: Int64 = 0) -> RequestOp {
-        .with { $0.range = .with { ($0.keys, $0.revision) = (KeyRange([0], [0]), revision) } }
+        .range(.with { ($0.keys, $0.revision) = (KeyRange([0], [0]), revision) })
     }
 
     static func together(_ steps: [RequestOp], if compare: [Compare] = []) -> RequestOp {
-        .with { $0.txn = .with { ($0.compare, $0.success) = (compare, steps) } }
+        .txn(.with { ($0.compare, $0.success) = (compare, steps) })
     }
 }

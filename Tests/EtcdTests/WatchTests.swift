@@ -1,7 +1,8 @@
-import API
 import Etcd
 import StateMachine
 import Testing
+
+@testable import EtcdAPI
 
 /// The rules of watches. etcd's issues 15220, 15271, 17507, 17529, 18089, 19179 and 20221 are about breaches of them.
 @Suite final class WatchTests {

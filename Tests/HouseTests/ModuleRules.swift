@@ -13,6 +13,8 @@ import Testing
         "Page": [],
         "API": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Page", "Etcd"],
         "MCP": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API"],
+        "EtcdAPI": ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Etcd"],
+        "Invariants": [],
         "History": ["Bytes"],
         "CArguments": [],
         "CCRC32C": [],
@@ -29,14 +31,14 @@ import Testing
         "Node": [
             "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Reactor", "Transport", "Storage",
             "ArgumentParser", "Logging", "Glibc", "Synchronization", "MCP", "Console",
-            "TLS", "Etcd", "HTTP2",
+            "TLS", "Etcd", "EtcdAPI", "HTTP2",
         ],
         "raftd": ["Node"],
         "raftctl": [
             "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",
             "Glibc", "Console", "Etcd",
         ],
-        "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd"],
+        "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd", "HTTP", "API", "EtcdAPI"],
         "raftsim": ["Simulation", "Console", "Glibc"],
     ]
 

@@ -69,7 +69,7 @@ import Testing
             return
         }
         #expect(command.session == Array("ä".utf8))
-        let unknown = MCPEndpoint.response(to: write.id, outcome(.outcomeUnknown(reason: "r")), .july2026)
+        let unknown = MCPEndpoint.response(to: write.id, outcome(.failed(.outcomeUnknown(reason: "r"))), .july2026)
         #expect(unknown.status == .ok && unknown.text.contains(#""isError":true"#))
     }
 
@@ -81,7 +81,7 @@ import Testing
             Issue.record("\(work)")
             return
         }
-        let response = MCPEndpoint.response(to: request.id, reply(.forbidden(reason: "it may not")), .july2026)
+        let response = MCPEndpoint.response(to: request.id, reply(.failed(.forbidden(reason: "it may not"))), .july2026)
         let result = try #require(try response.json().object?["result"]?.object)
         #expect(response.status == .ok && result["isError"] == true)
         #expect(String(decoding: response.body, as: UTF8.self).contains("it may not"))
@@ -89,9 +89,10 @@ import Testing
 
     @Test(
         arguments: [
-            (Answer.unavailable(reason: "no leader"), 503, "unavailable"),
-            (.overloaded(reason: "r"), 503, "overloaded"),
-            (.noSpace(reason: "r"), 507, "no_space"), (.quotaExceeded(reason: "r"), 507, "quota_exceeded"),
+            (Answer.failed(.unavailable(reason: "no leader")), 503, "unavailable"),
+            (.failed(.overloaded(reason: "r")), 503, "overloaded"),
+            (.failed(.noSpace(reason: "r")), 507, "no_space"),
+            (.failed(.quotaExceeded(reason: "r")), 507, "quota_exceeded"),
         ] as [(Answer, UInt16, String)])
     func whatTheClusterRefusesIsAnErrorWithTheRequestsID(answer: Answer, status: UInt16, code: String) throws {
         let call = body("tools/call", #""name":"list_sessions""#, id: #""a""#)
@@ -104,6 +105,11 @@ import Testing
         let error = try #require(try response.json().object)
         #expect(response.status.code == status && error["id"] == "a")
         #expect(error["error"]?.object?["data"] == ["code": .string(code)])
+    }
+
+    @Test(arguments: ProtocolRevision.allCases) func anUnknownOutcomeIsNotCalledUnavailable(revision: ProtocolRevision)
+    {
+        #expect(Answer.failed(.outcomeUnknown(reason: "r")).failure(revision).data == ["code": "outcome_unknown"])
     }
 
     @Test func aNotificationIsTakenAndLeadsToNothing() throws {

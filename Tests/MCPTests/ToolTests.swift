@@ -193,7 +193,7 @@ import Testing
         #expect(try world.call("append_session_entry", entry).contains(#""index":0"#))
         let text = try world.call("append_session_entry", stale)
         #expect(text.contains("`h0`") && text.contains("list_session_snapshots"), "\(text)")
-        world.writeAnswer = .outcomeUnknown(reason: "the leader is gone")
+        world.writeAnswer = .failed(.outcomeUnknown(reason: "the leader is gone"))
         let unknown = try world.call("append_session_entry", entry)
         #expect(unknown.hasPrefix("error: It is not known") && unknown.contains("same idempotency_key"), "\(unknown)")
         for outcome in [Outcome.keyReused, .retryTableFull, .superseded, .heap(.tooMany)] {

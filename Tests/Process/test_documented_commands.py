@@ -35,7 +35,7 @@ def test_the_readme_writes_and_reads(spawn, tmp_path):
 
 def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
     build, _, commands = "".join(manual.blocks("docs/GUIDE.md")).partition("\n")
-    assert build == "scripts/setup && swift build -c release"
+    assert build == "scripts/build"
     (tmp_path / ".build").mkdir()
     (tmp_path / ".build/release").symlink_to(programs.raftd.parent)
     (tmp_path / "scripts").symlink_to(REPOSITORY / "scripts")

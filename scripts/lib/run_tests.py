@@ -6,6 +6,7 @@ in that folder, and only the parts `swift` and `mutants` build. The output of ea
 
 import argparse
 import os
+import re
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -27,8 +28,7 @@ def main() -> int:
             print(f"{part.name:16} {part.lane.name.lower():11} scripts/{part.command}")
         return 0
     if options.filter:
-        build()
-        return subprocess.run([SWIFT_TESTS, "run", *(f"--filter={each}" for each in options.filter)]).returncode
+        return run_swift_tests(options.filter)
     began = time.monotonic()
     parts = chosen(options)
     prepare(parts, installs_all=not options.parts)
@@ -40,6 +40,17 @@ def main() -> int:
         " ".join(p.name for p in failed),
     )
     return 1 if failed else 0
+
+
+def run_swift_tests(filters: list[str]) -> int:
+    """Builds only one test target if every filter begins with its name."""
+    targets = {re.split(r"[./]", each)[0] for each in filters}
+    known = {folder.name for folder in (REPOSITORY / "Tests").glob("*Tests")}
+    arguments = [f"--filter={each}" for each in filters]
+    if len(targets) == 1 and targets <= known:
+        return subprocess.run([SWIFT_TESTS, "quick", *targets, *arguments]).returncode
+    build()
+    return subprocess.run([SWIFT_TESTS, "run", *arguments]).returncode
 
 
 def chosen(options: argparse.Namespace) -> list[Part]:
@@ -84,7 +95,7 @@ def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
     parser.add_argument("parts", nargs="*", metavar="PART", help="only these parts")
     parser.add_argument("--skip", nargs="+", default=[], metavar="PART", help="not these parts")
-    parser.add_argument("--filter", action="append", metavar="REGEX", help="only the Swift tests whose names match")
+    parser.add_argument("--filter", action="append", metavar="REGEX", help="only the Swift tests whose names match; quick if it begins with a test target")
     parser.add_argument("--list", action="store_true", help="show the parts and their commands")
     options = parser.parse_args()
     if unknown := {*options.parts, *options.skip} - {part.name for part in PARTS}:

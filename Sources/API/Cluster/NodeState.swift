@@ -22,7 +22,7 @@ public struct NodeState {
     /// The reason why the log is not compacted; nil if it is.
     var compactionTrouble: String?
     /// The last comparison of the members' state hashes.
-    var comparison: ComparisonStatus
+    public var comparison: ComparisonStatus
     public let figures: NodeFigures
 
     public init(
@@ -40,7 +40,7 @@ public struct NodeState {
     }
 
     /// The client addresses of all members, by node id. The node's own is included before the cluster knows it, but not after its removal.
-    var clientAddresses: [(nodeID: String, address: String)] {
+    public var clientAddresses: [(nodeID: String, address: String)] {
         let others = status.clientAddresses.filter { $0.nodeID != status.nodeID }
         let served = status.isRemoved ? nil : clientAddress
         let own = served.map { [(nodeID: status.nodeID, address: $0)] } ?? []

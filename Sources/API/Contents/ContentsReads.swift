@@ -74,7 +74,7 @@ enum ChunkReads {
             throw .badRequest("invalid_name", "a chunk is named by 64 hexadecimal digits")
         }
         return APICall(.contents(.read(id))) { answer in
-            if case .chunkMissing = answer {
+            if case .failed(.chunkMissing) = answer {
                 return .error(.notFound, code: "not_found", message: "no member that answers has this chunk")
             }
             guard case .bytes(let bytes) = answer else { return answer.refusal }

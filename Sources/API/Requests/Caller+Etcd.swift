@@ -23,19 +23,26 @@ extension Caller {
     }
 
     func check(_ command: EtcdCommand) throws(Forbidden) {
-        if let operation = command.operation { try check(operation) }
-        if command.grant != nil || command.revoke != nil { try requireEtcdLeases() }
-        // It takes the past from everybody.
-        if command.compaction != nil { try require(KeyRange(prefix: []), toWrite: true) }
-        if command.alarm != nil { throw forbidden("administer the cluster") }
+        switch command {
+        // Every watch needs it, and it changes no key.
+        case .beginCounting: break
+        case .operation(let operation): try check(operation)
+        case .grant, .revoke: try requireEtcdLeases()
+        // It discards the history of all keys.
+        case .compaction: try require(KeyRange(prefix: []), toWrite: true)
+        case .alarm: throw forbidden("administer the cluster")
+        }
     }
 
     func check(_ operation: RequestOp) throws(Forbidden) {
-        if let range = operation.range { try require(range.keys, toWrite: false) }
-        if let put = operation.put { try require(KeyRange(put.key), toWrite: true) }
-        if let delete = operation.deleteRange { try require(delete.keys, toWrite: true) }
-        guard let txn = operation.txn else { return }
-        for compare in txn.compare { try require(compare.keys, toWrite: false) }
-        for nested in txn.success + txn.failure { try check(nested) }
+        switch operation {
+        case .range(let range): try require(range.keys, toWrite: false)
+        case .put(let put): try require(KeyRange(put.key), toWrite: true)
+        case .deleteRange(let delete): try require(delete.keys, toWrite: true)
+        case .txn(let txn):
+            for compare in txn.compare { try require(compare.keys, toWrite: false) }
+            for nested in txn.success + txn.failure { try check(nested) }
+        case .empty, .ambiguous: throw forbidden("send a malformed operation")
+        }
     }
 }

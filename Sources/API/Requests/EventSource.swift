@@ -70,8 +70,8 @@ public enum EventStep {
 public enum EventStreamEnd {
     case clientIsTooSlow
     case nodeStops
-    /// This node's state is known to differ from that of the majority.
-    case stateIsWrong(reason: String)
+    /// This node's state is corrupt, or the node was removed from its cluster.
+    case unavailable(reason: String)
     /// Its time is over, or what it reports on is gone.
     case isOver
     /// The same client has opened another stream.

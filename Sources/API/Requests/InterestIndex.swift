@@ -6,7 +6,7 @@ public struct InterestIndex<Follower: AnyObject> {
 
     /// Those who follow the same thing.
     final class Group {
-        var followers: [Follower] = []
+        var followers = IdentitySet<Follower>()
         /// The last search that has found it.
         var search: UInt64 = 0
     }
@@ -33,10 +33,10 @@ public struct InterestIndex<Follower: AnyObject> {
     public mutating func add(_ follower: Follower, _ interest: Interest) {
         for subject in subjects(of: interest) {
             if let group = groups[subject] {
-                group.followers.append(follower)
+                group.followers.insert(follower)
             } else {
                 let group = Group()
-                group.followers = [follower]
+                group.followers.insert(follower)
                 groups[subject] = group
                 if case .prefix(_, let name) = subject { count(prefixOf: name.count, 1) }
             }
@@ -44,14 +44,12 @@ public struct InterestIndex<Follower: AnyObject> {
         for scope in interest.scopes { scopeCounts[Int(scope.resource.rawValue)] += 1 }
     }
 
-    /// - Complexity: O(followers of the same).
+    /// - Complexity: O(1) for each subject of the interest.
     public mutating func remove(_ follower: Follower, _ interest: Interest) {
         for subject in subjects(of: interest) {
-            guard let group = groups[subject], let place = group.followers.firstIndex(where: { $0 === follower }) else {
+            guard let group = groups[subject], group.followers.remove(follower), group.followers.isEmpty else {
                 continue
             }
-            group.followers.remove(at: place)
-            guard group.followers.isEmpty else { continue }
             groups[subject] = nil
             if case .prefix(_, let name) = subject { count(prefixOf: name.count, -1) }
         }
@@ -62,7 +60,7 @@ public struct InterestIndex<Follower: AnyObject> {
     public func follows(_ resource: AccessRules.Resource) -> Bool { scopeCounts[Int(resource.rawValue)] > 0 }
 
     /// Those who follow the lists of session logs and heaps.
-    public var listFollowers: [Follower] { groups[.lists]?.followers ?? [] }
+    public var listFollowers: [Follower] { groups[.lists]?.followers.elements ?? [] }
 
     /// Begins a search: until the next one, each group is found once.
     public mutating func beginSearch() { search += 1 }
@@ -83,7 +81,7 @@ public struct InterestIndex<Follower: AnyObject> {
     private func visit(_ subject: Subject, _ body: (Follower) -> Void) {
         guard let group = groups[subject], group.search != search else { return }
         group.search = search
-        for follower in group.followers { body(follower) }
+        for follower in group.followers.elements { body(follower) }
     }
 
     private func subjects(of interest: Interest) -> [Subject] {
@@ -94,6 +92,6 @@ public struct InterestIndex<Follower: AnyObject> {
     private mutating func count(prefixOf length: Int, _ change: Int) {
         prefixes[length, default: 0] += change
         if prefixes[length] == 0 { prefixes[length] = nil }
-        lengths = prefixes.keys.sorted()
+        if lengths.count != prefixes.count { lengths = prefixes.keys.sorted() }
     }
 }

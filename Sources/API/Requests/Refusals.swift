@@ -10,57 +10,71 @@ extension Answer {
 extension APIError {
     /// The error for an answer that is not the expected outcome: nothing was done, the outcome is unknown, or there is a bug.
     public init(_ answer: Answer) {
+        switch answer {
+        case .failed(let failure): self.init(failure)
+        case .outcome(let outcome): self.init(outcome)
+        default: self = .unexpectedAnswer
+        }
+    }
+
+    public init(_ failure: RequestFailure) {
         self =
-            switch answer {
-            case .outcome(.preconditionFailed(let current)):
-                APIError(
-                    .preconditionFailed, "precondition_failed",
-                    current.map { "the key is at revision \($0)" } ?? "the key does not exist",
-                    current.map { [.entityTag($0)] } ?? []
-                )
-            case .outcome(.superseded):
-                APIError(
-                    .gatewayTimeout, "outcome_unknown", "an earlier copy of the write was answered already")
-            case .outcome(.invalid(let reason)):
-                APIError(
-                    .internalServerError, "invalid_command",
-                    "the write cannot be carried out: \(reason)")
-            case .outcome(.keyReused):
-                APIError(
-                    .unprocessableContent, "idempotency_key_reused",
-                    "another request had this Idempotency-Key on this path within ten minutes; take a new one")
-            case .outcome(.retryTableFull):
-                APIError(
-                    .serviceUnavailable, "retry_table_full",
-                    "too many idempotency keys are kept now; the write did not happen",
-                    [HTTPHeader("Retry-After", "60")])
-            case .outcome(.leaseLost):
-                APIError(
-                    .preconditionFailed, "lease_lost",
-                    "the lease has ended, and somebody else may hold it; nothing was changed")
-            case .outcome(.heap(.tooMany)):
-                APIError(.unprocessableContent, "too_many_tags", "this \(TagArguments.tooMany)")
-            case .outcome(.lease(.tooManyKeys)):
-                APIError(
-                    .conflict, "too_many_keys",
-                    "at most \(Lease.maximumKeys) keys may end with one lease; take another one for more")
+            switch failure {
             case .outcomeUnknown(let reason):
-                APIError(
-                    .gatewayTimeout, "outcome_unknown", "the write may or may not have happened: \(reason)")
+                APIError(.gatewayTimeout, "outcome_unknown", "the write may or may not have happened: \(reason)")
             case .unavailable(let reason), .chunkMissing(let reason): .unavailable(reason)
             case .overloaded(let reason): .overloaded(reason)
             case .noSpace(let reason): APIError(.insufficientStorage, "no_space", reason)
             case .quotaExceeded(let reason): APIError(.insufficientStorage, "quota_exceeded", reason)
             case .forbidden(let reason): APIError(.forbidden, "forbidden", reason)
-            // An answer that does not fit the request, which is a bug in this program.
-            case .outcome(.put), .outcome(.delete), .outcome(.deletedAll), .outcome(.transaction), .outcome(.session),
-                .outcome(.heap), .outcome(.contents), .outcome(.etcd), .excerpt, .leaseTime, .keyspace, .bytes, .done,
-                .outcome(.mcpSession), .outcome(.token), .outcome(.lease), .outcome(.noted), .value, .page, .level,
-                .session, .heap,
-                .lease, .renewed, .revision, .snapshot, .tokens:
-                APIError(.internalServerError, "internal", "the request was answered with something else")
             }
     }
+
+    private init(_ outcome: Outcome) {
+        self =
+            switch outcome {
+            case .preconditionFailed(let current):
+                APIError(
+                    .preconditionFailed, "precondition_failed",
+                    current.map { "the key is at revision \($0)" } ?? "the key does not exist",
+                    current.map { [.entityTag($0)] } ?? []
+                )
+            case .superseded:
+                APIError(
+                    .gatewayTimeout, "outcome_unknown", "an earlier copy of the write was answered already")
+            case .invalid(let reason):
+                APIError(
+                    .internalServerError, "invalid_command",
+                    "the write cannot be carried out: \(reason)")
+            case .keyReused:
+                APIError(
+                    .unprocessableContent, "idempotency_key_reused",
+                    "another request had this Idempotency-Key on this path within ten minutes; take a new one")
+            case .retryTableFull:
+                APIError(
+                    .serviceUnavailable, "retry_table_full",
+                    "too many idempotency keys are kept now; the write did not happen",
+                    [HTTPHeader("Retry-After", "60")])
+            case .leaseLost:
+                APIError(
+                    .preconditionFailed, "lease_lost",
+                    "the lease has ended, and somebody else may hold it; nothing was changed")
+            case .heap(.tooMany):
+                APIError(.unprocessableContent, "too_many_tags", "this \(TagArguments.tooMany)")
+            case .lease(.tooManyKeys):
+                APIError(
+                    .conflict, "too_many_keys",
+                    "at most \(Lease.maximumKeys) keys may end with one lease; take another one for more")
+            case .put, .delete, .deletedAll, .transaction, .session, .heap, .contents, .etcd, .mcpSession, .token,
+                .lease,
+                .noted:
+                .unexpectedAnswer
+            }
+    }
+
+    /// An answer that does not fit the request, which is a bug in this program.
+    private static let unexpectedAnswer = APIError(
+        .internalServerError, "internal", "the request was answered with something else")
 }
 
 extension HTTPHeader {

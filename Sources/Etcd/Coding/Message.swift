@@ -24,6 +24,17 @@ public protocol FieldVisitor {
     mutating func field<Value: FieldValue>(_ number: Int, _ name: StaticString, _ values: inout [Value])
 }
 
+extension FieldVisitor {
+    /// Visits one alternative of a `oneof`, and returns its value afterwards.
+    /// - Parameter current: `nil` unless this is the alternative that is set.
+    @inlinable
+    public mutating func alternative<Value: Message>(_ number: Int, _ name: StaticString, _ current: Value?) -> Value? {
+        var value = current
+        field(number, name, &value)
+        return value
+    }
+}
+
 /// The value of a field, in both formats.
 public protocol FieldValue: Sendable, Equatable {
     static var wireType: WireType { get }

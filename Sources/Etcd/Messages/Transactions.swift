@@ -39,37 +39,61 @@ public struct Compare: RangedMessage {
     }
 }
 
-/// One of its fields.
-public struct RequestOp: Message {
-    public var range: RangeRequest?
-    public var put: PutRequest?
-    public var deleteRange: DeleteRangeRequest?
-    public var txn: TxnRequest?
+/// One operation of a transaction.
+public enum RequestOp: Message {
+    case range(RangeRequest)
+    case put(PutRequest)
+    case deleteRange(DeleteRangeRequest)
+    case txn(TxnRequest)
+    /// The client has set no alternative, or several. ``validate(longestKey:)`` rejects both.
+    case empty, ambiguous
 
-    public init() {}
+    public init() { self = .empty }
+
+    public var range: RangeRequest? { if case .range(let request) = self { request } else { nil } }
+    public var put: PutRequest? { if case .put(let request) = self { request } else { nil } }
+    public var deleteRange: DeleteRangeRequest? { if case .deleteRange(let request) = self { request } else { nil } }
+    public var txn: TxnRequest? { if case .txn(let request) = self { request } else { nil } }
 
     public mutating func visit(_ fields: inout some FieldVisitor) {
-        fields.field(1, "request_range", &range)
-        fields.field(2, "request_put", &put)
-        fields.field(3, "request_delete_range", &deleteRange)
-        fields.field(4, "request_txn", &txn)
+        // An ambiguous operation is encoded as two alternatives, so that it decodes to itself.
+        let isAmbiguous = if case .ambiguous = self { true } else { false }
+        let range = fields.alternative(1, "request_range", isAmbiguous ? RangeRequest() : range)
+        let put = fields.alternative(2, "request_put", isAmbiguous ? PutRequest() : put)
+        let deleteRange = fields.alternative(3, "request_delete_range", deleteRange)
+        let txn = fields.alternative(4, "request_txn", txn)
+        self = .empty
+        if let range { add(.range(range)) }
+        if let put { add(.put(put)) }
+        if let deleteRange { add(.deleteRange(deleteRange)) }
+        if let txn { add(.txn(txn)) }
+    }
+
+    private mutating func add(_ alternative: RequestOp) {
+        if case .empty = self { self = alternative } else { self = .ambiguous }
     }
 }
 
-/// One of its fields.
-public struct ResponseOp: Message {
-    public var range: RangeResponse?
-    public var put: PutResponse?
-    public var deleteRange: DeleteRangeResponse?
-    public var txn: TxnResponse?
+/// The response to a ``RequestOp``.
+public enum ResponseOp: Message {
+    case range(RangeResponse)
+    case put(PutResponse)
+    case deleteRange(DeleteRangeResponse)
+    case txn(TxnResponse)
+    case empty
 
-    public init() {}
+    public init() { self = .empty }
+
+    public var range: RangeResponse? { if case .range(let response) = self { response } else { nil } }
+    public var put: PutResponse? { if case .put(let response) = self { response } else { nil } }
+    public var deleteRange: DeleteRangeResponse? { if case .deleteRange(let response) = self { response } else { nil } }
+    public var txn: TxnResponse? { if case .txn(let response) = self { response } else { nil } }
 
     public mutating func visit(_ fields: inout some FieldVisitor) {
-        fields.field(1, "response_range", &range)
-        fields.field(2, "response_put", &put)
-        fields.field(3, "response_delete_range", &deleteRange)
-        fields.field(4, "response_txn", &txn)
+        if let response = fields.alternative(1, "response_range", range) { self = .range(response) }
+        if let response = fields.alternative(2, "response_put", put) { self = .put(response) }
+        if let response = fields.alternative(3, "response_delete_range", deleteRange) { self = .deleteRange(response) }
+        if let response = fields.alternative(4, "response_txn", txn) { self = .txn(response) }
     }
 }
 
@@ -79,6 +103,12 @@ public struct TxnRequest: Message {
     public var failure: [RequestOp] = []
 
     public init() {}
+
+    public init(if compare: [Compare], then success: [RequestOp], else failure: [RequestOp] = []) {
+        self.compare = compare
+        self.success = success
+        self.failure = failure
+    }
 
     public mutating func visit(_ fields: inout some FieldVisitor) {
         fields.field(1, "compare", &compare)

@@ -1,17 +1,22 @@
 // The service `etcdserverpb.Watch`: one stream, many watches.
 
-/// One of its fields.
-public struct WatchRequest: Message {
-    public var createRequest: WatchCreateRequest?
-    public var cancelRequest: WatchCancelRequest?
-    public var progressRequest: EmptyRequest?
+/// One request on a stream of watches. Of several alternatives the last counts, as protobuf specifies.
+public enum WatchRequest: Message {
+    case create(WatchCreateRequest)
+    case cancel(WatchCancelRequest)
+    case progress
+    case empty
 
-    public init() {}
+    public init() { self = .empty }
+
+    private var creation: WatchCreateRequest? { if case .create(let request) = self { request } else { nil } }
+    private var cancellation: WatchCancelRequest? { if case .cancel(let request) = self { request } else { nil } }
+    private var progressRequest: EmptyRequest? { if case .progress = self { EmptyRequest() } else { nil } }
 
     public mutating func visit(_ fields: inout some FieldVisitor) {
-        fields.field(1, "create_request", &createRequest)
-        fields.field(2, "cancel_request", &cancelRequest)
-        fields.field(3, "progress_request", &progressRequest)
+        if let request = fields.alternative(1, "create_request", creation) { self = .create(request) }
+        if let request = fields.alternative(2, "cancel_request", cancellation) { self = .cancel(request) }
+        if fields.alternative(3, "progress_request", progressRequest) != nil { self = .progress }
     }
 }
 

@@ -25,20 +25,27 @@ public enum Reply: Sendable {
 extension Answer {
     /// The error for an answer that is not the expected result.
     public func failure(_ revision: ProtocolRevision) -> RPCError {
-        switch self {
-        case .unavailable(let reason), .outcomeUnknown(let reason), .chunkMissing(let reason):
-            .unavailable(reason, code: "unavailable", revision)
-        case .overloaded(let reason): .unavailable(reason, code: "overloaded", revision)
-        case .noSpace(let reason):
-            .unavailable(reason, code: "no_space", status: .insufficientStorage, revision)
-        case .quotaExceeded(let reason):
-            .unavailable(reason, code: "quota_exceeded", status: .insufficientStorage, revision)
-        case .forbidden(let reason): .forbidden(reason, revision)
-        case .outcome, .value, .page, .level, .session, .heap, .excerpt, .leaseTime, .keyspace, .bytes, .done, .lease,
-            .renewed, .revision,
-            .snapshot, .tokens:
-            .unrelatedAnswer
-        }
+        guard case .failed(let failure) = self else { return .unrelatedAnswer }
+        return RPCError(failure, revision)
+    }
+}
+
+extension RPCError {
+    public init(_ failure: RequestFailure, _ revision: ProtocolRevision) {
+        self =
+            switch failure {
+            case .outcomeUnknown(let reason):
+                .unavailable(
+                    "the write may or may not have happened: \(reason)", code: "outcome_unknown",
+                    status: .gatewayTimeout, revision)
+            case .unavailable(let reason), .chunkMissing(let reason):
+                .unavailable(reason, code: "unavailable", revision)
+            case .overloaded(let reason): .unavailable(reason, code: "overloaded", revision)
+            case .noSpace(let reason): .unavailable(reason, code: "no_space", status: .insufficientStorage, revision)
+            case .quotaExceeded(let reason):
+                .unavailable(reason, code: "quota_exceeded", status: .insufficientStorage, revision)
+            case .forbidden(let reason): .forbidden(reason, revision)
+            }
     }
 }
 

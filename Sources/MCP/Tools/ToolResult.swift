@@ -19,7 +19,7 @@ struct ToolResult: Sendable {
     /// The reply for an answer that is not the expected result.
     func failure(_ answer: Answer) -> Reply {
         switch answer {
-        case .outcomeUnknown(let reason):
+        case .failed(.outcomeUnknown(let reason)):
             failed(
                 """
                 It is not known whether this happened: \(reason). Call again with the same arguments and the same \
@@ -40,7 +40,7 @@ struct ToolResult: Sendable {
                 Nothing was done: the lease has ended, and somebody else may hold it. Stop the work that it stands for; to go on, \
                 acquire it again with acquire_lease.
                 """)
-        case .forbidden(let reason): failed("Nothing was done: \(reason).")
+        case .failed(.forbidden(let reason)): failed("Nothing was done: \(reason).")
         case .outcome(.invalid(let reason)): failed("Nothing was done: \(reason).")
         default: revision.hasHandshake ? refused(answer.failure(revision)) : .error(answer.failure(revision))
         }

@@ -17,6 +17,7 @@ final class HeapDownload {
     private let handle: ResponseHandle
     private let transfers: HeapTransfers
     private let share = ChunkBudget.Share()
+    private var registration: OpenCalls.Call?
     private var stream: ResponseStream?
     private var isOver = false
     /// The numbers of extents that were asked for, given to the stream, and taken by the socket.
@@ -39,8 +40,14 @@ final class HeapDownload {
 
     func start() {
         guard !plan.extents.isEmpty else { return handle.stream(plan.head, length: plan.length) { _ in }.end() }
+        do {
+            registration = try transfers.openCalls.open(.transfer, by: caller) { [self] in fail(APIError($0)) }
+        } catch {
+            return handle.respond(APIError(error).response)
+        }
         if plan.extents.count > 1 {
-            transfers.replica.ask(.contents(.keep(plan.extents.map(\.chunk), for: transfer))) { _ in }
+            transfers.replica.ask(.contents(.keep(plan.extents.map(\.chunk), for: transfer)), by: .nodeOperator) { _ in
+            }
         }
         share.onTurn = advance
         share.onOverdue = { [self] in fail(.overloaded("too many downloads run at this node; retry later")) }
@@ -63,7 +70,9 @@ final class HeapDownload {
         while !isOver, asked < plan.extents.count, isSmall || transfers.downloadBudget.take(for: share) {
             let place = asked
             asked += 1
-            transfers.replica.ask(.contents(.read(plan.extents[place].chunk.id))) { [self] in received($0, at: place) }
+            transfers.replica.ask(.contents(.read(plan.extents[place].chunk.id)), by: .nodeOperator) { [self] in
+                received($0, at: place)
+            }
         }
     }
 
@@ -71,7 +80,6 @@ final class HeapDownload {
         guard !isOver else { return }
         let extent = plan.extents[place]
         guard case .bytes(let bytes) = answer, bytes.count == extent.chunk.size else { return fail(APIError(answer)) }
-        guard transfers.isPermitted(caller) else { return fail(.unknownToken) }
         ready[place] = extent.range.count == bytes.count ? bytes : Array(bytes[extent.range])
         if place == 0 { stream = handle.stream(plan.head, length: plan.length, onEvent: take) }
         advance()
@@ -95,7 +103,8 @@ final class HeapDownload {
     private func end() {
         guard !isOver else { return }
         (isOver, ready) = (true, [:])
+        transfers.openCalls.close(registration.take())
         transfers.downloadBudget.close(share)
-        if plan.extents.count > 1 { transfers.replica.ask(.contents(.end(transfer))) { _ in } }
+        if plan.extents.count > 1 { transfers.replica.ask(.contents(.end(transfer)), by: .nodeOperator) { _ in } }
     }
 }

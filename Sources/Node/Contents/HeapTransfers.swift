@@ -14,13 +14,12 @@ final class HeapTransfers {
     let uploadBudget: ChunkBudget
     let uploadPacer: UploadPacer
     let downloadBudget: ChunkBudget
-    /// Tells whether a caller's token still holds.
-    let isPermitted: (Caller) -> Bool
+    let openCalls: OpenCalls
     private var lastTransfer: ContentsRequest.Transfer = 0
 
-    init(on loop: EventLoop, replica: any ReplicaAccess, isPermitted: @escaping (Caller) -> Bool) {
+    init(on loop: EventLoop, replica: any ReplicaAccess, openCalls: OpenCalls) {
         self.replica = replica
-        self.isPermitted = isPermitted
+        self.openCalls = openCalls
         worker = DiskWorker(on: loop)
         uploadBudget = ChunkBudget(on: loop)
         uploadPacer = UploadPacer(on: loop, pauseMilliseconds: replica.takeUploadPause)
@@ -40,7 +39,7 @@ final class HeapTransfers {
             throw APIError(error)
         }
         // Without a leader, or against the condition, the client need not send a gigabyte.
-        replica.ask(.read(.heap(.heap(call.heap)), .linearizable)) { [self] answer in
+        replica.ask(.read(.heap(.heap(call.heap)), .linearizable), by: .nodeOperator) { [self] answer in
             if let refusal = call.earlyRefusal(answer) { return handle.respond(refusal) }
             lastTransfer += 1
             HeapUpload(lastTransfer, call, by: caller, handle, self).start()

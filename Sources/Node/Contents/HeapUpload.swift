@@ -24,6 +24,7 @@ final class HeapUpload {
     private let transfers: HeapTransfers
     private let share = ChunkBudget.Share()
     private let hasher = SHA256.Hasher()
+    private var registration: OpenCalls.Call?
     private var stage = Stage.idle
     private var cutter = ChunkCutter()
     private var isRead = false
@@ -43,6 +44,11 @@ final class HeapUpload {
     }
 
     func start() {
+        do {
+            registration = try transfers.openCalls.open(.transfer, by: caller) { [self] in end(APIError($0).response) }
+        } catch {
+            return handle.respond(APIError(error).response)
+        }
         share.onTurn = advance
         share.onOverdue = { [self] in
             guard unheld == 0 else { return }
@@ -75,7 +81,7 @@ final class HeapUpload {
         (stage, unheld) = (.idle, unheld + 1)
         transfers.worker.submit(.digests, { [hasher] in hasher.add(chunk) }) { [self] in
             guard stage != .over else { return }
-            transfers.replica.ask(.contents(.add(chunk, to: transfer)), then: held)
+            transfers.replica.ask(.contents(.add(chunk, to: transfer)), by: .nodeOperator, then: held)
         }
         advance()
     }
@@ -86,7 +92,6 @@ final class HeapUpload {
         size += UInt64(bytes.count)
         do throws(APIError) {
             try call.checkSize(size)
-            guard transfers.isPermitted(caller) else { throw .unknownToken }
         } catch {
             return end(error.response)
         }
@@ -105,10 +110,11 @@ final class HeapUpload {
 
     private func finish() {
         stage = .logging
+        // From here on the write may take effect, so only the replica may report its outcome.
+        transfers.openCalls.close(registration.take())
         let digest = ContentDigest(sha256: hasher.finish())
         do throws(APIError) {
             try call.checkDigest(digest)
-            guard transfers.isPermitted(caller) else { throw .unknownToken }
         } catch {
             return end(error.response)
         }
@@ -122,8 +128,9 @@ final class HeapUpload {
     private func end(_ response: HTTPResponse?) {
         guard stage != .over else { return }
         stage = .over
+        transfers.openCalls.close(registration.take())
         transfers.uploadBudget.close(share)
-        transfers.replica.ask(.contents(.end(transfer))) { _ in }
+        transfers.replica.ask(.contents(.end(transfer)), by: .nodeOperator) { _ in }
         if let response { handle.respond(response) }
     }
 }

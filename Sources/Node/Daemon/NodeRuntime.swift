@@ -88,6 +88,7 @@ final class NodeRuntime {
 
     /// Closes everything, so that the event loop ends.
     func close(completion: @escaping () -> Void) {
+        server.close()
         driver.close()
         certificates?.close()
         onFlushed = nil

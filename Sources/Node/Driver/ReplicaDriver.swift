@@ -88,9 +88,9 @@ final class ReplicaDriver: ReplicaAccess {
     var standing: ReplicaStanding { replica.standing }
     var corruptionReason: String? { replica.corruptionReason }
 
-    func submit(_ question: ClientRequest.Body, for pending: PendingRequest) {
+    func submit(_ request: AdmittedRequest, for pending: PendingRequest) {
         let id = waiting.insert(.client(pending, since: loop.nowNanoseconds))
-        receive(.client(ClientRequest(id: id, body: question)))
+        receive(.client(ClientRequest(id: id, body: request.body)))
     }
 
     func submit(_ message: PeerRequest, for handle: ResponseHandle) {

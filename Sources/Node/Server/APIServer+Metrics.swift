@@ -1,4 +1,5 @@
 import API
+import EtcdAPI
 import HTTP
 import Transport
 

@@ -17,8 +17,12 @@ extension APIServer {
             return open(Watch(scopes, after: position), for: request.caller, tellsPlace: false, handle)
         case .now, .resume: break
         }
-        replica.ask(.read(.revision, .linearizable)) { [self] answer in
-            guard case .revision(let revision) = answer else { return handle.respond(answer.refusal) }
+        replica.readBarrier { [self] result in
+            let revision: UInt64
+            switch result {
+            case .success(let applied): revision = applied
+            case .failure(let failure): return handle.respond(APIError(failure).response)
+            }
             guard case .resume(let position) = start else {
                 return open(
                     Watch(scopes, after: .endOf(revision: revision)), for: request.caller, tellsPlace: true, handle)

@@ -1,4 +1,5 @@
 import API
+import EtcdAPI
 import HTTP
 import MCP
 import Raft
@@ -19,14 +20,18 @@ final class APIServer {
     private let connections: ConnectionLimit
     private let times: StreamTimes
     private let authenticator: Authenticator
-    private let backups = Backups()
+    let openCalls: OpenCalls
+    /// Looks for expired tokens while a port is served.
+    private var expiryTimer: Timer?
+    /// Ends the calls that have not completed shortly before a stopping node closes their connections.
+    private var graceTimer: Timer?
     let etcd: EtcdServer
     private let transfers: HeapTransfers
     private let page = OperatorPage(sha256: SHA256.digest)
     /// See ``OpenDirectory``.
     private let servesAnybody: Bool
     let streams: EventStreams
-    let leaseWaits: LeaseWaits
+    private let leaseWaits: LeaseWaits
     /// Nil without TLS.
     var certificates: CertificateReload?
     /// Present with `--http-port`.
@@ -49,15 +54,13 @@ final class APIServer {
         authenticator = Authenticator(
             replica, operatorToken: operatorToken,
             wantsCertificates: options.security.clusterAuthority != nil && !options.security.isInsecure)
-        // Limits the number of streams, to leave connections for other requests.
-        streams = EventStreams(
-            on: loop, replica: replica, limit: max(1, connections.clients / 2), idleMilliseconds: times.idle)
-        leaseWaits = LeaseWaits(
-            on: loop, replica: replica, limit: max(1, connections.clients / 2), isPermitted: authenticator.isPermitted)
-        transfers = HeapTransfers(on: loop, replica: replica, isPermitted: authenticator.isPermitted)
+        openCalls = OpenCalls(replica: replica, tokens: authenticator.tokens, connections: connections.clients)
+        streams = EventStreams(on: loop, replica: replica, openCalls: openCalls, idleMilliseconds: times.idle)
+        leaseWaits = LeaseWaits(on: loop, replica: replica, openCalls: openCalls)
+        transfers = HeapTransfers(on: loop, replica: replica, openCalls: openCalls)
         etcd = EtcdServer(
-            on: loop, replica: replica, authenticator: authenticator, options: options, maximumSnapshots: Backups.limit)
-        streams.isPermitted = authenticator.isPermitted
+            replica: replica, tokens: authenticator.tokens, openCalls: openCalls,
+            environment: LoopEnvironment(on: loop), settings: EtcdSettings(options))
     }
 
     // MARK: Ports
@@ -120,6 +123,11 @@ final class APIServer {
     }
 
     private func serve(_ port: Route.Ports, on server: HTTPServer, _ options: HTTPServerOptions) {
+        if expiryTimer == nil {
+            expiryTimer = Timer(on: loop) { [openCalls] in openCalls.checkExpiries() }
+            let interval = max(1, times.idle / 10)
+            expiryTimer?.start(afterMilliseconds: interval, repeatingMilliseconds: interval)
+        }
         let routes = Routes(
             of: port, origins: self.options.originValidator, maxValueSize: self.options.maxValueSize,
             maxHeapSize: self.options.maxHeapSize)
@@ -146,22 +154,35 @@ final class APIServer {
 
     /// Accepts no new client requests; `completion` runs when all client connections are closed.
     func drainClients(withinMilliseconds milliseconds: UInt64, completion: @escaping () -> Void) {
-        leaseWaits.stop()
-        etcd.stop()
+        openCalls.beginStopping()
         guard let clientPort else { return completion() }
+        graceTimer = Timer(on: loop) { [openCalls] in openCalls.finishStopping() }
+        graceTimer?.start(afterMilliseconds: milliseconds - milliseconds / 20)
         clientPort.drain(withinMilliseconds: milliseconds, idleMilliseconds: APIServer.idleMilliseconds) { [self] in
             mcp?.close()
+            close()
             completion()
         }
     }
 
+    /// Ends the remaining calls, and closes the timers.
+    func close() {
+        openCalls.finishStopping()
+        expiryTimer.take()?.close()
+        graceTimer.take()?.close()
+        leaseWaits.close()
+        etcd.close()
+    }
+
     /// Serves what has waited for the replica. Must be called after each of its turns.
     func applied() {
+        // First, so that nothing more is sent to a caller whose token is revoked.
+        openCalls.applied()
         streams.applied()
         leaseWaits.applied()
         etcd.applied()
         // Deferred, so that another turn of the replica follows for what they ask.
-        if authenticator.hasNeedlessWaits { loop.defer(authenticator.endNeedlessWaits) }
+        if authenticator.tokens.hasNeedlessWaits { loop.defer(authenticator.tokens.endNeedlessWaits) }
     }
 
     // MARK: Requests
@@ -181,7 +202,7 @@ final class APIServer {
             case .caller(let caller): try perform(request, by: caller, handle, routes)
             case .unknownToken where !mayInquire: throw .unknownToken
             case .unknownToken:
-                authenticator.inquire { [self] failure in
+                authenticator.tokens.inquire { [self] failure in
                     if let failure { return refuse(request, failure, handle, routes) }
                     self.handle(request, handle, routes, mayInquire: false, isCurrent: true)
                 }
@@ -191,7 +212,7 @@ final class APIServer {
                 if needsNobody, case .leaderless = replica.tokenStanding {
                     return self.handle(request, handle, routes, isCurrent: true)
                 }
-                authenticator.inquire(needsLeader: !needsNobody) { [self] failure in
+                authenticator.tokens.inquire(needsLeader: !needsNobody) { [self] failure in
                     if let failure, !needsNobody { return refuse(request, failure, handle, routes) }
                     self.handle(request, handle, routes, mayInquire: failure != nil, isCurrent: true)
                 }
@@ -258,7 +279,7 @@ final class APIServer {
     ) throws(APIError) {
         switch handler {
         case .watch: try watch(request, handle)
-        case .backup: try backups.take(of: replica, by: request.caller, handle)
+        case .backup: try Backup.take(of: replica, by: request.caller, handle, openCalls)
         case .etcd: GatewayChannel.serve(request, handle, by: etcd)
         case .upload: try transfers.upload(request, handle)
         case .download: try transfers.download(request, handle)

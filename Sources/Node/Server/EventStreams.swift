@@ -4,8 +4,8 @@ import Replica
 import StateMachine
 import Transport
 
-/// All streams of server-sent events of a node. It limits their number, and writes new events when a client can accept them. The events
-/// come from each stream's ``EventSource``.
+/// All streams of server-sent events of a node. It writes new events when a client can accept them. The events come
+/// from each stream's ``EventSource``.
 ///
 /// Only streams that a change concerns are asked for events, each in its turn, and a slice of them at a time: however many there are, other
 /// clients and heartbeats do not wait for them.
@@ -22,7 +22,7 @@ final class EventStreams {
         }
 
         let source: any EventSource
-        let caller: Caller
+        fileprivate var registration: OpenCalls.Call?
         fileprivate(set) var response: ResponseStream?
         fileprivate var index = 0
         fileprivate let begunAt: UInt64
@@ -37,9 +37,8 @@ final class EventStreams {
         /// True if its source holds an event back.
         fileprivate var isHoldingBack = false
 
-        fileprivate init(_ source: any EventSource, _ caller: Caller, now: UInt64) {
+        fileprivate init(_ source: any EventSource, now: UInt64) {
             self.source = source
-            self.caller = caller
             interest = source.interest
             begunAt = now
             lastSent = now
@@ -60,7 +59,7 @@ final class EventStreams {
 
     private let loop: EventLoop
     private let replica: any ReplicaAccess
-    private let limit: Int
+    private let openCalls: OpenCalls
     private let idleMilliseconds: UInt64
     private var streams: [Stream] = []
     private var router = ChangeRouter<Stream>()
@@ -73,18 +72,12 @@ final class EventStreams {
     /// One timer for all streams; nil without streams.
     private var timer: Timer?
     private var lastApplied: UInt64 = 0
-    /// The revision of the access tokens with which the callers were checked last.
-    private var tokenRevision: UInt64 = 0
-    /// True while a caller may do what its stream shows.
-    var isPermitted: (Caller) -> Bool = { _ in true }
 
-    /// - Parameters:
-    ///   - limit: the maximum number of streams.
-    ///   - idleMilliseconds: the time without an event after which `EventSource.idleWord` is sent.
-    init(on loop: EventLoop, replica: any ReplicaAccess, limit: Int, idleMilliseconds: UInt64) {
+    /// - Parameter idleMilliseconds: the time without an event after which `EventSource.idleWord` is sent.
+    init(on loop: EventLoop, replica: any ReplicaAccess, openCalls: OpenCalls, idleMilliseconds: UInt64) {
         self.loop = loop
         self.replica = replica
-        self.limit = limit
+        self.openCalls = openCalls
         self.idleMilliseconds = idleMilliseconds
     }
 
@@ -93,10 +86,7 @@ final class EventStreams {
 
     /// - Throws: 503 if there are too many streams, or this node's state is known to be corrupt.
     func checkRoom() throws(APIError) {
-        if let reason = replica.corruptionReason { throw .unavailable(reason) }
-        guard streams.count < limit else {
-            throw .overloaded("\(limit) streams are open on this node, which is the limit; ask another one")
-        }
+        do { try openCalls.checkAdmission(of: .stream) } catch { throw APIError(error) }
     }
 
     /// Responds with a stream, which sends its events from then on.
@@ -105,7 +95,7 @@ final class EventStreams {
     func open(
         _ source: any EventSource, for caller: Caller, tellsPlace: Bool = false, _ handle: ResponseHandle
     ) -> Stream {
-        let stream = Stream(source, caller, now: loop.nowNanoseconds)
+        let stream = Stream(source, now: loop.nowNanoseconds)
         if streams.isEmpty { router.restart(at: replica.stateMachine) }
         stream.index = streams.count
         streams.append(stream)
@@ -114,6 +104,16 @@ final class EventStreams {
             self?.take(event, stream)
         }
         startTicking()
+        do {
+            stream.registration = try openCalls.open(.stream, by: caller) { [weak self] in
+                self?.end(stream, because: $0)
+            }
+        } catch {
+            // Later, since the owner has yet to store the stream. Clients resume after an orderly end.
+            let reason = if case .ended(let reason) = error { reason } else { OpenCalls.EndReason.nodeStopping }
+            loop.defer { [weak self] in self?.end(stream, because: reason) }
+            return stream
+        }
         stream.owesWord = tellsPlace
         wake(stream)
         return stream
@@ -131,21 +131,16 @@ final class EventStreams {
         let state = replica.stateMachine
         guard state.lastApplied != lastApplied else { return }
         lastApplied = state.lastApplied
-        if let reason = replica.corruptionReason {
-            for stream in streams { end(stream, .stateIsWrong(reason: reason)) }
-            return
-        }
-        if state.tokenRevision != tokenRevision {
-            tokenRevision = state.tokenRevision
-            endForbidden()
-        }
         // At once if nobody waits: what is written now leaves in this turn.
         if !isPlanned { serve() }
     }
 
-    /// Ends the streams of callers whose token was revoked or has expired.
-    private func endForbidden() {
-        for stream in streams where !isPermitted(stream.caller) { end(stream, .isForbidden) }
+    private func end(_ stream: Stream, because reason: OpenCalls.EndReason) {
+        switch reason {
+        case .tokenRevoked: end(stream, .isForbidden)
+        case .stateCorrupt, .nodeRemoved: end(stream, .unavailable(reason: APIError(reason).reason?.message ?? ""))
+        case .nodeStopping: if stream.source.nodeStops() { end(stream, .nodeStops) }
+        }
     }
 
     func end(_ stream: Stream, _ reason: EventStreamEnd) { end(stream, lastWord: stream.source.lastWord(reason)) }
@@ -255,7 +250,8 @@ final class EventStreams {
             stream.response?.write(ServerSentEvents.comment)
             // So that a comment is sent soon, which fails if the client has gone.
             stream.lastSent = 0
-        case .serverStops: if stream.source.nodeStops() { end(stream, .nodeStops) }
+        // `OpenCalls` ends the stream.
+        case .serverStops: break
         case .closed: remove(stream)
         }
     }
@@ -270,6 +266,7 @@ final class EventStreams {
     private func remove(_ stream: Stream) {
         guard stream.index < streams.count, streams[stream.index] === stream else { return }
         stream.response = nil
+        openCalls.close(stream.registration.take())
         router.remove(stream, stream.interest)
         let last = streams.removeLast()
         if last !== stream {
@@ -295,7 +292,6 @@ final class EventStreams {
 
     private func tick() {
         let now = loop.nowNanoseconds
-        endForbidden()
         tellListChange()
         for stream in streams {
             if stream.source.isOver(afterMilliseconds: (now - stream.begunAt) / 1_000_000) {

@@ -22,6 +22,8 @@ final class LeaseWaits {
         var token: UInt64?
         /// The last entry that this node must have applied to know better.
         var entry: UInt64 = 0
+        /// `nil` while the replica has the request, and once it is answered.
+        var registration: OpenCalls.Call?
 
         init(
             _ call: APICall, _ wait: LeaseWait, _ caller: Caller, _ handle: ResponseHandle, number: UInt64, now: UInt64
@@ -42,9 +44,7 @@ final class LeaseWaits {
 
     private let loop: EventLoop
     private let replica: any ReplicaAccess
-    private let limit: Int
-    /// True while the proof of a caller holds: it may be withdrawn while the caller waits.
-    private let isPermitted: (Caller) -> Bool
+    private let openCalls: OpenCalls
     /// In the order in which they began to wait.
     private var waiting: [Waiting] = []
     private var lastNumber: UInt64 = 0
@@ -53,14 +53,12 @@ final class LeaseWaits {
     /// The leases when they were last looked at; nil if it is time to look again.
     private var leases: StateHash?
     private var timer: Timer?
-    private var isStopping = false
 
-    /// - Parameter limit: the maximum number of requests that wait; others are answered at once.
-    init(on loop: EventLoop, replica: any ReplicaAccess, limit: Int, isPermitted: @escaping (Caller) -> Bool) {
+    /// A request beyond the limit of `openCalls` is answered at once.
+    init(on loop: EventLoop, replica: any ReplicaAccess, openCalls: OpenCalls) {
         self.loop = loop
         self.replica = replica
-        self.limit = limit
-        self.isPermitted = isPermitted
+        self.openCalls = openCalls
     }
 
     func begin(_ call: APICall, _ wait: LeaseWait, for caller: Caller, _ handle: ResponseHandle) {
@@ -69,6 +67,7 @@ final class LeaseWaits {
     }
 
     private func ask(_ request: Waiting) {
+        openCalls.close(request.registration.take())
         replica.submit(
             request.call.question, by: request.caller,
             for: .completion { [weak self] answer in self?.take(answer, request) })
@@ -81,10 +80,18 @@ final class LeaseWaits {
         if case .outcome(.lease(.granted(let token, _))) = answer {
             for other in waiting where other.wait.name == request.wait.name { other.entry = max(other.entry, token) }
         }
-        if waiting.count >= limit { end(\.handle.hasClientEnded) }
-        guard let awaited = request.wait.awaited(answer), !isStopping, waiting.count < limit,
-            loop.nowNanoseconds < request.deadline
-        else { return request.respond(answer) }
+        guard let awaited = request.wait.awaited(answer), loop.nowNanoseconds < request.deadline else {
+            return request.respond(answer)
+        }
+        do { try openCalls.checkAdmission(of: .wait) } catch { end(\.handle.hasClientEnded) }
+        do {
+            request.registration = try openCalls.open(.wait, by: request.caller) { [weak self] in
+                self?.end(request, because: $0)
+            }
+        } catch {
+            guard case .ended(let reason) = error else { return request.respond(answer) }
+            return request.respond(reason.answer ?? answer)
+        }
         (request.answer, request.token, request.entry) = (answer, awaited.token, awaited.token ?? 0)
         waiting.insert(request, at: waiting.firstIndex { $0.number > request.number } ?? waiting.endIndex)
         armTimer()
@@ -95,7 +102,6 @@ final class LeaseWaits {
         guard !waiting.isEmpty, replica.stateMachine.leasesHash != leases else { return }
         let state = replica.stateMachine
         leases = state.leasesHash
-        refuseWithdrawn()
         // Who has closed its side may be dead, and must get no lease that others wait for.
         end(\.handle.hasClientEnded)
         let (due, others) = waiting.parted { isDue($0, state) }
@@ -113,24 +119,20 @@ final class LeaseWaits {
         return false
     }
 
-    /// Answers all that wait with what is known, and lets none wait any more.
-    func stop() {
-        isStopping = true
-        end { _ in true }
-        timer?.close()
-    }
+    /// Closes the timer. No request may follow.
+    func close() { timer.take()?.close() }
 
-    private func refuseWithdrawn() {
-        let (withdrawn, others) = waiting.parted { !isPermitted($0.caller) }
-        waiting = others
-        let reason = "the token was revoked, or its rules were changed, while the request waited"
-        for request in withdrawn { request.respond(.forbidden(reason: reason)) }
+    /// The request stays in `waiting` until the next pass over all of them, which keeps this O(1).
+    private func end(_ request: Waiting, because reason: OpenCalls.EndReason) {
+        request.registration = nil
+        if let answer = reason.answer ?? request.answer { request.respond(answer) }
     }
 
     private func end(_ isOver: (Waiting) -> Bool) {
-        let (over, others) = waiting.parted(isOver)
+        let (over, others) = waiting.filter { $0.registration != nil }.parted(isOver)
         waiting = others
         for request in over {
+            openCalls.close(request.registration.take())
             if let answer = request.answer { request.respond(answer) }
         }
     }
@@ -145,6 +147,18 @@ final class LeaseWaits {
             }
         self.timer = timer
         timer.start(afterMilliseconds: (next - min(next, loop.nowNanoseconds)) / 1_000_000 + 1)
+    }
+}
+
+extension OpenCalls.EndReason {
+    /// The answer to a wait that ends for this reason; `nil` if it gets the lease as it was last seen.
+    fileprivate var answer: Answer? {
+        switch self {
+        case .tokenRevoked:
+            .failed(.forbidden(reason: "the token was revoked, or its rules were changed, while the request waited"))
+        case .stateCorrupt, .nodeRemoved: .failed(.unavailable(reason: APIError(self).reason?.message ?? ""))
+        case .nodeStopping: nil
+        }
     }
 }
 

@@ -121,7 +121,7 @@ final class MCPConnection {
             ask(question, for: call.request.id) { completion($0.map(reply)) }
         case .listen(let subscription):
             // The linearizable read gives the revision after which changes are reported.
-            ask(.read(.revision, .linearizable), for: call.request.id) { [self] answer in
+            ask(.readBarrier, for: call.request.id) { [self] answer in
                 guard let answer, case .revision(let revision) = answer else {
                     return completion((answer?.failure(.july2026)).map(Reply.error))
                 }

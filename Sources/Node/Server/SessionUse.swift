@@ -1,3 +1,4 @@
+import API
 import Replica
 import Raft
 import StateMachine
@@ -22,6 +23,6 @@ final class SessionUse {
         let ids = used.sorted()
         used = []
         // A failure does not matter: sessions still in use are recorded next time.
-        replica.ask(.write(.mcpSession(.touch(ids)))) { _ in }
+        replica.ask(.write(.mcpSession(.touch(ids))), by: .nodeOperator) { _ in }
     }
 }

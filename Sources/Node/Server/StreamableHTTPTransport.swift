@@ -68,9 +68,9 @@ final class StreamableHTTPTransport {
         case .session(let id, let call):
             if case .stream = call { try streams.checkRoom() }
             if let session = find(id, of: caller) { return perform(call, in: session, handle) }
-            replica.ask(.read(.revision, .linearizable)) { [self] answer in
-                guard case .revision = answer else {
-                    return handle.respond(MCPEndpoint.response(to: APIError(answer), of: request))
+            replica.readBarrier { [self] result in
+                if case .failure(let failure) = result {
+                    return handle.respond(MCPEndpoint.response(to: APIError(failure), of: request))
                 }
                 guard let session = find(id, of: caller) else {
                     return handle.respond(MCPEndpoint.response(to: RPCText.id(in: request.body), .noSuchSession, nil))
@@ -112,12 +112,14 @@ final class StreamableHTTPTransport {
         _ call: RPCRequest, _ subscription: Subscription, _ caller: Caller, _ handle: ResponseHandle
     ) throws(APIError) {
         try streams.checkRoom()
-        replica.ask(.read(.revision, .linearizable)) { [self] answer in
-            guard case .revision(let revision) = answer else {
-                return handle.respond(MCPEndpoint.response(to: call.id, answer.failure(.july2026), .july2026))
+        replica.readBarrier { [self] result in
+            switch result {
+            case .success(let revision):
+                let feed = ChangeFeed(subscription, of: call.id, after: .endOf(revision: revision))
+                begin(ChangeStream(feed), for: call.id, caller, handle)
+            case .failure(let failure):
+                handle.respond(MCPEndpoint.response(to: call.id, RPCError(failure, .july2026), .july2026))
             }
-            let feed = ChangeFeed(subscription, of: call.id, after: .endOf(revision: revision))
-            begin(ChangeStream(feed), for: call.id, caller, handle)
         }
     }
 
@@ -166,8 +168,9 @@ final class StreamableHTTPTransport {
             switch answer {
             case .outcome(.mcpSession(.done)): handle.respond(MCPEndpoint.opened(call, handshake, id))
             case .outcome(.mcpSession(.full)):
-                let full = Answer.overloaded(
-                    reason: "too many MCP sessions were used within an hour; end some, or try again later")
+                let full = Answer.failed(
+                    .overloaded(
+                        reason: "too many MCP sessions were used within an hour; end some, or try again later"))
                 handle.respond(MCPEndpoint.response(to: call.id, full.failure(handshake.revision), handshake.revision))
             default:
                 handle.respond(
@@ -229,7 +232,7 @@ final class StreamableHTTPTransport {
         do throws(RPCError) {
             switch try endpoint.handler.work(for: request, context) {
             case .answer(let reply):
-                read(.read(.revision, .linearizable)) { answer in
+                read(.readBarrier) { answer in
                     if case .revision = answer { return reply }
                     return Refusal.reply(to: request, answer.failure(context.revision))
                 }

@@ -70,13 +70,9 @@ extension PeerCodec {
 }
 
 extension ByteWriter {
-    /// A text for people, clipped to what a reason may have: it lists members and addresses, of which there may be many.
-    /// - Precondition: not empty
+    /// Appends diagnostic text of any length. Decoders accept 1 to ``PeerCodec/maximumReasonSize`` bytes.
     mutating func append(reason: String) {
-        var clipped = reason[...]
-        while clipped.utf8.count > PeerCodec.maximumReasonSize {
-            clipped = clipped.prefix(min(clipped.count - 1, PeerCodec.maximumReasonSize))
-        }
-        append(text: String(clipped), maximum: PeerCodec.maximumReasonSize)
+        let clipped = Printable.clipped(reason, toBytes: PeerCodec.maximumReasonSize)
+        appendLengthPrefixed(clipped.isEmpty ? "no reason given" : clipped)
     }
 }

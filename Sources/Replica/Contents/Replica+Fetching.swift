@@ -136,7 +136,8 @@ extension Replica {
         if let bytes, isMissing || isHeld { store(bytes, as: id, now: now) }
         contents.repair.note(id, isLost: bytes == nil && isMissing, silent: fetch.silent.sorted())
         let result =
-            bytes.map(Answer.bytes) ?? .chunkMissing(reason: "\(Trouble.contentsLost(of: [], silent: fetch.silent))")
+            bytes.map(Answer.bytes)
+            ?? .failed(.chunkMissing(reason: "\(Trouble.contentsLost(of: [], silent: fetch.silent))"))
         for waiter in waiters {
             switch waiter {
             case .hold(let hold): settle(hold, now: now)

@@ -50,7 +50,7 @@ extension Replica {
         if isRoomShort(now: now) { interval = min(interval, settings.contents.urgentSweepMilliseconds) }
         var since = contents.sweeps.garbageSince ?? now
         if now.milliseconds(since: since) >= interval {
-            if mayLogNewest { startWrite(.contents(.sweep(after: sweep)), now: now) }
+            if mayLog(format: .upgrades) { startWrite(.contents(.sweep(after: sweep)), now: now) }
             since = now
         }
         contents.sweeps.garbageSince = since

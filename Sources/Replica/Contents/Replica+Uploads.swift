@@ -15,8 +15,9 @@ extension Replica {
         if known == nil {
             if contents.uploads.all.count >= Uploads.maximumCount || contents.uploads.byteCount >= Uploads.maximumBytes
             {
-                upload.ending = .overloaded(
-                    reason: "\(contents.uploads.all.count) uploads run at this node; retry later")
+                upload.ending = .failed(
+                    .overloaded(
+                        reason: "\(contents.uploads.all.count) uploads run at this node; retry later"))
             }
             contents.uploads.all.append(upload)
         }
@@ -37,7 +38,7 @@ extension Replica {
 
     func endUpload(_ transfer: ContentsRequest.Transfer) {
         guard let place = contents.uploads.all.lastIndex(where: { $0.transfer == transfer }) else { return }
-        end(contents.uploads.all.remove(at: place), .unavailable(reason: "the upload was broken off"))
+        end(contents.uploads.all.remove(at: place), .failed(.unavailable(reason: "the upload was broken off")))
     }
 
     private func end(_ upload: Upload, _ ending: Answer) {
@@ -56,7 +57,7 @@ extension Replica {
             upload.renew(under: sweep)
             contents.uploads.takeDigests(of: upload)
         }
-        if !running.isEmpty, mayLogNewest {
+        if !running.isEmpty, mayLog(format: .upgrades) {
             for member in configuration.members { askToHold(running, member, now: now) }
         }
         for upload in running where upload.isAwaited { advance(upload, configuration, now: now) }
@@ -117,7 +118,7 @@ extension Replica {
 
     private func advance(_ upload: Upload, _ configuration: Configuration, now: Instant) {
         if let number = upload.write?.number {
-            if !writes.isWaiting(number) { end(upload, .unavailable(reason: "the upload is over")) }
+            if !writes.isWaiting(number) { end(upload, .failed(.unavailable(reason: "the upload is over"))) }
             return
         }
         // A node without room passes the chunks on from memory.
@@ -129,7 +130,7 @@ extension Replica {
             upload.waitingSince = now
         }
         if let failure = failure(of: upload, configuration, now: now) { return end(upload, failure) }
-        guard let write = upload.write, upload.parts.isEmpty, now >= write.notBefore, mayLogNewest,
+        guard let write = upload.write, upload.parts.isEmpty, now >= write.notBefore, mayLog(format: .upgrades),
             upload.isHeld(through: upload.chunks.count, in: configuration)
         else { return }
         let holders = upload.holders(of: upload.chunks.count, in: configuration)
@@ -143,7 +144,7 @@ extension Replica {
     /// The entry of an upload has changed nothing, since sweeps or other voters came before it. It is repeated as a new write.
     func repeatUpload(of request: ClientRequest.ID, under sweep: UInt64, now: Instant) {
         guard let upload = contents.uploads.all.first(where: { $0.write?.request == request }) else {
-            return answer(.unavailable(reason: "no majority holds the contents: send them again"), to: request)
+            return answer(.failed(.unavailable(reason: "no majority holds the contents: send them again")), to: request)
         }
         upload.renew(under: sweep)
         upload.write?.number = nil
@@ -156,8 +157,11 @@ extension Replica {
         let waited = now.milliseconds(since: upload.waitingSince)
         let isLate = waited >= settings.contents.unreachableMilliseconds
         // A cluster that has just formed needs a moment to find out that all members are new enough.
-        if !mayLogNewest, isLate || stateMachine.memberAttributes.contains(where: { !$0.isAtLeast(.withUpgrades) }) {
-            return .unavailable(reason: configuration.isEmpty ? unavailability(now: now) : upgradeNeed(.withUpgrades))
+        if !mayLog(format: .upgrades),
+            isLate || stateMachine.memberAttributes.contains(where: { !$0.isAtLeast(.withUpgrades) })
+        {
+            return .failed(
+                .unavailable(reason: configuration.isEmpty ? unavailability(now: now) : upgradeNeed(.withUpgrades)))
         }
         guard isLate || upload.holders.values.contains(where: { $0.obstacle != nil }) else { return nil }
         var (full, behind, silentCount): ([String], [String], Int) = ([], [], 0)
@@ -174,14 +178,15 @@ extension Replica {
         let isHopeless = full.count + (isLate ? silentCount : 0) > voterSurplus
         guard isHopeless || waited >= settings.contents.uploadTimeoutMilliseconds else { return nil }
         guard full.isEmpty else {
-            return .noSpace(
-                reason: """
-                    no majority has room for the contents (\(full.joined(separator: "; "))). Delete heaps, give the nodes space, or raise \
-                    --max-contents-size; nothing was changed
-                    """)
+            return .failed(
+                .noSpace(
+                    reason: """
+                        no majority has room for the contents (\(full.joined(separator: "; "))). Delete heaps, give the nodes space, or raise \
+                        --max-contents-size; nothing was changed
+                        """))
         }
         let cause = behind.isEmpty ? unavailability(now: now) : "\(behind.joined(separator: ", ")) did not confirm them"
-        return .unavailable(reason: "no majority holds the contents: \(cause); nothing was changed")
+        return .failed(.unavailable(reason: "no majority holds the contents: \(cause); nothing was changed"))
     }
 }
 

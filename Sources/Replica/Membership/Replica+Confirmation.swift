@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// The obstacles that heartbeats do not meet. Heartbeats, the log and forwarded requests have connections of their own, and a new one may fail while an old
@@ -27,7 +28,7 @@ struct Confirmation {
 
     mutating func obstruct(at index: LogIndex, _ reason: String) {
         obstructedIndex = index
-        obstacle = Confirmation.clipped(reason)
+        obstacle = Printable.clipped(reason, toBytes: Confirmation.maximumReasonCount)
     }
 
     /// - Returns: true if an obstacle is gone: something was confirmed.
@@ -53,12 +54,6 @@ struct Confirmation {
         guard let (reason, since) = requestFailure,
             now.milliseconds(since: since) >= Confirmation.patienceMilliseconds
         else { return nil }
-        return reason
-    }
-
-    private static func clipped(_ reason: String) -> String {
-        var reason = reason
-        while reason.utf8.count > maximumReasonCount { reason.removeLast() }
         return reason
     }
 }
@@ -96,16 +91,20 @@ extension Replica {
         raft.step(.resign, now: now)
     }
 
-    /// The voters that lack the next entry, each with its reason.
+    /// The voters that lack the next entry, this one included, each with its reason. Never empty.
     private var unconfirmedReason: String {
         let missing = raft.progress.filter { !$0.isLearner && $0.matchIndex <= raft.commitIndex }
-        let reasons = missing.map { progress in
+        var reasons = missing.map { progress in
             let name = member(progress.number)?.name ?? "a member"
             if !progress.hasSpace { return "the disk of \(name) is full" }
             if let failure = confirmation.logFailures[progress.number] { return "\(name) gets no entries: \(failure)" }
             return "\(name) does not confirm"
         }
-        return reasons.joined(separator: "; ")
+        if raft.persistedIndex <= raft.commitIndex {
+            let state = isDiskFull ? "is full" : "has not finished writing them"
+            reasons.insert("the disk of \(identity.nodeID) \(state)", at: 0)
+        }
+        return reasons.isEmpty ? "no majority has acknowledged them yet" : reasons.joined(separator: "; ")
     }
 
     /// Takes the obstacle that the leader tells with a heartbeat.

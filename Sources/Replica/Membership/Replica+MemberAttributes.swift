@@ -1,4 +1,4 @@
-import Raft
+public import Raft
 import StateMachine
 
 /// The publication of this node's attributes in the replicated state: its client address, version and limits, which all nodes know then.
@@ -87,16 +87,21 @@ extension Replica {
     /// True if the log may get every operation of release 0.3.
     public var isUpgraded: Bool { mayLog(.withTokens) }
 
-    /// True if it may get those of this release, too.
-    public var mayLogNewest: Bool {
-        stateMachine.logContents == .newest || raft.configuration.members.count == 1 && storage.logContents == .newest
+    /// True if the log may get operations of this format. Each operation waits for its own format only, so a
+    /// half-upgraded cluster keeps serving everything that its older members know.
+    public func mayLog(format: FormatFile.LogContents) -> Bool {
+        if format == .first { return true }
+        if format <= .tokens { return isUpgraded }
+        return stateMachine.logContents >= format
+            || raft.configuration.members.count == 1 && storage.logContents >= format
     }
 
     /// The reason why an operation must wait for an upgrade of other members; `nil` for one that all of them know.
     func upgradeRefusal(of operation: Operation) -> String? {
-        guard let release = operation.firstRelease else { return nil }
-        if case .upgrade = operation { return isUpgraded ? nil : upgradeNeed(release) }
-        return (release < .withUpgrades ? isUpgraded : mayLogNewest) ? nil : upgradeNeed(release)
+        let format = operation.requiredFormat
+        // The upgrade entry enables its format; `driveUpgrade` has checked every member's directory.
+        let isPermitted = if case .upgrade = operation { isUpgraded } else { mayLog(format: format) }
+        return isPermitted ? nil : upgradeNeed(format.firstRelease)
     }
 
     /// The reason why what came with a release may not be logged yet.

@@ -24,16 +24,6 @@ struct ReleaseChecks {
 }
 
 extension Replica {
-    /// The oldest release that reads all that the log may hold.
-    private var oldestReader: Release {
-        switch logContents {
-        case .first: Release(0, 1)
-        case .fallingTimes: .withFallingTimes
-        case .tokens: .withTokens
-        case .upgrades: .withUpgrades
-        }
-    }
-
     /// The verdict on a node that is to become a member.
     enum Admissibility: Equatable {
         case admitted
@@ -44,7 +34,7 @@ extension Replica {
 
     /// Finds out whether a node reads the log of this cluster. Members do: they were asked when they became it.
     func admissibility(of identity: Identity, at address: String, now: Instant) -> Admissibility {
-        let needed = oldestReader
+        let needed = logContents.firstRelease
         guard needed > Release(0, 1), !raft.configuration.isMember(identity.instance) else { return .admitted }
         let release = releaseChecks.release(of: identity.instance)
         if let release, release >= needed { return .admitted }

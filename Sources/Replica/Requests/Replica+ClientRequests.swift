@@ -7,9 +7,9 @@ extension Replica {
     func handleClientRequest(_ request: ClientRequest, now: Instant) {
         if case .contents(.end(let transfer)) = request.body { return handle(.end(transfer), id: request.id, now: now) }
         guard !refusesClients else {
-            return answer(.unavailable(reason: "node \(identity.nodeID) is shutting down"), to: request.id)
+            return answer(.failed(.unavailable(reason: "node \(identity.nodeID) is shutting down")), to: request.id)
         }
-        if let removal, !request.isStaleRead { return answer(.unavailable(reason: removal), to: request.id) }
+        if let removal, !request.isStaleRead { return answer(.failed(.unavailable(reason: removal)), to: request.id) }
         switch request.body {
         case .write(let operation, let key): startWrite(operation, key: key, for: request.id, now: now)
         case .read(let query, let consistency): startRead(request.id, query, consistency, now: now)
@@ -41,15 +41,17 @@ extension Replica {
             finishWrite(
                 oldest.number,
                 write.mayBeLogged
-                    ? .outcomeUnknown(reason: "no majority has confirmed the write in time; \(reason)")
-                    : .unavailable(reason: reason))
+                    ? .failed(.outcomeUnknown(reason: "no majority has confirmed the write in time; \(reason)"))
+                    : .failed(.unavailable(reason: reason)))
         }
         while let oldest = reads.deadlines.first, oldest.at <= now {
             reads.deadlines.removeFirst()
             guard reads.waiting.removeValue(forKey: oldest.id) != nil else { continue }
             answer(
-                .unavailable(
-                    reason: lag.map { "\(identity.nodeID) cannot answer afresh: \($0); ask another node" } ?? reason),
+                .failed(
+                    .unavailable(
+                        reason: lag.map { "\(identity.nodeID) cannot answer afresh: \($0); ask another node" } ?? reason
+                    )),
                 to: oldest.id)
         }
         writes.forgetAnswered()

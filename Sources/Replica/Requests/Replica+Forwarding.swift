@@ -156,11 +156,12 @@ extension Replica {
             case .overloaded where isCopy, .noSpace where isCopy, .quotaExceeded where isCopy,
                 .unavailable where isCopy:
                 again.append(number)
-            case .noSpace(let reason): finishWrite(number, .noSpace(reason: reason))
-            case .quotaExceeded(let reason): finishWrite(number, .quotaExceeded(reason: reason))
-            case .unavailable(let reason): finishWrite(number, .unavailable(reason: reason))
+            case .noSpace(let reason): finishWrite(number, .failed(.noSpace(reason: reason)))
+            case .quotaExceeded(let reason): finishWrite(number, .failed(.quotaExceeded(reason: reason)))
+            case .unavailable(let reason): finishWrite(number, .failed(.unavailable(reason: reason)))
             case .overloaded:
-                finishWrite(number, .overloaded(reason: "the leader \(sender) has too much under way; retry later"))
+                finishWrite(
+                    number, .failed(.overloaded(reason: "the leader \(sender) has too much under way; retry later")))
             case .notLeader, .unknown: again.append(number)
             }
         }
@@ -171,7 +172,7 @@ extension Replica {
         do {
             finishWrite(number, try Outcome.decode(outcome), now: now)
         } catch {
-            finishWrite(number, .outcomeUnknown(reason: "the leader's answer cannot be read: \(error)"))
+            finishWrite(number, .failed(.outcomeUnknown(reason: "the leader's answer cannot be read: \(error)")))
         }
     }
 

@@ -6,7 +6,7 @@ extension Replica {
     func askLeaseTime(of token: UInt64, for request: ClientRequest.ID, now: Instant) {
         if raft.isLeader { return answer(.leaseTime(leases.milliseconds(leftOf: token, now: now)), to: request) }
         guard let leader = raft.leader, let address = address(of: leader.instance) else {
-            return answer(.unavailable(reason: unavailability(now: now)), to: request)
+            return answer(.failed(.unavailable(reason: unavailability(now: now))), to: request)
         }
         let question = PeerRequest(header: raft.header(for: leader.instance), body: .leaseTime(token))
         effects.append(.send(question, to: address, .read, .leaseTime(request)))

@@ -33,6 +33,8 @@ struct LeaseCountdowns {
     /// The longest time between two looks at a lease, so that one which was released is soon forgotten.
     static let longestPauseMilliseconds: UInt64 = 60_000
 
+    /// All times in the countdowns and the queue are read from this clock.
+    var clock = LeaseClock()
     /// The term in which they were begun; 0 on a node that does not lead.
     private(set) var term: Term = 0
     /// By token. Looked up, never iterated.
@@ -54,17 +56,18 @@ struct LeaseCountdowns {
 
     /// Begins the countdown of a lease that is not in the queue.
     mutating func begin(_ claim: LeaseClaim, milliseconds: UInt64, now: Instant) {
-        var countdown = running[claim.token] ?? Countdown(milliseconds: milliseconds, from: now)
+        var countdown = running[claim.token] ?? Countdown(milliseconds: milliseconds, from: clock.reading(at: now))
         countdown.leaseCount += 1
         running[claim.token] = countdown
         lookAgain(at: claim, countdown, now: now)
     }
 
-    mutating func renew(_ token: UInt64, now: Instant) { running[token]?.restart(from: now) }
+    mutating func renew(_ token: UInt64, now: Instant) { running[token]?.restart(from: clock.reading(at: now)) }
 
     /// The time that its owner may still count on; `UInt64.max` if its countdown has not begun.
     func milliseconds(leftOf token: UInt64, now: Instant) -> UInt64 {
-        running[token].map { $0.end.milliseconds(since: now.advanced(byMilliseconds: $0.grace)) } ?? .max
+        running[token].map { $0.end.milliseconds(since: clock.reading(at: now).advanced(byMilliseconds: $0.grace)) }
+            ?? .max
     }
 
     /// Forgets a lease that has ended and is not in the queue any more.
@@ -74,8 +77,8 @@ struct LeaseCountdowns {
     }
 
     mutating func lookAgain(at claim: LeaseClaim, _ countdown: Countdown, now: Instant) {
-        queue.add(
-            claim, at: min(countdown.end, now.advanced(byMilliseconds: LeaseCountdowns.longestPauseMilliseconds)))
+        let latest = clock.reading(at: now).advanced(byMilliseconds: LeaseCountdowns.longestPauseMilliseconds)
+        queue.add(claim, at: min(countdown.end, latest))
     }
 }
 
@@ -90,8 +93,8 @@ extension Replica {
             leases = LeaseCountdowns()
             leases.restart(in: raft.currentTerm, lastApplied: stateMachine.lastApplied)
         }
-        if now.milliseconds(since: deadline) > LeaseCountdowns.latenessMilliseconds {
-            leases.restart(in: raft.currentTerm, lastApplied: stateMachine.lastApplied)
+        if let stall = leases.clock.beginTurn(at: now, due: deadline), stateMachine.hasLeases {
+            report(.warning, "this leader was stalled for \(stall) ms; all leases are extended by that time")
         }
         if let expiry = leases.expiry {
             guard stateMachine.lastApplied >= expiry.index else { return }
@@ -121,9 +124,11 @@ extension Replica {
     }
 
     private func endLeases(now: Instant, wallClock: UInt64) {
+        let reading = leases.clock.reading(at: now)
+        guard reading >= leases.clock.earliestExpiry else { return }
         var ended: [LeaseClaim] = []
         var (looks, work) = (0, 0)
-        while let time = leases.queue.nextTime, time <= now, looks < LeaseCountdowns.maximumLooks,
+        while let time = leases.queue.nextTime, time <= reading, looks < LeaseCountdowns.maximumLooks,
             work < LeaseCountdowns.maximumWork, let claim = leases.queue.removeFirst()?.event
         {
             looks += 1
@@ -134,7 +139,7 @@ extension Replica {
             guard let countdown = leases.running[claim.token] else {
                 preconditionFailure("a lease is in the queue without a countdown")
             }
-            if countdown.end > now {
+            if countdown.end > reading {
                 leases.lookAgain(at: claim, countdown, now: now)
             } else {
                 ended.append(claim)
@@ -142,11 +147,11 @@ extension Replica {
             }
         }
         guard !ended.isEmpty else { return }
-        var next = now
+        var next = reading
         if let index = propose(.lease(.expire(ended, term: raft.currentTerm)), now: now, wallClock: wallClock) {
             leases.expiry = (index, Set(ended.map(\.token)))
         } else {
-            next = now.advanced(
+            next = reading.advanced(
                 byMilliseconds: raft.isHandingOver ? settings.retryDelayMilliseconds : settings.stallRetryMilliseconds)
         }
         // They are gone then, or have to be ended still.
@@ -179,7 +184,7 @@ extension Replica {
         guard raft.isLeader, !isStopping else { return .never }
         if let expiry = leases.expiry { return stateMachine.lastApplied < expiry.index ? .never : .zero }
         guard leases.term == raft.currentTerm, leases.unseen == nil else { return .zero }
-        return leases.queue.nextTime ?? .never
+        return leases.queue.nextTime.map { leases.clock.instant(of: max($0, leases.clock.earliestExpiry)) } ?? .never
     }
 }
 

@@ -74,11 +74,12 @@ struct PendingReads {
 
 extension Replica {
     func startRead(_ id: ClientRequest.ID, _ query: Query, _ consistency: Consistency, now: Instant) {
-        if let corruptionReason { return answer(.unavailable(reason: corruptionReason), to: id) }
+        if let corruptionReason { return answer(.failed(.unavailable(reason: corruptionReason)), to: id) }
         guard consistency == .linearizable else { return answer(query, to: id) }
         if case .leaseTime(let token) = query { return askLeaseTime(of: token, for: id, now: now) }
         guard reads.waiting.count < settings.maxPendingRequests else {
-            return answer(.overloaded(reason: "\(reads.waiting.count) reads wait on this node; retry later"), to: id)
+            return answer(
+                .failed(.overloaded(reason: "\(reads.waiting.count) reads wait on this node; retry later")), to: id)
         }
         reads.waiting[id] = query
         let renewed = query.renewedLeases
@@ -253,7 +254,7 @@ extension Replica {
     private func refuseReads(_ ids: [ClientRequest.ID]) {
         let reason = "node \(identity.nodeID) cannot follow the leader, since its disk has no space; ask another node"
         for id in ids where reads.waiting.removeValue(forKey: id) != nil {
-            answer(.unavailable(reason: reason), to: id)
+            answer(.failed(.unavailable(reason: reason)), to: id)
         }
     }
 
@@ -269,7 +270,7 @@ extension Replica {
 
     /// The answer to a query by the present state, which may be newer than the one that a read has waited for.
     public func result(of query: Query, ending: Set<UInt64> = []) -> Answer {
-        if let corruptionReason { return .unavailable(reason: corruptionReason) }
+        if let corruptionReason { return .failed(.unavailable(reason: corruptionReason)) }
         // The usual question, which need not copy the state.
         if case .get(let key) = query { return .value(stateMachine.get(key)) }
         if case .etcd(let operation) = query { return stateMachine.keyspace.answer(operation) }

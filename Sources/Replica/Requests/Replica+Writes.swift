@@ -118,12 +118,12 @@ extension Replica {
         let operation = admission.isUpgraded ? operation : operation.forOldMembers
         // An older leader would not refuse it.
         if let client, let reason = upgradeRefusal(of: operation) {
-            answer(.unavailable(reason: reason), to: client)
+            answer(.failed(.unavailable(reason: reason)), to: client)
             return nil
         }
         guard writes.waiting.count < settings.maxPendingRequests, writes.byteCount < settings.maxPendingBytes else {
             let reason = "\(writes.waiting.count) writes wait on this node; retry later"
-            if let client { answer(.overloaded(reason: reason), to: client) }
+            if let client { answer(.failed(.overloaded(reason: reason)), to: client) }
             return nil
         }
         return writes.add(
@@ -156,7 +156,7 @@ extension Replica {
 
     /// Ends a write of the node's own that it does not wait for any more.
     func abandonWrite(_ number: PendingWrites.Number?) {
-        if let number { finishWrite(number, .unavailable(reason: "shutting down")) }
+        if let number { finishWrite(number, .failed(.unavailable(reason: "shutting down"))) }
     }
 
     /// Appends the writes that wait if this node leads, otherwise forwards them to the leader. Without a leader they wait.
@@ -212,12 +212,12 @@ extension Replica {
 
     /// The reason why an operation may not be logged now; `nil` if it may.
     private func refusal(of operation: Operation, _ spaceRefusal: String?) -> Answer? {
-        if let spaceRefusal { return .noSpace(reason: spaceRefusal) }
+        if let spaceRefusal { return .failed(.noSpace(reason: spaceRefusal)) }
         if backlog >= settings.maxPendingBytes {
-            return .overloaded(reason: "\(backlog) bytes wait to be committed and written; retry later")
+            return .failed(.overloaded(reason: "\(backlog) bytes wait to be committed and written; retry later"))
         }
-        if let reason = upgradeRefusal(of: operation) { return .unavailable(reason: reason) }
-        return quotaRefusal(of: operation).map { .quotaExceeded(reason: $0) }
+        if let reason = upgradeRefusal(of: operation) { return .failed(.unavailable(reason: reason)) }
+        return quotaRefusal(of: operation).map { .failed(.quotaExceeded(reason: $0)) }
     }
 
     /// The command of a write. One that was forwarded before keeps its request id, since a copy may be in the log already.
@@ -270,7 +270,7 @@ extension Replica {
     func finish(_ source: Proposals.Source, _ outcome: Outcome, now: Instant) {
         switch source {
         case .local(let number):
-            if let corruptionReason { return finishWrite(number, .outcomeUnknown(reason: corruptionReason)) }
+            if let corruptionReason { return finishWrite(number, .failed(.outcomeUnknown(reason: corruptionReason))) }
             finishWrite(number, outcome, now: now)
         case .forwarded(let token, let place):
             // The outcome of a corrupt state is no answer: the other node asks the next leader, which finds the command done.

@@ -75,7 +75,8 @@ extension Replica {
                     write.forwardCount += 1
                     writes.queue.append(number)
                 } else {
-                    finishWrite(number, .outcomeUnknown(reason: "this node lost the lead and caught up by a snapshot"))
+                    finishWrite(
+                        number, .failed(.outcomeUnknown(reason: "this node lost the lead and caught up by a snapshot")))
                 }
             }
         }

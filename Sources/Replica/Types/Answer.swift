@@ -13,8 +13,6 @@ public enum Answer: Sendable {
     indirect case excerpt([UInt8], of: HeapAnswer.Heap)
     /// The bytes of a chunk.
     case bytes([UInt8])
-    /// No member that answers has them.
-    case chunkMissing(reason: String)
     /// A step of an upload or a download is done.
     case done
     /// The time that each lease lasts from now on, in milliseconds; `nil` for one that is lost.
@@ -27,16 +25,5 @@ public enum Answer: Sendable {
     indirect case snapshot(StateMachine)
     /// - Parameter isClosed: true if whoever has none is refused.
     case tokens([AccessToken], isClosed: Bool)
-    /// The write may or may not have taken effect.
-    case outcomeUnknown(reason: String)
-    /// The request had no effect and never will: there is no leader, or no majority that would confirm it.
-    case unavailable(reason: String)
-    /// The request had no effect and never will: too many requests are under way.
-    case overloaded(reason: String)
-    /// The write had no effect and never will: no majority has space for it. The reason names the nodes.
-    case noSpace(reason: String)
-    /// The write had no effect and never will: the state has reached its limit.
-    case quotaExceeded(reason: String)
-    /// The request had no effect: its client may not do it.
-    case forbidden(reason: String)
+    case failed(RequestFailure)
 }

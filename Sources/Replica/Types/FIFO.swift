@@ -8,7 +8,7 @@ public struct FIFO<Element> {
 
     var count: Int { storage.count - head }
     public var isEmpty: Bool { head == storage.count }
-    var first: Element? { isEmpty ? nil : storage[head] }
+    public var first: Element? { isEmpty ? nil : storage[head] }
 
     public mutating func append(_ element: Element) { storage.append(element) }
 

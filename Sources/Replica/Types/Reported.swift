@@ -14,6 +14,8 @@ struct Reported {
     var nextForeign = Instant.zero
     var hasMetMajority = false
     var isWiped = false
+    /// The last term whose leader has contradicted a committed entry.
+    var contradictedTerm: Term?
     var isRemoved = false
     var isMismatch = false
     var corruptMembers: [InstanceID] = []

@@ -60,6 +60,8 @@ public enum Counter: String, CaseIterable, Sendable {
     case logForked = "session logs forked"
     case tagsChanged = "changes of tags"
     case etcdAnswer = "answers of etcd's API"
+    case lockAcquired = "locks acquired"
+    case lockCallCancelled = "lock calls cancelled"
     case heapWritten = "contents of heaps written"
     case putNotHeld = "puts of contents that came too late"
     case chunkRead = "chunks read"
@@ -82,17 +84,16 @@ public struct Counters: Sendable {
 
     mutating func note(_ answer: Answer) {
         switch answer {
-        case .outcomeUnknown: add(.outcomeUnknown)
-        case .unavailable: add(.unavailable)
-        case .overloaded: add(.overloaded)
-        case .noSpace: add(.noSpaceAnswer)
+        case .failed(.outcomeUnknown): add(.outcomeUnknown)
+        case .failed(.unavailable): add(.unavailable)
+        case .failed(.overloaded): add(.overloaded)
+        case .failed(.noSpace): add(.noSpaceAnswer)
         case .outcome(.session(.appended)): add(.entryAppended)
         case .outcome(.session(.headMismatch)): add(.headMismatch)
         case .outcome(.session(.forked)): add(.logForked)
         case .outcome(.heap): add(.tagsChanged)
         case .outcome, .value, .page, .level, .session, .heap, .lease, .renewed, .revision, .snapshot, .tokens,
-            .quotaExceeded, .excerpt, .leaseTime, .keyspace, .bytes, .chunkMissing, .done,
-            .forbidden:
+            .excerpt, .leaseTime, .keyspace, .bytes, .done, .failed:
             break
         }
     }

@@ -58,6 +58,9 @@ public final class SimulatedNode {
     var observedLog = ObservedLog()
     var observedChunks = ObservedChunks()
     var invariants = NodeInvariants()
+    /// The time at which its status is next rendered, and its last report to the other members.
+    var nextDiagnostics = Instant.zero
+    var lastReport: [UInt8]?
     /// True if it has truncated its log and not begun a segment since.
     var hasTruncated = false
     /// The base of its log at the last look.

@@ -8,6 +8,7 @@ extension Simulation {
     func send(
         _ request: PeerRequest, from node: SimulatedNode, to address: String, _ channel: Channel, _ context: SendContext
     ) {
+        check(request, survives: { try PeerCodec.decodeRequest(PeerCodec.encode($0)) })
         guard let recipient = machine(at: address)?.place else {
             return deliverLater(.sendFailed(context, .notSent(reason: "unknown host \(address)")), to: node)
         }
@@ -28,6 +29,16 @@ extension Simulation {
                 using: &random)
             if time == nil { noteLoss(from: node.place, to: recipient) }
             if let time { queue.add(.request(request, exchange: exchange, recipient: recipient), at: time) }
+        }
+    }
+
+    /// Fails the run unless the message decodes to what was encoded.
+    private func check<Message: Equatable>(_ message: Message, survives roundTrip: (Message) throws -> Message) {
+        do {
+            let decoded = try roundTrip(message)
+            if decoded != message { fail(Violation("\(message) arrives as \(decoded)")) }
+        } catch {
+            fail(Violation("\(message) cannot be decoded: \(error)"))
         }
     }
 
@@ -62,6 +73,7 @@ extension Simulation {
     }
 
     func reply(_ response: PeerResponse, token: UInt64) {
+        check(response, survives: { try PeerCodec.decodeResponse(PeerCodec.encode($0)) })
         guard let taken = network.take(token) else { return fail(Violation("request \(token) was answered twice")) }
         guard let exchange = network.exchange(taken.exchange) else { return }
         if network.losesAnswer?(response, exchange.recipient, exchange.sender) == true { return }

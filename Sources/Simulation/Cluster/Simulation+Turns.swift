@@ -33,6 +33,8 @@ extension Simulation {
         }
         for effect in effects { perform(effect, at: node) }
         noteVoters(of: replica.raft, node)
+        checkDiagnostics(of: node, replica, after: effects)
+        onTurnEnd?(node)
         if node.stopMessage != nil { return end(node) }
         if node.endsWhenQuiet, replica.isQuiet { return kill(node.place) }
         if node.crashesAfterTurn { return crash(node.place) }

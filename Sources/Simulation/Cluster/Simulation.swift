@@ -34,6 +34,8 @@ public final class Simulation {
     var onAnswer: ((ClientRequest.ID, Answer) -> Void)?
     /// Called when a process has ended: it answers nobody any more.
     var onEnd: ((_ node: Int) -> Void)?
+    /// Called after each turn of a node.
+    var onTurnEnd: ((SimulatedNode) -> Void)?
     /// Called after a turn in which a leader has changed the voters, before that is committed.
     var onVotersChanged: (() -> Void)?
     /// True if a node may stop itself without that being a violation.

@@ -110,7 +110,9 @@ extension Workload {
         let recorder = ClusterRecorder(settings, seed: 5, watching: 2)
         let (simulation, node) = (recorder.simulation, recorder.simulation.nodes[2])
         try recorder.start([0, 1, 2])
-        try recorder.run("the cluster") { simulation.nodes.allSatisfy { $0.replica?.mayLogNewest == true } }
+        try recorder.run("the cluster") {
+            simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .upgrades) == true }
+        }
         try recorder.store([10], at: 2)
         try recorder.store([20, 600, 100], at: 0)
         try recorder.run("the sweep") { simulation.counters[.chunkSwept] == 3 && node.disk.chunks.count == 3 }

@@ -8,6 +8,8 @@ final class FaultInjector {
     private(set) var isStopped = false
     /// The number of faults of each kind that were begun.
     private(set) var counts: [FaultKind: Int] = [:]
+    /// The time at which all faults that have begun are over.
+    private(set) var lastEnd = Instant.zero
     /// True while a disk forgets: nothing else goes wrong then.
     var isForgetting = false
     /// The node that loses power at the next change of the voters, and for how many milliseconds.
@@ -38,6 +40,7 @@ final class FaultInjector {
         if case .deathInChange = item.fault { return crashAtVoterChange = (place, item.duration) }
         guard perform(item.fault, at: place) else { return }
         note(item.fault, "\(item)")
+        lastEnd = max(lastEnd, simulation.now.advanced(byMilliseconds: item.duration))
         simulation.after(milliseconds: item.duration) { [self] _ in end(item.fault, at: place) }
     }
 

@@ -25,7 +25,12 @@ struct RandomFaults {
 
     /// The duration of a fault, in milliseconds.
     mutating func duration(of kind: FaultKind) -> UInt64 {
-        switch kind {
+        let mayBeLong = [.pause, .slowDisk, .noSpace, .isolation, .oneWayCut, .split, .refusedChannel].contains(kind)
+        // Beyond the timeouts of `Replica`, which are 3, 10, 30 and 60 seconds.
+        if mayBeLong, random.chance(6) {
+            return number(random.pick([3_000...6_000, 3_000...6_000, 10_000...14_000, 30_000...70_000]))
+        }
+        return switch kind {
         case .delay, .loss, .duplication, .reordering, .slowLink, .slowDisk: number(300...5_000)
         case .isolation, .oneWayCut, .split: number(100...3_000)
         case .noSpace: number(500...5_000)
@@ -91,7 +96,11 @@ struct RandomFaults {
     private mutating func diskFault(of kind: FaultKind) -> Fault {
         switch kind {
         case .slowDisk:
-            .slowDisk(target(), microseconds: random.pick([5_000...50_000, 20_000...400_000, 100_000...3_000_000]))
+            .slowDisk(
+                target(),
+                microseconds: random.pick([
+                    5_000...50_000, 20_000...400_000, 100_000...3_000_000, 3_000_000...12_000_000,
+                ]))
         case .noSpace: .noSpace(node())
         case .syncFailure: .syncFailure(target(), reboots: random.chance(50))
         case .bitRot: .bitRot(founder(), seed: random.next())

@@ -78,9 +78,10 @@ extension HistoryResult {
     /// `nil` for an answer that the request cannot have.
     init?(_ answer: Answer, of request: HistoryRequest, _ symbols: inout SymbolTable) {
         switch (answer, request) {
-        case (.outcomeUnknown, _) where request.isWrite: self = .unknown
-        case (.unavailable, _), (.overloaded, _), (.forbidden, _): self = .refused
-        case (.noSpace, _) where request.isWrite, (.quotaExceeded, _) where request.isWrite: self = .refused
+        case (.failed(.outcomeUnknown), _) where request.isWrite: self = .unknown
+        case (.failed(.unavailable), _), (.failed(.overloaded), _), (.failed(.forbidden), _): self = .refused
+        case (.failed(.noSpace), _) where request.isWrite, (.failed(.quotaExceeded), _) where request.isWrite:
+            self = .refused
         case (.outcome(.put(let revision, let created)), .put): self = .put(revision: revision, created: created)
         case (.outcome(.delete(let revision, let deleted)), .delete):
             self = .delete(revision: revision, deleted: deleted)

@@ -68,7 +68,7 @@ final class EtcdLoad {
             switch answer {
             case .outcome(.etcd(let result)): note(operation, result, floor)
             case .keyspace(let keyspace): note(operation, keyspace.read(operation), floor)
-            case .unavailable, .overloaded, .noSpace: break
+            case .failed(let failure) where !failure.mayHaveTakenEffect: break
             default: history.unknown.append(operation)
             }
         }
@@ -84,40 +84,35 @@ final class EtcdLoad {
     // MARK: Requests
 
     private func nextCommand() -> EtcdCommand {
-        var command = EtcdCommand()
         switch Int.random(in: 0..<24, using: &random) {
         case 0:
             lastLease += 1
-            command.grant = .with { ($0.id, $0.ttl) = (lastLease, 1) }
-        case 1: command.revoke = .with { $0.id = lastLease - 1 }
-        case 2: command.compaction = .with { $0.revision = history.toldRevision - 40 }
-        default: command.operation = operation(depth: 0)
+            return .grant(.with { ($0.id, $0.ttl) = (lastLease, 1) })
+        case 1: return .revoke(.with { $0.id = lastLease - 1 })
+        case 2: return .compaction(.with { $0.revision = history.toldRevision - 40 })
+        default: return .operation(operation(depth: 0))
         }
-        return command
     }
 
     private func operation(depth: Int) -> RequestOp {
-        var operation = RequestOp()
         let key = random.pick(EtcdHistory.keys)
         let range = KeyRange(key, random.pick([[], Array("etcd0".utf8)]))
         switch Int.random(in: 0..<(depth < 2 ? 10 : 7), using: &random) {
         case 0..<3:
             lastValue += 1
             let lease = random.chance(25) ? lastLease : 0
-            operation.put = .with {
-                ($0.key, $0.value, $0.lease, $0.prevKV) = (key, Array("\(lastValue)".utf8), lease, true)
-            }
-        case 3: operation.deleteRange = .with { ($0.keys, $0.prevKV) = (range, true) }
+            return .put(
+                .with { ($0.key, $0.value, $0.lease, $0.prevKV) = (key, Array("\(lastValue)".utf8), lease, true) })
+        case 3: return .deleteRange(.with { ($0.keys, $0.prevKV) = (range, true) })
         case 4..<7:
             let revision: Int64 = random.chance(40) ? history.toldRevision - random.pick([1, 5, 50]) : 0
-            operation.range = .with { ($0.keys, $0.revision) = (range, revision) }
+            return .range(.with { ($0.keys, $0.revision) = (range, revision) })
         default:
             var txn = TxnRequest()
             txn.compare = [.with { ($0.keys, $0.result, $0.version) = (range, .greater, random.pick([0, 1])) }]
             txn.success = (0..<2).map { _ in self.operation(depth: depth + 1) }
             txn.failure = (0..<2).map { _ in self.operation(depth: depth + 1) }
-            operation.txn = txn
+            return .txn(txn)
         }
-        return operation
     }
 }

@@ -95,15 +95,15 @@ extension Operation {
         }
     }
 
-    /// The first release whose nodes know the operation; `nil` for one that all know. An older node would make another state of it.
-    public var firstRelease: Release? {
+    /// The oldest disk format whose log may hold the operation. An older node would apply it differently.
+    public var requiredFormat: FormatFile.LogContents {
         switch self {
-        case .token: .withTokens
-        case .lease, .expiring, .deleteAll: .withLeases
-        case .underLease(_, _, let operation): max(.withLeases, operation.firstRelease ?? .withLeases)
-        case .session(let command): command.firstRelease
-        case .upgrade, .contents, .etcd: .withUpgrades
-        case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: nil
+        case .token, .lease, .deleteAll: .tokens
+        case .underLease(_, _, let operation), .expiring(_, let operation): max(.tokens, operation.requiredFormat)
+        case .session(let command): command.firstRelease == nil ? .first : .tokens
+        case .upgrade(let format): format
+        case .contents, .etcd: .upgrades
+        case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: .first
         }
     }
 

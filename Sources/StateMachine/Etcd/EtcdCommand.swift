@@ -1,27 +1,43 @@
 import Bytes
 public import Etcd
 
-/// A request of etcd's API in the log: its own message, in protobuf. One without any only begins the count of revisions.
-public struct EtcdCommand: Message {
-    public var operation: RequestOp?
-    public var compaction: CompactionRequest?
-    /// With the id and the time that are in force.
-    public var grant: LeaseGrantRequest?
-    public var revoke: LeaseRequest?
-    public var alarm: AlarmRequest?
+/// A request of etcd's API in the log: its own message, in protobuf.
+public enum EtcdCommand: Message {
+    /// Starts etcd's revision counter, as every other command does too. Encoded as no bytes.
+    case beginCounting
+    case operation(RequestOp)
+    case compaction(CompactionRequest)
+    /// With the id and the TTL that are in force.
+    case grant(LeaseGrantRequest)
+    case revoke(LeaseRequest)
+    case alarm(AlarmRequest)
 
-    public init() {}
+    public init() { self = .beginCounting }
 
+    public var operation: RequestOp? { if case .operation(let request) = self { request } else { nil } }
+    private var compaction: CompactionRequest? { if case .compaction(let request) = self { request } else { nil } }
+    private var grant: LeaseGrantRequest? { if case .grant(let request) = self { request } else { nil } }
+    private var revoke: LeaseRequest? { if case .revoke(let request) = self { request } else { nil } }
+    private var alarm: AlarmRequest? { if case .alarm(let request) = self { request } else { nil } }
+
+    /// Of several alternatives, which no release writes, the one with the lowest number counts.
     public mutating func visit(_ fields: inout some FieldVisitor) {
-        fields.field(1, "operation", &operation)
-        fields.field(2, "compaction", &compaction)
-        fields.field(3, "grant", &grant)
-        fields.field(4, "revoke", &revoke)
-        fields.field(5, "alarm", &alarm)
+        if let request = fields.alternative(1, "operation", operation) { return self = .operation(request) }
+        if let request = fields.alternative(2, "compaction", compaction) { return self = .compaction(request) }
+        if let request = fields.alternative(3, "grant", grant) { return self = .grant(request) }
+        if let request = fields.alternative(4, "revoke", revoke) { return self = .revoke(request) }
+        if let request = fields.alternative(5, "alarm", alarm) { self = .alarm(request) }
     }
 
     var byteCount: Int { operation?.byteCount ?? 16 }
-    var mayGrowState: Bool { grant != nil || operation?.contains { $0.put != nil } == true }
+
+    var mayGrowState: Bool {
+        switch self {
+        case .operation(let operation): operation.contains { $0.put != nil }
+        case .grant: true
+        case .beginCounting, .compaction, .revoke, .alarm: false
+        }
+    }
 }
 
 /// The outcome of an ``EtcdCommand``, or the answer to a read.

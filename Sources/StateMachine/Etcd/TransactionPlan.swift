@@ -52,7 +52,7 @@ struct TransactionPlan {
         var response = TxnResponse()
         (response.header, response.succeeded) = (ResponseHeader(), verdicts.removeFirst())
         for next in response.succeeded ? txn.success : txn.failure { response.responses.append(run(next, step)) }
-        return .with { $0.txn = response }
+        return .txn(response)
     }
 }
 
@@ -72,8 +72,10 @@ extension Keyspace {
         do throws(EtcdError) {
             var (plan, bytes) = (try TransactionPlan(operation, in: self), 0)
             let response = plan.run(operation) { step in
-                var response = ResponseOp()
-                if bytes <= TransactionPlan.maximumAnswerBytes { response.range = step.range.map(range) }
+                guard bytes <= TransactionPlan.maximumAnswerBytes, case .range(let request) = step else {
+                    return .empty
+                }
+                let response = ResponseOp.range(range(request))
                 bytes += response.byteCount
                 return response
             }

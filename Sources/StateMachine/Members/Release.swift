@@ -1,3 +1,5 @@
+public import Raft
+
 /// A released version of raftd, as members announce it: `MAJOR.MINOR.PATCH`, where what is left out is 0.
 public struct Release: Sendable, Comparable, CustomStringConvertible {
     public let major: UInt32
@@ -52,6 +54,18 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
 
     public static func < (left: Release, right: Release) -> Bool {
         (left.major, left.minor, left.patch) < (right.major, right.minor, right.patch)
+    }
+}
+
+extension FormatFile.LogContents {
+    /// The first release that reads a log of this format.
+    public var firstRelease: Release {
+        switch self {
+        case .first: Release(0, 1)
+        case .fallingTimes: .withFallingTimes
+        case .tokens: .withTokens
+        case .upgrades: .withUpgrades
+        }
     }
 }
 

@@ -86,7 +86,7 @@ enum MessagePromises {
             let command = Command(operation, idempotencyKey: key)
             let payload = Command.payload(timestamp: 1, commandBytes: command.encode())
             let entry = LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload)
-            return reply(state.apply(entry).map { .outcome($0) } ?? .outcomeUnknown(reason: "no outcome"))
+            return reply(state.apply(entry).map { .outcome($0) } ?? .failed(.outcomeUnknown(reason: "no outcome")))
         case .subscribe, .listen, .ask(.contents, _): return .done
         }
     }

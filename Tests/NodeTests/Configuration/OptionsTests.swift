@@ -293,7 +293,7 @@ import Testing
     }
 
     @Test func theVersionIsPrinted() {
-        #expect(parse("--version") == .print("raftd 0.4.0"))
+        #expect(parse("--version") == .print("raftd 0.5.0"))
     }
 
     @Test func whatTheDescriptorsAllowLimitsTheConnections() throws {

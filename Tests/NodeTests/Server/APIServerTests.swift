@@ -104,7 +104,7 @@ import Transport
 
     @Test func whoMissesTheLeaderIsToldSoBeforeTheStreamBegins() throws {
         let world = try PortWorld()
-        world.replica.answer = .unavailable(reason: "no leader")
+        world.replica.answer = .failed(.unavailable(reason: "no leader"))
         let replies = ["/v1/watch", "/v1/backup"].map { world.get($0) }
         world.when({ replies.allSatisfy(\.isWhole) }) {}
         try world.run()

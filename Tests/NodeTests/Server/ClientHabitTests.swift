@@ -71,7 +71,7 @@ import Testing
 
     @Test func aNodeWithoutALeaderNamesTheRequest() throws {
         let world = try PortWorld()
-        world.replica.answer = .unavailable(reason: "no leader")
+        world.replica.answer = .failed(.unavailable(reason: "no leader"))
         let reply = world.get("/mcp", [Self.json], .post, body: Array(Self.initialize.utf8))
         world.when({ reply.isWhole }) {}
         try world.run()

@@ -126,7 +126,7 @@ import Testing
 
     @Test func nobodyIsToldThatASessionHasEndedWhoIsNotSure() throws {
         let world = try PortWorld()
-        world.replica.answer = .unavailable(reason: "no leader")
+        world.replica.answer = .failed(.unavailable(reason: "no leader"))
         let post = world.get("/mcp", Self.headers + [Self.session()], .post, body: Self.body("ping", id: 9))
         let get = world.get("/mcp", [Self.stream, Self.session()])
         world.when({ post.isWhole && get.isWhole }) {}

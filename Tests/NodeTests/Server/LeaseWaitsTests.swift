@@ -1,3 +1,4 @@
+import API
 import HTTP
 import Reactor
 import Requests
@@ -65,7 +66,7 @@ import Transport
         world.when({ world.replica.asked.count == 2 }) { [loop = world.loop] in
             loop.defer { loop.defer { release(token, in: world) } }
         }
-        world.when({ first.isWhole }) { world.server?.leaseWaits.stop() }
+        world.when({ first.isWhole }) { world.server?.openCalls.beginStopping() }
         world.when({ second?.isWhole ?? false }) {}
         try world.run()
         #expect(second?.status == 409 && second?.text.contains(#""owner":"w1""#) == true)

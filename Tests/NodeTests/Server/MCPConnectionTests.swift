@@ -128,7 +128,7 @@ import Testing
     @Test func whatComesToNothingIsAnErrorOfTheRequest() {
         let world = World()
         world.say(Self.modern("tools/call", #""name":"list_sessions""#, id: "5"))
-        world.replica.held[0].complete(.unavailable(reason: "no leader"))
+        world.replica.held[0].complete(.failed(.unavailable(reason: "no leader")))
         #expect(world.sent[0].contains(#""id":5,"error""#) && world.sent[0].contains(#""code":"unavailable""#))
         world.connection.receiveTooLong(limit: 77)
         #expect(world.sent[1].contains(#""id":null"#) && world.sent[1].contains("77 bytes"))

@@ -152,7 +152,8 @@ final class StubReplica: ReplicaAccess {
     /// - Parameter loop: `nil` where all answers are held.
     init(on loop: EventLoop?) { self.loop = loop }
 
-    func submit(_ question: ClientRequest.Body, for pending: PendingRequest) {
+    func submit(_ request: AdmittedRequest, for pending: PendingRequest) {
+        let question = request.body
         asked.append(question)
         let complete = { (answer: Answer) in
             switch pending {
@@ -171,10 +172,18 @@ final class StubReplica: ReplicaAccess {
     /// Gives the answers that were kept.
     func release() { for (question, complete) in held { complete(answer ?? result(of: question)) } }
 
+    /// Gives the answers that were kept, once each. Chunks stay outstanding.
+    func releaseAllButContents() {
+        while let place = held.firstIndex(where: { if case .contents = $0.question { false } else { true } }) {
+            let (question, complete) = held.remove(at: place)
+            complete(result(of: question))
+        }
+    }
+
     private func result(of question: ClientRequest.Body) -> Answer {
         switch question {
         case .read(let query, _): return stateMachine.answer(query)
-        case .contents: return .unavailable(reason: "there is no disk here")
+        case .contents: return .failed(.unavailable(reason: "there is no disk here"))
         case .write(let operation, _):
             guard let outcome = stateMachine.perform(operation) else { return .wrong }
             onApplied?()
@@ -198,5 +207,5 @@ final class StubReplica: ReplicaAccess {
 }
 
 extension Answer {
-    fileprivate static let wrong = Answer.unavailable(reason: "nobody should ask this")
+    fileprivate static let wrong = Answer.failed(.unavailable(reason: "nobody should ask this"))
 }

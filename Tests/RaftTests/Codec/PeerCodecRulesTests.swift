@@ -41,6 +41,15 @@ import Testing
         } catch { return error }
     }
 
+    @Test(arguments: ["", String(repeating: "é", count: 3000), "e" + String(repeating: "\u{301}", count: 3000)])
+    func anyDiagnosticTextCanBeSent(text: String) throws {
+        let response = PeerResponse(header: Samples.header, body: .chunks(.noRoom(reason: text)))
+        guard case .chunks(.noRoom(let reason)) = try PeerCodec.decodeResponse(PeerCodec.encode(response)).body else {
+            throw CodecFailure.damaged
+        }
+        #expect(text.isEmpty ? reason == "no reason given" : text.utf8.starts(with: reason.utf8))
+    }
+
     @Test func entriesWithinTheRulesAreTaken() {
         #expect(Self.reason(Self.appendEntries(previous: (0, 0), entries: [(1, 0), (1, 2), (7, 2)])) == nil)
         #expect(Self.reason(Self.appendEntries(previous: (LogPosition.maximumIndex, 7), entries: [(7, 2)])) == nil)

@@ -20,7 +20,7 @@ import Testing
         let simulation = try Simulation.formed(settings)
         try #require(
             simulation.run(withinMilliseconds: 5000) {
-                simulation.nodes.allSatisfy { $0.replica?.mayLogNewest == true }
+                simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .upgrades) == true }
             })
         let roles = try simulation.roles()
         (self.simulation, leader, follower, other) = (simulation, roles.leader, roles.followers[0], roles.followers[1])

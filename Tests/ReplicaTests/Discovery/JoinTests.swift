@@ -48,7 +48,7 @@ import Testing
         #expect(simulation.leader == nil && simulation.elections == 0)
         // The same news once.
         #expect(simulation.reports.filter { $0.contains("cannot be reached") }.count == 1, "\(simulation.reports)")
-        guard case .unavailable(let reason) = try simulation.ask(.put("key", "value"), at: 1) else {
+        guard case .failed(.unavailable(let reason)) = try simulation.ask(.put("key", "value"), at: 1) else {
             throw Violation("a node that is no member takes writes")
         }
         #expect(reason.contains("n1:7000"), "\(reason)")

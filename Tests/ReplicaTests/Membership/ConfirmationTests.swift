@@ -10,6 +10,40 @@ import Testing
         try simulation.replica(place).status(now: simulation.now).isReady
     }
 
+    @Test func aLeaderWhoseOwnDiskIsSlowNamesIt() throws {
+        var settings = SimulationSettings()
+        settings.nodes = 1
+        let simulation = try Simulation.formed(settings)
+        simulation.nodes[0].diskMicroseconds = 5_000_000...5_000_000
+        simulation.submit(.put("key", "value"), to: 0)
+        simulation.run(forMilliseconds: 4500)
+        let reason = try simulation.replica(0).status(now: simulation.now).reason
+        #expect(reason.contains("the disk of n1"), "\(reason); \(simulation.troubles)")
+    }
+
+    @Test func entriesThatContradictCommittedOnesAreRejected() throws {
+        let simulation = try Simulation.formed()
+        try simulation.put("key", "value", at: 0)
+        simulation.run(forMilliseconds: 500)
+        let (leader, followers) = try simulation.roles()
+        let follower = try simulation.replica(followers[0])
+        let (last, term) = (follower.raft.log.lastPosition, follower.raft.currentTerm + 1)
+        let header = PeerHeader(
+            clusterID: follower.raft.clusterID, sender: try simulation.replica(leader).identity,
+            recipient: follower.identity.instance, term: term)
+        let append = AppendEntries(
+            previous: LogPosition(index: last.index - 1, term: last.term),
+            entries: [LogEntry(term: term, index: last.index, kind: .command, payload: [])], leaderCommit: last.index)
+        follower.receive(
+            .peerRequest(PeerRequest(header: header, body: .appendEntries(append)), token: 1), now: simulation.now)
+        let effects = follower.flush(now: simulation.now, wallClock: 0)
+        #expect(follower.raft.log.lastPosition == last)
+        #expect(
+            effects.contains {
+                if case .report(let report) = $0 { report.message.contains("contradict") } else { false }
+            })
+    }
+
     /// The leader has lost its connections for the log. Heartbeats go on.
     @Test(arguments: [3, 5])
     func anotherLeadsThatReachesTheOthers(nodes: Int) throws {

@@ -49,7 +49,7 @@ import Testing
         let name = simulation.nodes[wrong].nodeID
         for consistency in [Consistency.linearizable, .stale] {
             let answer = try simulation.ask(.get("key", consistency), at: wrong)
-            guard case .unavailable(let reason) = answer else { throw Violation("it was served: \(answer)") }
+            guard case .failed(.unavailable(let reason)) = answer else { throw Violation("it was served: \(answer)") }
             #expect(reason.contains("the state of \(name) is not what the majority has"))
             #expect(reason.contains("raftctl replace \(name)"))
         }

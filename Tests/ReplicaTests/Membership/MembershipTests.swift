@@ -50,7 +50,7 @@ import Testing
         try simulation.put("key", "value", at: followers[0])
         let status = try simulation.replica(leader).status(now: simulation.now)
         #expect(status.isRemoved && !status.isReady && status.role == .follower)
-        guard case .unavailable(let reason) = try simulation.ask(.put("key", "other"), at: leader) else {
+        guard case .failed(.unavailable(let reason)) = try simulation.ask(.put("key", "other"), at: leader) else {
             throw Violation("a removed node takes writes")
         }
         #expect(reason.contains("\(name) was taken out") && reason.contains("--join"), "\(reason)")

@@ -50,7 +50,7 @@ import Testing
         for number in 0..<400 {
             switch try simulation.ask(.put("key", value), at: number % 2 == 0 ? leader : followers[0]) {
             case .outcome: outcomes += 1
-            case .overloaded: break
+            case .failed(.overloaded): break
             case let other: Issue.record("\(other)")
             }
         }

@@ -188,6 +188,20 @@ import Testing
         #expect(try Self.token(renewal, simulation) == claim.token)
     }
 
+    @Test func aStallExtendsALeaseByItsLengthOnly() throws {
+        let simulation = try Self.cluster { $0.nodes = 1 }
+        _ = try Self.token(Self.grant(), simulation)
+        let isHeld = { simulation.nodes[0].replica?.stateMachine.lease(Self.name) != nil }
+        simulation.run(forMilliseconds: Self.milliseconds - 500)
+        simulation.pause(0)
+        simulation.run(forMilliseconds: 5000)
+        simulation.resume(0)
+        simulation.run(forMilliseconds: 400)
+        #expect(isHeld())
+        simulation.run(forMilliseconds: 1000)
+        #expect(!isHeld())
+    }
+
     /// Heartbeats are faster than the disks here: the renewal could be confirmed before the end of the lease is.
     @Test func aRenewalThatComesWhileItsLeaseEndsIsToldSo() throws {
         let simulation = try Self.cluster { $0.diskMicroseconds = 50_000...50_000 }

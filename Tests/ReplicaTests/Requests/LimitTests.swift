@@ -16,7 +16,7 @@ import Testing
         for number in 0..<200 {
             switch try simulation.ask(.put("key-\(number)", value), at: number % 3) {
             case .outcome: written += 1
-            case .quotaExceeded(let reason): #expect(reason.contains("100000"))
+            case .failed(.quotaExceeded(let reason)): #expect(reason.contains("100000"))
             case let other: Issue.record("\(other)")
             }
         }
@@ -24,7 +24,7 @@ import Testing
         let large = String(repeating: "v", count: 10_000)
         for node in 0..<3 {
             let last = simulation.leader?.replica?.raft.log.lastIndex
-            guard case .quotaExceeded = try simulation.ask(.put("more", large), at: node) else {
+            guard case .failed(.quotaExceeded) = try simulation.ask(.put("more", large), at: node) else {
                 Issue.record("node \(node) took it")
                 return
             }

@@ -100,7 +100,7 @@ import Testing
                     opened.insert(id)
                 case (.subscribe(let id, let uri), .outcome(.mcpSession(.done))):
                     subscribed[id, default: []].insert(uri)
-                case (.append(_, let code), nil), (.append(_, let code), .outcomeUnknown): unknown.insert(code)
+                case (.append(_, let code), nil), (.append(_, let code), .failed(.outcomeUnknown)): unknown.insert(code)
                 default: break
                 }
             }

@@ -75,7 +75,8 @@ import Testing
         let simulation = try Self.cluster(nodes: 3, old: 2)
         for node in 0..<2 {
             #expect(try !simulation.replica(node).isUpgraded)
-            guard case .unavailable(let reason) = try simulation.ask(.write(.token(Self.token)), at: node) else {
+            guard case .failed(.unavailable(let reason)) = try simulation.ask(.write(.token(Self.token)), at: node)
+            else {
                 throw Violation("not refused: \(simulation.troubles)")
             }
             #expect(reason.contains("upgrade n3 (0.2.0)") && !reason.contains("n1"), "\(reason)")

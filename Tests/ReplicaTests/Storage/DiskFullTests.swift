@@ -40,7 +40,9 @@ import Testing
         #expect(try simulation.ask(.get("full-0", .stale), at: followers[0]).isValue)
         // A read that waits for an entry it has no space for is refused at once, and says why.
         let began = simulation.now
-        guard case .unavailable(let reason) = try simulation.ask(.get("full-0", .linearizable), at: followers[0]) else {
+        guard
+            case .failed(.unavailable(let reason)) = try simulation.ask(.get("full-0", .linearizable), at: followers[0])
+        else {
             Issue.record("a node answered for entries that it does not have")
             return
         }
@@ -100,7 +102,7 @@ import Testing
         let (leader, followers) = try simulation.roles()
         for node in [leader, followers[0]] {
             let answers = try fill(simulation, [0, 1, 2], at: node, writes: 300)
-            let refused = answers.compactMap { if case .noSpace(let reason) = $0 { reason } else { nil } }
+            let refused = answers.compactMap { if case .failed(.noSpace(let reason)) = $0 { reason } else { nil } }
             #expect(refused.count > 100, "\(answers.suffix(3))")
             #expect(refused.allSatisfy { reason in simulation.nodes.count { reason.contains($0.nodeID) } >= 2 })
         }

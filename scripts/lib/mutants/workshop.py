@@ -9,28 +9,14 @@ from pathlib import Path
 from mutants.repository import REPOSITORY, git
 
 BUILD_SECONDS = 1800
+CHOSEN_TARGETS = 'Context.environment["RAFTD_TARGETS"]'
 MANIFEST_TAIL = """
-// What a catcher needs, and no more.
-var kept: Set<String> = []
-var needed: Set<String> = [%s]
-while !needed.isEmpty {
-    kept.formUnion(needed)
-    let dependencies = package.targets.filter { needed.contains($0.name) }.flatMap(\\.dependencies)
-    needed = Set(dependencies.compactMap { dependency in
-        switch dependency {
-        case .byNameItem(let name, _), .targetItem(let name, _): name
-        default: nil
-        }
-    }).subtracting(kept)
-}
-package.targets.removeAll { !kept.contains($0.name) }
-package.products = []
 // A debug build compiles file by file, so that a patch costs seconds. Optimised, a seed does, too; it is to name the
 // precondition that stops it.
 for target in package.targets where [.regular, .executable].contains(target.type) {
     target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(["-O", "-assert-config", "Debug"])]
 }
-if !kept.contains("Node"), !kept.contains("raftctl") { package.dependencies = [] }
+if !package.targets.contains(where: { ["Node", "raftctl"].contains($0.name) }) { package.dependencies = [] }
 """
 
 
@@ -55,13 +41,14 @@ class Workshop:
 
     def restore(self, commit: str, test_targets: set[str]) -> None:
         """Makes the tree that of `commit`, reduced to the simulator and some test targets."""
-        names = ", ".join(f'"{name}"' for name in sorted({"raftsim", *test_targets}))
+        names = " ".join(sorted({"raftsim", *test_targets}))
         wanted = {}
         with tarfile.open(fileobj=io.BytesIO(git("archive", commit, "Package.swift", "Sources", "Tests"))) as archive:
             for member in archive:
                 if member.isfile() and (file := archive.extractfile(member)):
                     wanted[member.name] = file.read()
-        wanted["Package.swift"] += (MANIFEST_TAIL % names).encode()
+        manifest = wanted["Package.swift"].decode().replace(CHOSEN_TARGETS, f'Optional("{names}")')
+        wanted["Package.swift"] = (manifest + MANIFEST_TAIL).encode()
         for path in self.tree.rglob("*"):
             if path.is_file() and str(path.relative_to(self.tree)) not in wanted:
                 path.unlink()

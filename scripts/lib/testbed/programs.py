@@ -39,12 +39,8 @@ def find_programs(*names: str) -> list[Path]:
 
 
 def _build(names: tuple[str, ...]) -> str:
-    build = ["swift", "build", "--package-path", str(REPOSITORY), "-c", "release"]
     try:
-        subprocess.run([REPOSITORY / "scripts" / "setup"], check=True, stdout=sys.stderr)
-        for name in names:
-            subprocess.run([*build, "--product", name], check=True, stdout=sys.stderr)
-        shown = subprocess.run([*build, "--show-bin-path"], check=True, stdout=subprocess.PIPE, text=True)
+        shown = subprocess.run([REPOSITORY / "scripts" / "build", *names], check=True, stdout=subprocess.PIPE, text=True)
     except subprocess.CalledProcessError as failure:
         raise SystemExit(f"the build failed: {failure}") from None
     return shown.stdout.strip()

@@ -1,5 +1,6 @@
 import API
 import Etcd
+import EtcdAPI
 import HTTP
 import HTTP2
 import Transport
@@ -74,6 +75,7 @@ final class GRPCChannel: EtcdChannel {
     }
 
     var encoding: Encoding { .protobuf }
+    var isMultiplexed: Bool { true }
     var hasClientLeft: Bool { false }
     var isWritable: Bool { stream.pendingBytes < 16 << 10 }
 

@@ -1,5 +1,6 @@
 import API
 import Etcd
+import EtcdAPI
 import HTTP
 import Transport
 
@@ -17,14 +18,14 @@ final class GatewayChannel: EtcdChannel {
         let (channel, method, headers) = (
             GatewayChannel(handle), EtcdMethod.at(Gateway.call(of: request)), request.http.headers
         )
-        let credentials = Authenticator.Credentials(
+        let credentials = TokenVerifier.Credentials(
             authorization: .init(etcd: headers.firstBytes("authorization")), commonName: handle.client.commonName)
         let call = EtcdCall(
             method, on: channel, of: server, credentials,
             requiresLeader: headers.first("grpc-metadata-hasleader", isIgnoringCase: "true"))
-        if method.shape == .stream || method.shape == .conversation { channel.streaming = call }
+        if method.shape == .stream || method.shape == .bidirectional { channel.streaming = call }
         server.begin(call)
-        if method.shape == .conversation {
+        if method.shape == .bidirectional {
             for message in Gateway.messages(in: request.http.body) { call.receive(message) }
             call.receiveEnd()
         } else {
@@ -33,6 +34,7 @@ final class GatewayChannel: EtcdChannel {
     }
 
     var encoding: Encoding { .json }
+    var isMultiplexed: Bool { false }
     var isWritable: Bool { stream?.isWritable ?? true }
     var hasClientLeft: Bool { handle.hasClientEnded }
 
@@ -57,7 +59,7 @@ final class GatewayChannel: EtcdChannel {
         switch event {
         case .writable: streaming?.becameWritable()
         case .stalled: streaming?.finish(EtcdError(.unavailable, "the client has taken nothing for too long"))
-        // The server ends its calls itself.
+        // `OpenCalls` ends the call.
         case .serverStops, .clientEnded: break
         case .closed: streaming.take()?.close()
         }

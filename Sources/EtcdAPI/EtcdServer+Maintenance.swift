@@ -3,19 +3,18 @@ import Etcd
 import Raft
 import Replica
 import StateMachine
-import TLS
 
 // The services Cluster, Maintenance and Health.
 extension EtcdServer {
     // MARK: Members
 
     func listMembers(_ request: MemberListRequest, _ call: EtcdCall) {
-        request.linearizable ? catchUp(for: call) { self.tellMembers(call) } : tellMembers(call)
+        request.linearizable ? readBarrier(for: call) { self.tellMembers(call) } : tellMembers(call)
     }
 
     /// A caller without a token is told only where clients are served.
     private func tellMembers(_ call: EtcdCall, without id: UInt64? = nil) {
-        let scheme = knows(call.credentials) ? (options.security.clusterAuthority == nil ? "http" : "https") : nil
+        let scheme = knows(call.credentials) ? settings.peerScheme : nil
         call.reply(MemberListResponse.with { $0.members = node.etcdMembers(peerScheme: scheme).filter { $0.id != id } })
     }
 
@@ -63,12 +62,12 @@ extension EtcdServer {
 
     func alarm(_ request: AlarmRequest, _ call: EtcdCall) {
         guard request.action == .get else {
-            return write(.with { $0.alarm = request }, for: call) { result in
+            return write(.alarm(request), for: call) { result in
                 call.reply(AlarmResponse.with { $0.alarms = result.alarms })
             }
         }
         // A node whose state is wrong reads nothing, and must tell that all the more.
-        replica.ask(.read(.revision, .linearizable)) { [self] _ in
+        replica.readBarrier { [self] _ in
             let alarms = replica.stateMachine.etcdAlarms + node.etcdAlarms
             call.reply(
                 AlarmResponse.with { $0.alarms = alarms.filter { request.alarm == .none || $0.alarm == request.alarm } }
@@ -90,14 +89,13 @@ extension EtcdServer {
     // MARK: Snapshots
 
     /// raftd's own backup, padded to a multiple of 512 bytes and followed by its SHA-256: `etcdctl snapshot save` checks that.
-    func snapshot(_: EmptyRequest, _ call: EtcdCall) throws(EtcdError) {
-        guard snapshotCount < maximumSnapshots else { throw .tooManyRequests }
-        snapshotCount += 1
-        call.onEnd = { self.snapshotCount -= 1 }
-        ask(.read(.snapshot, .linearizable), for: call) { answer in
+    func snapshot(_: EmptyRequest, _ call: EtcdCall) {
+        track(call, as: .backup)
+        guard call.isOpen else { return }
+        ask(.read(.snapshot, .linearizable), for: call, by: call.caller) { [environment] answer in
             guard case .snapshot(let state) = answer else { return }
             var encoder = SnapshotEncoder(state)
-            let (hasher, revision) = (SHA256.Hasher(), state.etcdRevision)
+            let (hasher, revision) = (environment.makeSHA256(), state.etcdRevision)
             let send = { (blob: [UInt8]) in
                 hasher.add(blob)
                 // The size is not known beforehand; clients look only whether something remains.

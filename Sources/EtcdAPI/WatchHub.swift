@@ -1,9 +1,10 @@
-public import Etcd
+import API
+import Etcd
 import Replica
-public import StateMachine
+import StateMachine
 
 /// The watches of one call.
-public final class WatchStream {
+final class WatchStream {
     /// A place in the history, and no events: a slow client costs nothing.
     final class Watch {
         let id: Int64
@@ -31,13 +32,15 @@ public final class WatchStream {
     fileprivate let isWritable: () -> Bool
     private let output: (WatchResponse) -> Void
     fileprivate var watches: [Int64: Watch] = [:]
+    /// The same watches, in a deterministic order.
+    fileprivate var all = IdentitySet<Watch>()
     fileprivate var due = FIFO<Watch>()
     fileprivate var nextID: Int64 = 0
     fileprivate var wantsProgress = false
     fileprivate var isAwake = false
     fileprivate var isOpen = true
 
-    public init(fragmentBytes: Int, isWritable: @escaping () -> Bool, send: @escaping (WatchResponse) -> Void) {
+    init(fragmentBytes: Int, isWritable: @escaping () -> Bool, send: @escaping (WatchResponse) -> Void) {
         (self.fragmentBytes, self.isWritable, output) = (fragmentBytes, isWritable, send)
     }
 
@@ -51,12 +54,14 @@ public final class WatchStream {
 /// All watches of etcd's API at a node, without I/O. Each change is looked at once, and makes the watches due that it concerns.
 ///
 /// Progress cannot overtake an event: it is told only when no watch of the stream is due, and both follow from the same keyspace.
-public final class WatchHub {
+final class WatchHub {
     private typealias Watch = WatchStream.Watch
 
     static let maximumWatches = 250_000
     /// The work that is done at once, in messages, in KiB and in hundreds of revisions.
     private static let sliceWork = 256
+    /// The number of closed watches that one slice removes.
+    static let sliceRemovals = 2048
     /// The id of a response that is for the whole stream.
     private static let noWatch: Int64 = -1
 
@@ -64,20 +69,22 @@ public final class WatchHub {
     /// Runs work soon, after others have had their turn.
     private let later: (@escaping () -> Void) -> Void
     private var index = InterestIndex<Watch>()
-    private var streams: [ObjectIdentifier: WatchStream] = [:]
+    private var streams = IdentitySet<WatchStream>()
+    /// Closed streams whose watches are still in the index. They are removed in slices.
+    private var closing = FIFO<WatchStream>()
     private var awake = FIFO<WatchStream>()
     /// The changes up to this revision have made their watches due.
     private var routed: Int64 = 0
     private var isPlanned = false
-    public private(set) var count = 0
+    private(set) var count = 0
 
-    public init(keyspace: @escaping () -> Keyspace, later: @escaping (@escaping () -> Void) -> Void) {
+    init(keyspace: @escaping () -> Keyspace, later: @escaping (@escaping () -> Void) -> Void) {
         (self.keyspace, self.later) = (keyspace, later)
     }
 
     // MARK: Requests
 
-    public func create(_ request: WatchCreateRequest, on stream: WatchStream) {
+    func create(_ request: WatchCreateRequest, on stream: WatchStream) {
         guard !request.keys.isEmpty else { return refuse("mvcc: watcher range is empty", on: stream) }
         guard request.watchID == 0 || stream.watches[request.watchID] == nil else {
             return refuse("mvcc: duplicate watch ID provided on the WatchStream", on: stream)
@@ -94,7 +101,10 @@ public final class WatchHub {
         if request.watchID == 0 { stream.nextID += 1 }
         let watch = Watch(
             id, request, from: request.startRevision == 0 ? routed + 1 : request.startRevision, on: stream)
-        (stream.watches[id], streams[ObjectIdentifier(stream)], count) = (watch, stream, count + 1)
+        stream.watches[id] = watch
+        stream.all.insert(watch)
+        streams.insert(stream)
+        count += 1
         index.add(watch, watch.interest)
         stream.send(to: id, at: routed) { $0.created = true }
         guard watch.next >= keyspace.oldestStart else { return endCompacted(watch, keyspace) }
@@ -102,29 +112,41 @@ public final class WatchHub {
     }
 
     /// Answers a request for a watch that does not come to be.
-    public func refuse(_ reason: String, on stream: WatchStream) {
+    func refuse(_ reason: String, on stream: WatchStream) {
         stream.send(to: WatchHub.noWatch, at: keyspace().revision) {
             ($0.created, $0.canceled, $0.cancelReason) = (true, true, reason)
         }
     }
 
-    public func cancel(_ id: Int64, on stream: WatchStream) {
+    func cancel(_ id: Int64, on stream: WatchStream) {
         if remove(id, of: stream) { stream.send(to: id, at: keyspace().revision) { $0.canceled = true } }
     }
 
-    public func requestProgress(on stream: WatchStream) {
+    func requestProgress(on stream: WatchStream) {
         stream.wantsProgress = true
         wake(stream)
     }
 
-    public func close(_ stream: WatchStream) {
-        for id in stream.watches.keys { remove(id, of: stream) }
-        (stream.isOpen, stream.due, streams[ObjectIdentifier(stream)]) = (false, FIFO(), nil)
+    func close(_ stream: WatchStream) {
+        stream.isOpen = false
+        stream.due = FIFO()
+        guard streams.remove(stream) else { return }
+        closing.append(stream)
+        plan()
+    }
+
+    private func removeClosedWatches() {
+        for _ in 0..<WatchHub.sliceRemovals {
+            guard let stream = closing.first else { return }
+            if let watch = stream.all.elements.last { remove(watch.id, of: stream) }
+            if stream.all.isEmpty { closing.removeFirst() }
+        }
     }
 
     @discardableResult
     private func remove(_ id: Int64, of stream: WatchStream) -> Bool {
         guard let watch = stream.watches.removeValue(forKey: id) else { return false }
+        stream.all.remove(watch)
         index.remove(watch, watch.interest)
         count -= 1
         return true
@@ -147,7 +169,7 @@ public final class WatchHub {
         guard count > 0, routed < keyspace.revision else { return keyspace }
         // Changes that are not kept any more may have concerned anybody.
         if routed + 1 < keyspace.eventFloor {
-            for watch in streams.values.flatMap(\.watches.values) { makeDue(watch, from: routed + 1) }
+            for watch in streams.elements.flatMap(\.all.elements) { makeDue(watch, from: routed + 1) }
         }
         index.beginSearch()
         keyspace.forEachChange(from: routed + 1) { key, revision in
@@ -157,14 +179,14 @@ public final class WatchHub {
     }
 
     private func makeDue(_ watch: Watch, from revision: Int64) {
-        guard !watch.isDue else { return }
+        guard !watch.isDue, watch.stream.isOpen else { return }
         (watch.isDue, watch.next) = (true, max(watch.next, revision))
         watch.stream.due.append(watch)
         wake(watch.stream)
     }
 
     /// Gives a stream a turn: it has something to send, or its client takes more.
-    public func wake(_ stream: WatchStream) {
+    func wake(_ stream: WatchStream) {
         guard !stream.isAwake, stream.wantsProgress || !stream.due.isEmpty else { return }
         stream.isAwake = true
         awake.append(stream)
@@ -181,9 +203,10 @@ public final class WatchHub {
     }
 
     /// Does a slice of the work, unless one is planned. Must be called when keys may have changed.
-    public func serve() {
-        guard !isPlanned, count > 0 || !awake.isEmpty else { return }
+    func serve() {
+        guard !isPlanned, count > 0 || !awake.isEmpty || !closing.isEmpty else { return }
         isPlanned = true
+        removeClosedWatches()
         let keyspace = route()
         var work = 0
         while work < WatchHub.sliceWork, !awake.isEmpty {
@@ -195,7 +218,7 @@ public final class WatchHub {
             if stream.due.isEmpty { tellProgress(on: stream) } else if stream.isWritable() { wake(stream) }
         }
         isPlanned = false
-        if !awake.isEmpty { plan() }
+        if !awake.isEmpty || !closing.isEmpty { plan() }
     }
 
     /// Sends a watch its next events.
@@ -238,10 +261,10 @@ public final class WatchHub {
     }
 
     /// Tells the watches that have asked for it, and had no event since the last call, how far they are.
-    public func notifyProgress() {
+    func notifyProgress() {
         route()
-        for stream in streams.values {
-            for watch in stream.watches.values where watch.request.progressNotify {
+        for stream in streams.elements {
+            for watch in stream.all.elements where watch.request.progressNotify {
                 let isLevel = !watch.isDue && watch.next <= routed + 1
                 if watch.isQuiet, isLevel, stream.isOpen, stream.isWritable() { stream.send(to: watch.id, at: routed) }
                 watch.isQuiet = true

@@ -9,18 +9,20 @@ extension EtcdServer {
         guard request.ttl <= EtcdLease.seconds.upperBound else { throw .leaseTooLong }
         var request = request
         request.ttl = max(request.ttl, EtcdLease.seconds.lowerBound)
-        if request.id == 0 { request.id = Int64.random(in: 1 << 60 ... .max) }
-        write(.with { $0.grant = request }, for: call) { result in
+        if request.id == 0 { request.id = randomLeaseID() }
+        write(.grant(request), for: call) { result in
             call.reply(LeaseResponse.with { ($0.id, $0.ttl) = (request.id, request.ttl) }, revision: result.revision)
         }
     }
 
+    func randomLeaseID() -> Int64 { environment.random(in: 1 << 60 ... .max) }
+
     func revoke(_ request: LeaseRequest, _ call: EtcdCall) {
         let revoke = {
-            self.write(.with { $0.revoke = request }, for: call) { call.reply(HeaderResponse(), revision: $0.revision) }
+            self.write(.revoke(request), for: call) { call.reply(HeaderResponse(), revision: $0.revision) }
         }
         guard !call.caller.rules.isAdministrator else { return revoke() }
-        catchUp(for: call) { [self] () throws(EtcdError) in
+        readBarrier(for: call) { [self] () throws(EtcdError) in
             try keys(of: request, for: call, toWrite: true)
             revoke()
         }
@@ -38,7 +40,7 @@ extension EtcdServer {
     private func renew(_ id: Int64, _ call: EtcdCall, isCurrent: Bool) {
         let answer = { [self] (milliseconds: UInt64?) in
             guard milliseconds != nil || isCurrent else {
-                return catchUp(for: call) { self.renew(id, call, isCurrent: true) }
+                return readBarrier(for: call) { self.renew(id, call, isCurrent: true) }
             }
             call.send(LeaseResponse.with { ($0.id, $0.ttl) = (id, Int64((milliseconds ?? 0) / 1000)) })
             call.handled()
@@ -51,14 +53,14 @@ extension EtcdServer {
     }
 
     func timeToLive(_ request: LeaseRequest, _ call: EtcdCall) {
-        catchUp(for: call) { [self] () throws(EtcdError) in
+        readBarrier(for: call) { [self] () throws(EtcdError) in
             var response = LeaseResponse.with { ($0.id, $0.ttl) = (request.id, -1) }
             guard let lease = replica.stateMachine.lease(EtcdLease.name(request.id)) else {
                 return call.reply(response)
             }
             response.grantedTTL = Int64(lease.milliseconds / 1000)
             if request.keys { response.keys = try keys(of: request, for: call, toWrite: false) }
-            ask(.read(.leaseTime(lease.token), .linearizable), for: call) { answer in
+            ask(.read(.leaseTime(lease.token), .linearizable), for: call, by: call.caller) { answer in
                 if case .leaseTime(let left) = answer { response.ttl = Int64(min(left, lease.milliseconds - 1) / 1000) }
                 call.reply(response)
             }
@@ -67,7 +69,7 @@ extension EtcdServer {
 
     func leases(_: EmptyRequest, _ call: EtcdCall) throws(EtcdError) {
         try permit { try call.caller.require(KeyRange(prefix: []), toWrite: false) }
-        catchUp(for: call) { [self] in
+        readBarrier(for: call) { [self] in
             call.reply(
                 LeaseLeasesResponse.with {
                     $0.leases = replica.stateMachine.etcdLeases.map { id in .with { $0.id = id } }

@@ -1,12 +1,13 @@
-public import Etcd
-public import Raft
-public import Replica
+import API
+import Etcd
+import Raft
+import Replica
 import StateMachine
 
 // A node, its cluster and its refusals in etcd's terms. A member's id is its number, which is never used twice.
 
 extension ResponseHeader {
-    public init(_ standing: ReplicaStanding, revision: Int64?) {
+    init(_ standing: ReplicaStanding, revision: Int64?) {
         // With its highest bit set it always has 16 digits, as etcd's mostly has.
         self = .at(revision ?? standing.revision)
         (clusterID, memberID, raftTerm) = (standing.clusterID.low | 1 << 63, UInt64(standing.member), standing.term)
@@ -15,7 +16,7 @@ extension ResponseHeader {
 
 extension NodeState {
     /// - Parameter peerScheme: `nil` to leave the cluster addresses out.
-    public func etcdMembers(peerScheme: String?) -> [EtcdMember] {
+    func etcdMembers(peerScheme: String?) -> [EtcdMember] {
         let addresses = clientAddresses
         return status.configuration.members.map { member in
             .with {
@@ -28,9 +29,9 @@ extension NodeState {
         }
     }
 
-    public func member(withEtcdID id: UInt64) -> Member? { status.configuration.members.first { $0.number == id } }
+    func member(withEtcdID id: UInt64) -> Member? { status.configuration.members.first { $0.number == id } }
 
-    public var etcdStatus: StatusResponse {
+    var etcdStatus: StatusResponse {
         .with {
             ($0.version, $0.isLearner) = (Gateway.etcdVersion, status.isLearner)
             // Tools divide by it.
@@ -45,7 +46,7 @@ extension NodeState {
     }
 
     /// The alarms that this node's troubles stand for. They end by themselves.
-    public var etcdAlarms: [AlarmMember] {
+    var etcdAlarms: [AlarmMember] {
         let isFull =
             figures.troubles.contains(.diskFull(status.nodeID))
             || Double(status.contentBytes) >= 0.99 * Double(status.contentLimit)
@@ -58,20 +59,45 @@ extension NodeState {
 
 extension EtcdError {
     /// The error for an answer that is not the expected one. What may have happened is `Unavailable`, never a definite code.
-    public init(_ answer: Answer, _ standing: ReplicaStanding) {
+    init(_ answer: Answer, _ standing: ReplicaStanding) {
         self =
             switch answer {
-            case .outcomeUnknown, .outcome(.superseded): .timedOut
-            case .unavailable(let reason):
-                standing.hasLeader || !standing.mayRecover ? EtcdError(.unavailable, reason) : .noLeader
-            case .overloaded: .tooManyRequests
-            case .noSpace, .quotaExceeded: .noSpace
-            case .forbidden: .permissionDenied
+            case .failed(let failure): EtcdError(failure, standing)
+            case .outcome(.superseded): .timedOut
             default: EtcdError(.internal, APIError(answer).reason?.message ?? "")
             }
     }
 
-    public init(_ refusal: AdminRefusal) {
+    init(_ failure: RequestFailure, _ standing: ReplicaStanding) {
+        self =
+            switch failure {
+            case .outcomeUnknown: .timedOut
+            case .unavailable(let reason):
+                standing.hasLeader || !standing.mayRecover ? EtcdError(.unavailable, reason) : .noLeader
+            case .chunkMissing(let reason): EtcdError(.unavailable, reason)
+            case .overloaded: .tooManyRequests
+            case .noSpace, .quotaExceeded: .noSpace
+            case .forbidden: .permissionDenied
+            }
+    }
+
+    init(_ reason: OpenCalls.EndReason) {
+        self =
+            switch reason {
+            case .tokenRevoked: .invalidToken
+            case .stateCorrupt(let reason): EtcdError(.unavailable, reason)
+            case .nodeRemoved, .nodeStopping: .stopped
+            }
+    }
+
+    init(_ rejection: OpenCalls.Rejection) {
+        switch rejection {
+        case .limitReached: self = .tooManyRequests
+        case .ended(let reason): self.init(reason)
+        }
+    }
+
+    init(_ refusal: AdminRefusal) {
         self =
             switch refusal.code {
             case .notFound: .memberNotFound

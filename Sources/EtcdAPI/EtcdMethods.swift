@@ -2,15 +2,15 @@ import Etcd
 
 /// A call of etcd's API: its name in gRPC, its paths in the gateway, and its handler.
 /// Unchecked: nothing changes after `init`, and handlers capture nothing.
-final class EtcdMethod: @unchecked Sendable {
-    enum Shape {
+public final class EtcdMethod: @unchecked Sendable {
+    public enum Shape: Sendable {
         case unary
         /// One response, after any time.
         case waiting
         /// One request, many responses.
         case stream
         /// Many of both.
-        case conversation
+        case bidirectional
     }
 
     /// The callers whom it serves, once the cluster has tokens. What they ask of the replica is judged by `Caller.admit`.
@@ -20,7 +20,7 @@ final class EtcdMethod: @unchecked Sendable {
 
     let name: String
     let paths: [String]
-    let shape: Shape
+    public let shape: Shape
     /// Decodes a request, finds out who sends it, and runs the handler.
     let handle: (ArraySlice<UInt8>, EtcdCall) throws(EtcdError) -> Void
 
@@ -32,8 +32,12 @@ final class EtcdMethod: @unchecked Sendable {
     ) {
         (self.name, self.paths, self.shape) = (name.contains(".") ? "/\(name)" : "/etcdserverpb.\(name)", paths, shape)
         handle = { (bytes, call) throws(EtcdError) in
-            let request: Request = try Result { () throws(MalformedMessage) in try call.encoding.decode(bytes) }
-                .mapError { EtcdError(.invalidArgument, "the request cannot be read: \($0)") }.get()
+            let request: Request
+            do throws(MalformedMessage) {
+                request = try call.encoding.decode(bytes)
+            } catch {
+                throw EtcdError(.invalidArgument, "the request cannot be read: \(error)")
+            }
             try call.server.identify(call, for: access, isLocal: isLocal(request)) { () throws(EtcdError) in
                 try handler(call.server)(request, call)
             }
@@ -51,11 +55,11 @@ final class EtcdMethod: @unchecked Sendable {
         EtcdMethod("KV/DeleteRange", ["kv/deleterange"], EtcdServer.deleteRange),
         EtcdMethod("KV/Txn", ["kv/txn"], EtcdServer.transact),
         EtcdMethod("KV/Compact", ["kv/compaction"], EtcdServer.compact),
-        EtcdMethod("Watch/Watch", ["watch"], EtcdServer.watch, .conversation, isLocal: always),
+        EtcdMethod("Watch/Watch", ["watch"], EtcdServer.watch, .bidirectional, isLocal: always),
 
         EtcdMethod("Lease/LeaseGrant", ["lease/grant"], EtcdServer.grant),
         EtcdMethod("Lease/LeaseRevoke", ["lease/revoke", "kv/lease/revoke"], EtcdServer.revoke),
-        EtcdMethod("Lease/LeaseKeepAlive", ["lease/keepalive"], EtcdServer.keepAlive, .conversation),
+        EtcdMethod("Lease/LeaseKeepAlive", ["lease/keepalive"], EtcdServer.keepAlive, .bidirectional),
         EtcdMethod("Lease/LeaseTimeToLive", ["lease/timetolive", "kv/lease/timetolive"], EtcdServer.timeToLive),
         EtcdMethod("Lease/LeaseLeases", ["lease/leases", "kv/lease/leases"], EtcdServer.leases),
 
@@ -110,11 +114,11 @@ final class EtcdMethod: @unchecked Sendable {
 
     private static func always(_: some Message) -> Bool { true }
 
-    static func named(_ name: [UInt8]) -> EtcdMethod {
+    public static func named(_ name: [UInt8]) -> EtcdMethod {
         byName[String(decoding: name, as: UTF8.self)] ?? (name.starts(with: users.name.utf8) ? users : unknown)
     }
 
-    static func at(_ path: ArraySlice<UInt8>) -> EtcdMethod {
+    public static func at(_ path: ArraySlice<UInt8>) -> EtcdMethod {
         byPath[String(decoding: path, as: UTF8.self)] ?? (path.starts(with: "auth/".utf8) ? users : unknown)
     }
 }

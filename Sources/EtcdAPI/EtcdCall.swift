@@ -1,11 +1,11 @@
-import API
-import Etcd
-import HTTP
-import Reactor
+public import API
+public import Etcd
 
 /// The way on which a call has come: gRPC, or the JSON gateway.
-protocol EtcdChannel: AnyObject {
+public protocol EtcdChannel: AnyObject {
     var encoding: Encoding { get }
+    /// True if the call shares its connection with others.
+    var isMultiplexed: Bool { get }
     /// True if few bytes wait for the client.
     var isWritable: Bool { get }
     /// True if the client has hung up, and no event has told that.
@@ -16,14 +16,14 @@ protocol EtcdChannel: AnyObject {
 }
 
 /// One call of etcd's API, from its head to its status. Its requests are handled one after the other.
-final class EtcdCall {
+public final class EtcdCall {
     /// The most requests of a stream that wait for their turn, or for their client to read.
     private static let maximumWaiting = 100_000
     /// The size from which on a request is taken only from a caller with rights, in bytes.
     private static let largeBytes = 64 << 10
 
     let method: EtcdMethod
-    let credentials: Authenticator.Credentials
+    let credentials: TokenVerifier.Credentials
     /// The metadata `hasleader`: the call fails, and a stream ends, rather than wait for a leader.
     let requiresLeader: Bool
     /// In monotonic nanoseconds.
@@ -33,21 +33,23 @@ final class EtcdCall {
     let encoding: Encoding
     unowned let server: EtcdServer
     /// Known from its first request on.
-    var caller = Caller.nobody
+    var caller = Caller.nobody { didSet { registration?.caller = caller } }
     /// The watches of a call that has any.
     var watches: WatchStream?
     /// Called when more should be sent.
     var onWritable: (() -> Void)?
     /// Called once when the call is over, in whatever way.
     var onEnd: (() -> Void)?
-    /// True while the server looks after its time and its token.
-    var isLasting = false
-    private(set) lazy var allowance: CallAllowance = server.knows(credentials) ? server.knownCallers : server.strangers
+    /// Set while the call is among the node's open calls.
+    var registration: OpenCalls.Call?
+    let isMultiplexed: Bool
+    private(set) lazy var isAuthenticated: Bool = server.knows(credentials)
+    private var budget: RequestBudget { isAuthenticated ? server.authenticatedBudget : server.unauthenticatedBudget }
     /// The last progress of a request that is due and not whole, in monotonic nanoseconds.
     private(set) var awaitsBytesSince: UInt64?
     /// The size of what has come of that request.
     private var partBytes = 0
-    /// The size of the request that is being handled, and how much of that the allowance counts.
+    /// The size of the request that is being handled, and how much of that the budget counts.
     private var (handledBytes, heldBytes): (Int, Int) = (0, 0)
     /// `nil` once the call is over.
     private var channel: (any EtcdChannel)?
@@ -56,21 +58,22 @@ final class EtcdCall {
     private var isInLoop = false
     private var hasAllRequests = false
 
-    init(
+    public init(
         _ method: EtcdMethod, on channel: some EtcdChannel, of server: EtcdServer,
-        _ credentials: Authenticator.Credentials,
+        _ credentials: TokenVerifier.Credentials,
         requiresLeader: Bool, timeoutMilliseconds: UInt64? = nil
     ) {
         (self.method, self.channel, self.server, self.credentials) = (method, channel, server, credentials)
         (self.requiresLeader, self.timeoutMilliseconds) = (requiresLeader, timeoutMilliseconds)
-        (encoding, begunAt) = (channel.encoding, server.loop.nowNanoseconds)
-        if method.shape != .conversation { awaitsBytesSince = begunAt }
+        (encoding, begunAt) = (channel.encoding, server.environment.nowNanoseconds)
+        isMultiplexed = channel.isMultiplexed
+        if method.shape != .bidirectional { awaitsBytesSince = begunAt }
     }
 
-    /// True if it fails at once without a leader. A conversation outlasts an election: the watches of a dead leader come back
+    /// True if it fails at once without a leader. A bidirectional call outlasts an election: the watches of a dead leader come back
     /// during one, and kube-apiserver drops its cache if they are refused.
-    var isImpatient: Bool { requiresLeader && method.shape != .conversation }
-    var isOpen: Bool { channel != nil }
+    var isImpatient: Bool { requiresLeader && method.shape != .bidirectional }
+    public var isOpen: Bool { channel != nil }
     var hasClientLeft: Bool { channel?.hasClientLeft ?? true }
     var isWritable: Bool { channel?.isWritable ?? false }
 
@@ -78,60 +81,60 @@ final class EtcdCall {
 
     /// Counts the beginning of a request, which the channel keeps.
     /// - Parameter byteCount: all that has come of it.
-    func receivePart(byteCount: Int) throws(EtcdError) {
+    public func receivePart(byteCount: Int) throws(EtcdError) {
         guard isOpen else { return }
         let becomesLarge = partBytes < EtcdCall.largeBytes && byteCount >= EtcdCall.largeBytes
-        allowance.bytes += byteCount - partBytes
-        (partBytes, awaitsBytesSince) = (byteCount, server.loop.nowNanoseconds)
-        guard allowance.hasRoomForBytes else { throw .tooManyRequests }
+        budget.bytes += byteCount - partBytes
+        (partBytes, awaitsBytesSince) = (byteCount, server.environment.nowNanoseconds)
+        guard budget.hasCapacity else { throw .tooManyRequests }
         if becomesLarge { try server.admitLargeRequest(of: self) }
     }
 
     private func releasePart() {
-        if partBytes > 0 { allowance.bytes -= partBytes }
+        if partBytes > 0 { budget.bytes -= partBytes }
         (partBytes, awaitsBytesSince) = (0, nil)
     }
 
-    func receive(_ message: ArraySlice<UInt8>) {
+    public func receive(_ message: ArraySlice<UInt8>) {
         guard isOpen else { return }
         releasePart()
-        guard method.shape == .conversation else {
-            if method.shape == .unary { server.forget(self) }
+        guard method.shape == .bidirectional else {
+            if method.shape == .unary { server.untrack(self) }
             return isHandling ? finish(EtcdError(.internal, "this call takes one request")) : handle(message)
         }
-        // One that need not wait needs no room: leases are renewed while others fill the allowance.
+        // One that need not wait needs no room: leases are renewed while others fill the budget.
         let mustWait = isHandling || !isWritable || !waiting.isEmpty
-        guard !mustWait || waiting.count < EtcdCall.maximumWaiting && allowance.hasRoomForBytes else {
+        guard !mustWait || waiting.count < EtcdCall.maximumWaiting && budget.hasCapacity else {
             return finish(.tooManyRequests)
         }
         // A slice would keep all that has come with it.
         waiting.append(Array(message)[...])
-        allowance.bytes += message.count + 64
+        budget.bytes += message.count + 64
         proceed()
     }
 
     /// The client sends no more. Watches go on nevertheless.
-    func receiveEnd() {
+    public func receiveEnd() {
         hasAllRequests = true
         guard awaitsBytesSince == nil else {
             return finish(EtcdError(.internal, "the call has ended before its request was whole"))
         }
-        if method.shape == .conversation { proceed() }
+        if method.shape == .bidirectional { proceed() }
     }
 
-    func becameWritable() {
+    public func becameWritable() {
         onWritable?()
-        if method.shape == .conversation { proceed() }
+        if method.shape == .bidirectional { proceed() }
     }
 
     /// Ends the call without a word: its client is gone, or has cancelled it.
-    func close() {
+    public func close() {
         guard channel.take() != nil else { return }
-        for message in waiting { allowance.bytes -= message.count + 64 }
+        for message in waiting { budget.bytes -= message.count + 64 }
         releasePart()
         releaseRequest()
         (waiting, onWritable) = ([], nil)
-        server.forget(self)
+        server.untrack(self)
         onEnd.take()?()
     }
 
@@ -140,17 +143,17 @@ final class EtcdCall {
     /// Counts the request, which has to wait. Up to a KiB it counts as part of the call.
     func holdRequest() throws(EtcdError) {
         guard heldBytes == 0, handledBytes > 1 << 10 else { return }
-        guard allowance.hasRoomForBytes else { throw .tooManyRequests }
+        guard budget.hasCapacity else { throw .tooManyRequests }
         heldBytes = handledBytes
-        allowance.bytes += heldBytes
+        budget.bytes += heldBytes
     }
 
     private func releaseRequest() {
-        if heldBytes > 0 { allowance.bytes -= heldBytes }
+        if heldBytes > 0 { budget.bytes -= heldBytes }
         heldBytes = 0
     }
 
-    /// Goes on with the next request of a conversation.
+    /// Goes on with the next request of a bidirectional call.
     func handled() {
         releaseRequest()
         isHandling = false
@@ -162,7 +165,7 @@ final class EtcdCall {
         isInLoop = true
         defer { isInLoop = false }
         while !isHandling, isWritable, let message = waiting.popFirst() {
-            allowance.bytes -= message.count + 64
+            budget.bytes -= message.count + 64
             handle(message)
         }
         if hasAllRequests, waiting.isEmpty, !isHandling, watches == nil { finish() }
@@ -174,7 +177,8 @@ final class EtcdCall {
     }
 
     /// Runs a step of the call, unless it is over; a failure ends it.
-    func attempt(_ step: () throws(EtcdError) -> Void) {
+    @inline(never)
+    public func attempt(_ step: () throws(EtcdError) -> Void) {
         guard isOpen else { return }
         do { try step() } catch { finish(error) }
     }
@@ -185,6 +189,7 @@ final class EtcdCall {
         send(encoded: encoding.encode(response))
     }
 
+    @inline(never)
     func send(encoded message: [UInt8]) {
         // The code leaves open whether a write has happened.
         if channel?.send(message) == false {
@@ -198,7 +203,7 @@ final class EtcdCall {
         finish()
     }
 
-    func finish(_ error: EtcdError? = nil) {
+    public func finish(_ error: EtcdError? = nil) {
         guard let channel else { return }
         server.count(error)
         channel.finish(error)

@@ -10,6 +10,7 @@ extension EtcdServer {
     /// - Parameters:
     ///   - isLocal: true if an open cluster serves the request without a leader.
     ///   - isCurrent: true if the leader was asked for the tokens already.
+    @inline(never)
     func identify(
         _ call: EtcdCall, for access: EtcdMethod.Access, isLocal: Bool, isCurrent: Bool = false,
         then step: @escaping () throws(EtcdError) -> Void
@@ -27,7 +28,7 @@ extension EtcdServer {
             try identify(call, for: access, isLocal: isLocal, isCurrent: isCurrent, then: step)
         }
         if !needsLeader, !standing.hasLeader { return try again(true) }
-        authenticator.inquire(needsLeader: needsLeader) { [self] failure in
+        tokens.inquire(needsLeader: needsLeader) { [self] failure in
             call.attempt { () throws(EtcdError) in
                 guard failure != nil, needsLeader else { return try again(true) }
                 guard mayWait(call) else { throw standing.mayRecover ? .noLeader : .stopped }
@@ -37,9 +38,9 @@ extension EtcdServer {
     }
 
     /// - Returns: `nil` if the leader must be asked first.
-    private func caller(with credentials: Authenticator.Credentials, isCurrent: Bool) throws(EtcdError) -> Caller? {
+    private func caller(with credentials: TokenVerifier.Credentials, isCurrent: Bool) throws(EtcdError) -> Caller? {
         do throws(APIError) {
-            if case .caller(let caller) = try authenticator.identify(credentials, isCurrent: isCurrent) {
+            if case .caller(let caller) = try tokens.identify(credentials, isCurrent: isCurrent) {
                 return caller
             }
             guard isCurrent else { return nil }
@@ -52,9 +53,9 @@ extension EtcdServer {
     }
 
     /// True if the cluster is open, or this node knows the token.
-    func knows(_ credentials: Authenticator.Credentials) -> Bool {
+    func knows(_ credentials: TokenVerifier.Credentials) -> Bool {
         // discarded: `identify` tells a stranger why
-        if case .caller = try? authenticator.identify(credentials, isCurrent: true) { true } else { false }
+        if case .caller = try? tokens.identify(credentials, isCurrent: true) { true } else { false }
     }
 
     /// The rest of a large request is not received from somebody who may do nothing.
@@ -74,9 +75,9 @@ extension EtcdServer {
     }
 
     func authenticate(_ request: AuthenticateRequest, _ call: EtcdCall) {
-        catchUp(for: call) { [self] () throws(EtcdError) in
+        readBarrier(for: call) { [self] () throws(EtcdError) in
             guard replica.isClosed else { throw .authenticationOff }
-            let credentials = Authenticator.Credentials(
+            let credentials = TokenVerifier.Credentials(
                 authorization: .init(etcd: ArraySlice(request.password.utf8)), commonName: nil)
             // discarded: a failed login does not tell why
             guard let caller = try? caller(with: credentials, isCurrent: true), caller.name == request.name else {

@@ -1,21 +1,14 @@
-import API
-import Raft
-import Reactor
+public import Raft
 import Replica
 import StateMachine
-import Transport
 
 /// A line of the audit log: who has administered the cluster, and who was refused. It names no secret.
-enum AuditEvent {
+public enum AuditEvent {
     /// - Parameters:
     ///   - 0: the change, in words.
     ///   - by: the name of a token or a node; empty if it is unknown.
     case administered(String, by: String)
     case refused(String)
-}
-
-extension HTTPClientIdentity {
-    var ip: String { address?.ip ?? "an unknown address" }
 }
 
 extension ClientRequest.Body {
@@ -31,7 +24,7 @@ extension ClientRequest.Body {
 
 extension AdminRequest {
     /// The change in words.
-    var words: String {
+    public var words: String {
         switch self {
         case .join(let nodeID, let address, _): "join \(nodeID) at \(address)"
         case .leave(let nodeID, _): "leave \(nodeID)\(losesCopies ? " --lose-copies" : "")"

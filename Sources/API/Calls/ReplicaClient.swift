@@ -1,0 +1,72 @@
+public import Raft
+public import Replica
+public import StateMachine
+
+/// The replica as REST, MCP and etcd's API use it. Implemented by the daemon and by the simulator.
+public protocol ReplicaClient: AnyObject {
+    /// The state after all applied entries.
+    var stateMachine: StateMachine { get }
+    /// True once the cluster has tokens: a request without one is rejected.
+    var isClosed: Bool { get }
+    /// The relation of the tokens in `stateMachine` to those of the cluster.
+    var tokenStanding: TokenStanding { get }
+    /// The reason why this state must not be used, if it is known to be corrupt; else `nil`.
+    var corruptionReason: String? { get }
+    var standing: ReplicaStanding { get }
+
+    /// Sends a request to the replica. `completion` runs later, once.
+    func submit(_ request: AdmittedRequest, then completion: @escaping (Answer) -> Void)
+    /// Passes on an operator's request.
+    func submit(_ change: AdminRequest, then completion: @escaping (AdminResponse) -> Void)
+    /// Writes a line of the audit log.
+    func audit(_ event: AuditEvent)
+    /// - Parameter clientAddress: the node's address for clients; `nil` without a client port.
+    func nodeState(clientAddress: String?) -> NodeState
+}
+
+/// A request that has passed its caller's access rules. Only ``ReplicaClient/admit(_:by:)`` creates one.
+public struct AdmittedRequest {
+    public let body: ClientRequest.Body
+
+    fileprivate init(_ body: ClientRequest.Body) { self.body = body }
+}
+
+extension ReplicaClient {
+    /// Checks a request against its caller's rules, and audits administration and rejections.
+    public func admit(_ request: ClientRequest.Body, by caller: Caller) throws(RequestFailure) -> AdmittedRequest {
+        do throws(Forbidden) {
+            let admitted = try caller.admit(request)
+            if let change = admitted.administration { audit(.administered(change, by: caller.name)) }
+            return AdmittedRequest(admitted)
+        } catch {
+            audit(.refused(error.description))
+            throw .forbidden(reason: error.description)
+        }
+    }
+
+    /// Sends a request to the replica if the caller may make it. A forbidden one is answered at once.
+    public func ask(_ request: ClientRequest.Body, by caller: Caller, then completion: @escaping (Answer) -> Void) {
+        do throws(RequestFailure) {
+            submit(try admit(request, by: caller), then: completion)
+        } catch {
+            completion(.failed(error))
+        }
+    }
+
+    /// Waits until this node has applied every write that was acknowledged before, on any node.
+    /// - Parameter completion: gets the index of the last applied entry.
+    public func readBarrier(then completion: @escaping (Result<UInt64, RequestFailure>) -> Void) {
+        ask(.readBarrier, by: .nobody) { answer in
+            switch answer {
+            case .revision(let index): completion(.success(index))
+            case .failed(let failure): completion(.failure(failure))
+            default: preconditionFailure("a read barrier was answered with \(answer)")
+            }
+        }
+    }
+}
+
+extension ClientRequest.Body {
+    /// A linearizable read of no data, which every caller may make.
+    public static var readBarrier: ClientRequest.Body { .read(.revision, .linearizable) }
+}

@@ -1,0 +1,102 @@
+import API
+import Etcd
+import Replica
+import StateMachine
+
+// The services KV and Watch.
+extension EtcdServer {
+    /// The size from which on an answer is encoded on a worker, in bytes.
+    private static let largeBytes = 256 << 10
+
+    func range(_ request: RangeRequest, _ call: EtcdCall) throws(EtcdError) {
+        try answer(.range(request), call) { $0.range }
+    }
+
+    func put(_ request: PutRequest, _ call: EtcdCall) throws(EtcdError) {
+        try answer(.put(request), call) { $0.put }
+    }
+
+    func deleteRange(_ request: DeleteRangeRequest, _ call: EtcdCall) throws(EtcdError) {
+        try answer(.deleteRange(request), call) { $0.deleteRange }
+    }
+
+    func transact(_ request: TxnRequest, _ call: EtcdCall) throws(EtcdError) {
+        try answer(.txn(request), call) { $0.txn }
+    }
+
+    func compact(_ request: CompactionRequest, _ call: EtcdCall) {
+        write(.compaction(request), for: call) { [self] result in
+            // The next watch or read here must meet it.
+            readBarrier(for: call) { call.reply(HeaderResponse(), revision: result.revision) }
+        }
+    }
+
+    private func answer<Reply: Response>(
+        _ operation: RequestOp, _ call: EtcdCall, _ part: @escaping (ResponseOp) -> Reply?
+    ) throws(EtcdError) {
+        try perform(operation, for: call) { [self] result in
+            var reply = result.response.flatMap(part) ?? Reply()
+            guard result.byteCount >= EtcdServer.largeBytes else { return call.reply(reply, revision: result.revision) }
+            reply.header = header(revision: result.revision)
+            environment.offload(.encoding, { [reply, encoding = call.encoding] in encoding.encode(reply) }) { bytes in
+                call.send(encoded: bytes)
+                call.finish()
+            }
+        }
+    }
+
+    // MARK: Watches
+
+    func watch(_ request: WatchRequest, _ call: EtcdCall) {
+        // It waits for the election. If none succeeds, `checkDeadlines` ends the call.
+        if call.requiresLeader, !standing.hasLeader { return later(call) { self.watch(request, call) } }
+        let stream =
+            call.watches ?? openWatches(of: call) { [unowned call] in call.send($0, revision: $0.header?.revision) }
+        countRevisions(for: call) { [self] in
+            switch request {
+            case .create(let creation): create(creation, on: stream, call)
+            case .cancel(let cancellation): hub.cancel(cancellation.watchID, on: stream)
+            case .progress: return tellProgress(on: stream, call)
+            case .empty: break
+            }
+            call.handled()
+        }
+    }
+
+    private func create(_ request: WatchCreateRequest, on stream: WatchStream, _ call: EtcdCall) {
+        var request = request
+        if request.key.isEmpty { request.key = [0] }
+        do throws(EtcdError) {
+            try permit { try call.caller.require(request.keys, toWrite: false) }
+            hub.create(request, on: stream)
+        } catch {
+            hub.refuse("rpc error: code = PermissionDenied desc = \(error.message)", on: stream)
+        }
+    }
+
+    /// The client waits for a revision that it may have from another node, so this one catches up first, if it can.
+    private func tellProgress(on stream: WatchStream, _ call: EtcdCall) {
+        let tell: () -> Void = { [hub] in
+            guard call.isOpen else { return }
+            hub.requestProgress(on: stream)
+            call.handled()
+        }
+        guard standing.hasLeader else { return tell() }
+        replica.readBarrier { _ in tell() }
+    }
+
+    /// Gives a call a stream of watches, which ends with it.
+    func openWatches(of call: EtcdCall, _ send: @escaping (WatchResponse) -> Void) -> WatchStream {
+        let stream = WatchStream(
+            fragmentBytes: maximumMessageBytes, isWritable: { [unowned call] in call.isWritable }, send: send)
+        call.watches = stream
+        call.onWritable = { [hub] in hub.wake(stream) }
+        return stream
+    }
+
+    /// Goes on once etcd's revisions are counted: only from then on are changes kept for its watches.
+    func countRevisions(for call: EtcdCall, then step: @escaping () throws(EtcdError) -> Void) {
+        guard !replica.stateMachine.countsEtcdRevisions else { return call.attempt(step) }
+        write(.beginCounting, for: call) { _ in self.readBarrier(for: call, then: step) }
+    }
+}

@@ -1,0 +1,60 @@
+import API
+import Bytes
+import Raft
+import Replica
+
+// Renders what operators read, so that every state of a run passes through that code.
+
+extension Simulation {
+    /// The longest time between two renderings for a node that logs nothing.
+    private static let diagnosticsMilliseconds: UInt64 = 500
+
+    /// Renders the node's log lines, status, readiness, report and view of the cluster's health.
+    func checkDiagnostics(of node: SimulatedNode, _ replica: Replica, after effects: [Effect]) {
+        var events: [NodeEvent] = []
+        for case .report(let report) in effects {
+            events.append(NodeEvent(time: node.clock.wall(now), level: report.level, message: report.message))
+        }
+        guard !events.isEmpty || now >= node.nextDiagnostics else { return }
+        node.nextDiagnostics = now.advanced(byMilliseconds: Simulation.diagnosticsMilliseconds)
+        let state = state(of: node, replica, events: events)
+        let answers = state.status.peers.map { peer -> [UInt8]? in
+            guard let other = machine(at: peer.address), other.isRunning, !other.isPaused,
+                !network.isCut(from: other.place, to: node.place)
+            else { return nil }
+            return other.lastReport
+        }
+        let documents = NodeDocuments(state, reportsOfPeers: answers)
+        node.lastReport = documents.report
+        do {
+            for document in [documents.status, documents.report, documents.cluster] {
+                _ = try JSONParser.parse(document)
+            }
+        } catch {
+            fail(Violation("\(node.nodeID) renders invalid JSON: \(error)"))
+        }
+        let readiness = String(decoding: documents.readiness, as: UTF8.self).split(separator: "\n").map(String.init)
+        for text in readiness + events.map(\.message) + state.figures.troubles.map(\.message) where text.hasGap {
+            fail(Violation("\(node.nodeID) gives an empty reason: \(Printable.text(text))"))
+        }
+    }
+
+    func state(of node: SimulatedNode, _ replica: Replica, events: [NodeEvent] = []) -> NodeState {
+        let now = node.clock.local(now)
+        var figures = NodeFigures()
+        figures.troubles = replica.troubles + [replica.contentsTrouble(now: now)].compactMap(\.self)
+        figures.events = events
+        return NodeState(
+            status: replica.status(now: now), clientAddress: "\(node.nodeID):8000", isStopping: replica.isStopping,
+            diskTrouble: replica.storageTrouble, compactionTrouble: replica.snapshotTrouble,
+            comparison: replica.comparisonStatus, figures: figures)
+    }
+}
+
+extension String {
+    /// True if it is empty, or a colon is followed by no explanation.
+    fileprivate var hasGap: Bool {
+        isEmpty || hasSuffix(": ")
+            || zip(utf8, utf8.dropFirst()).contains { $0 == UInt8(ascii: " ") && $1 == UInt8(ascii: ".") }
+    }
+}
