@@ -30,6 +30,10 @@ let fuzzer: [Target] =
             name: "raftfuzz", dependencies: ["Fuzzing", "Console"], path: "Tests/Fuzz/Program", swiftSettings: strict)
     ]
 
+let fuzzed: [Target.Dependency] = [
+    "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "MCP", "Simulation", "TLS", "Etcd", "HTTP2",
+]
+
 let package = Package(
     name: "raftd",
     products: [
@@ -127,7 +131,7 @@ let package = Package(
             swiftSettings: tests),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP", "Bytes"], swiftSettings: tests),
         // Requests and their refusals, for the tests of the API and of who serves it.
-        .target(
+        .testTarget(
             name: "Requests", dependencies: ["API", "HTTP", "StateMachine", "Raft", "Bytes"],
             path: "Tests/Support/Requests", swiftSettings: tests),
         .testTarget(
@@ -152,12 +156,9 @@ let package = Package(
         .testTarget(name: "HouseTests", swiftSettings: tests),
 
         // What must hold for any bytes from outside, and the bytes that were found to matter.
-        .target(
-            name: "Fuzzing",
-            dependencies: [
-                "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "MCP", "Simulation", "TLS", "Etcd", "HTTP2",
-            ],
-            path: "Tests/Fuzz/Targets", swiftSettings: fuzzer.isEmpty ? tests : strict),
+        fuzzer.isEmpty
+            ? .testTarget(name: "Fuzzing", dependencies: fuzzed, path: "Tests/Fuzz/Targets", swiftSettings: tests)
+            : .target(name: "Fuzzing", dependencies: fuzzed, path: "Tests/Fuzz/Targets", swiftSettings: strict),
         .testTarget(
             name: "FuzzTests", dependencies: ["Fuzzing"], path: "Tests/Fuzz/Replay", swiftSettings: tests),
     ] + fuzzer
@@ -175,10 +176,8 @@ if let names = Context.environment["RAFTD_TARGETS"] {
     var needed = Set(names.split(separator: " ").map(String.init))
     while let name = needed.popFirst() {
         guard kept.insert(name).inserted else { continue }
-        for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name })?.dependencies ?? []
-        {
-            needed.insert(dependency)
-        }
+        let dependencies = package.targets.first { $0.name == name }?.dependencies ?? []
+        for case .byNameItem(let dependency, _) in dependencies { needed.insert(dependency) }
     }
     package.targets.removeAll { !kept.contains($0.name) }
     package.products.removeAll { !kept.contains($0.name) }

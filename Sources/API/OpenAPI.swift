@@ -93,7 +93,7 @@ enum OpenAPI {
                 "Keys, session logs, heaps with their tags, and leases, replicated. Any node takes any request.",
             "license": ["name": "Apache 2.0", "identifier": "Apache-2.0"],
         ],
-        "paths": .object(paths), "components": ["schemas": OpenAPISchemas.all(), "responses": OpenAPIResponses.all],
+        "paths": .object(paths), "components": ["schemas": OpenAPISchemas.all, "responses": OpenAPIResponses.all],
     ]
 
     private static let paths: JSONObject = {

@@ -7,7 +7,7 @@ enum OpenAPISchemas {
 
     /// Not optimized: the optimizer needs 17 s for a literal of this size.
     @_optimize(none)
-    static func all() -> JSONValue {
+    static var all: JSONValue {
         [
             "Name": [
                 "type": "string", "minLength": 1, "maxLength": .integer(Int64(Name.maximumCount)),

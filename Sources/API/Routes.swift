@@ -6,7 +6,7 @@ import HTTP
 extension Routes {
     private static let read: [HTTPMethod] = [.get, .head]
 
-    static let all: [Route] = peers + others()
+    static let all: [Route] = peers + others
 
     /// First, since messages between nodes are the most frequent.
     private static let peers = PeerPath.allCases.map {
@@ -16,7 +16,7 @@ extension Routes {
 
     /// Not optimized: it runs once, and large literals are slow to optimize.
     @_optimize(none)
-    private static func others() -> [Route] {
+    private static var others: [Route] {
         [
             // Keys
             Route(

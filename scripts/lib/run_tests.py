@@ -2,6 +2,7 @@
 
 Installs what is missing, builds once, and runs all tests, or these parts. With RAFTD_BIN_DIR set it tests the programs
 in that folder, and only the parts `swift` and `mutants` build. The output of each part is kept in .build/test-logs.
+A filter that begins with the name of a test target builds only that target, incrementally.
 """
 
 import argparse
@@ -95,7 +96,7 @@ def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
     parser.add_argument("parts", nargs="*", metavar="PART", help="only these parts")
     parser.add_argument("--skip", nargs="+", default=[], metavar="PART", help="not these parts")
-    parser.add_argument("--filter", action="append", metavar="REGEX", help="only the Swift tests whose names match; quick if it begins with a test target")
+    parser.add_argument("--filter", action="append", metavar="REGEX", help="only the Swift tests whose names match")
     parser.add_argument("--list", action="store_true", help="show the parts and their commands")
     options = parser.parse_args()
     if unknown := {*options.parts, *options.skip} - {part.name for part in PARTS}:

@@ -16,6 +16,8 @@ struct EtcdHistory {
 
     /// The keys that it judges. No other client writes them.
     static let keys: [[UInt8]] = (0..<4).map { Array("etcd/\($0)".utf8) }
+    /// The lock that clients contend for. Its keys lie outside the ranges that the judged requests read and delete.
+    static let lockName = Array("etcd-lock".utf8)
 
     /// The requests that may have happened.
     var unknown: [RequestOp] = []

@@ -88,7 +88,7 @@ extension Simulation {
     func compareState(_ node: SimulatedNode, _ replica: Replica) throws(Violation) {
         // The keys of etcd's clients have a model of their own.
         var count = EtcdHistory.keys.count { replica.stateMachine.get($0) != nil }
-        count += replica.stateMachine.list(prefix: LockLoad.name, limit: .max, maxBytes: .max).entries.count
+        count += replica.stateMachine.list(prefix: EtcdHistory.lockName, limit: .max, maxBytes: .max).entries.count
         for key in model.keys {
             let expected = model.value(of: key)
             if expected != nil { count += 1 }

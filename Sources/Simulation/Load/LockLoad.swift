@@ -48,8 +48,6 @@ final class LockLoad {
     private static let clients = 3
     /// See ``LeaseLoad`` for the limit that fast clocks set.
     private static let leaseSeconds: Int64 = 4
-    /// Outside the ranges that ``EtcdLoad`` reads and deletes.
-    static let name = Array("etcd-lock".utf8)
 
     private unowned let simulation: Simulation
     private var random: SeededRandom
@@ -110,7 +108,7 @@ final class LockLoad {
         guard let host = server(at: random.pick(simulation.nodes)) else { return }
         let isCampaign = random.chance(50)
         var request = CampaignRequest()
-        request.name = LockLoad.name
+        request.name = EtcdHistory.lockName
         request.lease = tenure.lease
         if isCampaign { request.value = [random.pick([1, 2])] }
         let method = isCampaign ? "/v3electionpb.Election/Campaign" : "/v3lockpb.Lock/Lock"

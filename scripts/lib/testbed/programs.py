@@ -2,7 +2,6 @@
 
 import os
 import subprocess
-import sys
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -40,7 +39,9 @@ def find_programs(*names: str) -> list[Path]:
 
 def _build(names: tuple[str, ...]) -> str:
     try:
-        shown = subprocess.run([REPOSITORY / "scripts" / "build", *names], check=True, stdout=subprocess.PIPE, text=True)
+        shown = subprocess.run(
+            [REPOSITORY / "scripts" / "build", *names], check=True, stdout=subprocess.PIPE, text=True
+        )
     except subprocess.CalledProcessError as failure:
         raise SystemExit(f"the build failed: {failure}") from None
     return shown.stdout.strip()
