@@ -95,8 +95,8 @@ public struct Trial {
         if let violation = simulation.violation { throw violation }
         try simulation.converge { load.isIdle && contents.isIdle && etcd.isIdle && !operators.isWaiting }
         try simulation.awaitEqualContents()
-        // A node may have joined meanwhile.
-        try simulation.converge()
+        // A node may have joined meanwhile, or moved.
+        try simulation.converge { simulation.knowsAllAddresses }
         withExtendedLifetime((contents, locks)) {}
         try load.checkHistory()
         try leases.check()

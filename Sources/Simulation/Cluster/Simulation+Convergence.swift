@@ -11,6 +11,17 @@ extension Simulation {
         return nodes.filter { node in members.contains { $0.address == node.address } }
     }
 
+    /// False while the leader's configuration has an old address of a running member, which ``members`` then omits.
+    var knowsAllAddresses: Bool {
+        let configuration = leader?.replica?.raft.configuration
+        return nodes.allSatisfy { node in
+            guard node.isRunning, let member = node.instance.flatMap({ configuration?.member(of: $0) }) else {
+                return true
+            }
+            return member.address == node.address
+        }
+    }
+
     /// True if all members run, follow one leader, have applied its whole log, and report no trouble with their disks.
     public var hasConverged: Bool {
         guard let leader, let replica = leader.replica else { return false }
