@@ -47,6 +47,9 @@ extension Replica {
         }
     }
 
+    /// True once a leader has sent entries that contradict committed ones.
+    public var hasSeenDivergedLog: Bool { reported.contradictedTerm != nil }
+
     /// True if accepting the entries would replace a committed one. No correctly elected leader sends them.
     private func contradictsCommittedEntry(_ append: AppendEntries, term: Term) -> Bool {
         guard append.previous.index < raft.commitIndex, term >= raft.currentTerm else { return false }

@@ -16,6 +16,7 @@ extension Simulation {
     }
 
     func check(_ node: SimulatedNode, _ replica: Replica) throws(Violation) {
+        if replica.hasSeenDivergedLog { throw Violation("a leader contradicts what \(node.nodeID) has committed") }
         let raft = replica.raft
         let lastLog = LogIndex(node.observedLog.terms.count)
         let news = node.observedLog.takeNews(of: raft.log)
