@@ -164,7 +164,10 @@ let package = Package(
     ] + fuzzer
 )
 
-for target in package.targets where target.swiftSettings != nil && !target.isTest && target.name != "Invariants" {
+for target in package.targets where target.swiftSettings != nil && !target.isTest {
+    // `scripts/build` passes -Onone for the dependencies. This overrides it (docs/decisions/0032-build-time.md).
+    target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release)))
+    guard target.name != "Invariants" else { continue }
     target.dependencies.append("Invariants")
     target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-import-module", "-Xfrontend", "Invariants"]))
 }

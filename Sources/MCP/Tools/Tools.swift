@@ -4,157 +4,163 @@ import StateMachine
 
 /// The tools of this server: one row a tool.
 extension Tool {
-    static let all: [Tool] = [
-        // Session logs
-        Tool(
-            "list_sessions", "List session logs", .none, [.prefix, .limit, .cursor],
-            returns: Schema.page("sessions", of: Schema.text), SessionTools.list,
-            "Lists the names of all session logs, in byte order. Pass `next_cursor` back as `cursor` for the next page."
-        ),
-        Tool(
-            "list_session_snapshots", "Read a session log", .none, [.session, .order, .fields, .limit, .cursor],
-            returns: Schema.page("entries", of: Schema.entry, hint: true), SessionTools.entries,
-            """
-            Lists the entries of a session log: which code ran, from which heap snapshot (`input_heap`) to which (`output_heap`). \
-            The oldest come first; for the newest, give `order` as `desc`. Use `fields` to leave out what you do not need, such as \
-            long code. Pass `next_cursor` back as `cursor` for the next page.
-            """),
-        Tool(
-            "get_latest_session_entry", "Read the latest entry", .none, [.session, .fields], returns: Schema.entry,
-            SessionTools.latest,
-            "Returns the newest entry of a session log: its `output_heap` is the snapshot to go on from."),
-        Tool(
-            "append_session_entry", "Append to a session log", .appends,
-            [.session, .inputHeap, .outputHeap, .outputFS, .code, .meta, .newTags, .expectedHead, .expectedIndex],
-            returns: Schema.object(
-                ["index": Schema.count, "revision": Schema.count, "created": ["type": "boolean"]],
-                required: ["index", "revision"]),
-            SessionTools.append,
-            """
-            Records a step that already ran; it runs nothing. Returns the index of the new entry, and `created` if the session \
-            began with it. To go on only if nobody else has, give the index that the entry must get as `expected_index`, or the \
-            `output_heap` of the latest entry you know as `expected_head` (null for an empty session). If you are not told \
-            whether it happened, call again with the same `idempotency_key`.
-            """),
-        Tool(
-            "fork_session", "Fork a session log", .creates, [.from, .to, .through],
-            returns: Schema.object(
-                ["outcome": ["type": "string", "enum": .array(SessionOutcome.forkTexts.map(JSONValue.string))]],
-                required: ["outcome"]),
-            SessionTools.fork,
-            """
-            Copies the session `from` to a new session `to`, which then goes its own way: all entries, or those up to and including \
-            `through`, to try something else from that step on. Changes nothing if `to` exists (`target_exists`), `from` has no \
-            entries (`source_empty`), or no such entry (`entry_missing`).
-            """),
-        Tool(
-            "trim_session", "Drop old entries", .replaces, [.namedSession, .before],
-            returns: Schema.object(["removed": Schema.count], required: ["removed"]), SessionTools.trim,
-            "Drops the entries of a session log before an index, for good. The others keep their indexes."),
+    static let all: [Tool] = table
 
-        // Keys
-        Tool(
-            "list_keys", "List keys", .none, [.prefix, .limit, .cursor],
-            returns: Schema.page("entries", of: Schema.keyValue(["key": Schema.text])), KeyTools.list,
-            "Lists keys and their values, in byte order. Pass `next_cursor` back as `cursor` for the next page."),
-        Tool(
-            "get_key", "Read a key", .none, [.key], returns: Schema.keyValue([:]), KeyTools.get,
-            "Returns the value of a key, and the revision of its last change."),
-        Tool(
-            "put_key", "Write a key", .replaces, [.key, .value, .expectedRevision],
-            returns: Schema.object(
-                ["revision": Schema.count, "created": ["type": "boolean"]], required: ["revision", "created"]),
-            KeyTools.put,
-            """
-            Sets the value of a key, for everybody. If others may write it, too, give the revision that you have read as \
-            `expected_revision`.
-            """),
-        Tool(
-            "delete_key", "Delete a key", .replaces, [.key, .expectedRevision],
-            returns: Schema.object(["deleted": ["type": "boolean"]], required: ["deleted"]), KeyTools.delete,
-            "Deletes a key. `deleted` is false if it was not there."),
+    /// Not optimized: it runs once, and large literals are slow to optimize.
+    @_optimize(none)
+    private static var table: [Tool] {
+        [
+            // Session logs
+            Tool(
+                "list_sessions", "List session logs", .none, [.prefix, .limit, .cursor],
+                returns: Schema.page("sessions", of: Schema.text), SessionTools.list,
+                "Lists the names of all session logs, in byte order. Pass `next_cursor` back as `cursor` for the next page."
+            ),
+            Tool(
+                "list_session_snapshots", "Read a session log", .none, [.session, .order, .fields, .limit, .cursor],
+                returns: Schema.page("entries", of: Schema.entry, hint: true), SessionTools.entries,
+                """
+                Lists the entries of a session log: which code ran, from which heap snapshot (`input_heap`) to which (`output_heap`). \
+                The oldest come first; for the newest, give `order` as `desc`. Use `fields` to leave out what you do not need, such as \
+                long code. Pass `next_cursor` back as `cursor` for the next page.
+                """),
+            Tool(
+                "get_latest_session_entry", "Read the latest entry", .none, [.session, .fields], returns: Schema.entry,
+                SessionTools.latest,
+                "Returns the newest entry of a session log: its `output_heap` is the snapshot to go on from."),
+            Tool(
+                "append_session_entry", "Append to a session log", .appends,
+                [.session, .inputHeap, .outputHeap, .outputFS, .code, .meta, .newTags, .expectedHead, .expectedIndex],
+                returns: Schema.object(
+                    ["index": Schema.count, "revision": Schema.count, "created": ["type": "boolean"]],
+                    required: ["index", "revision"]),
+                SessionTools.append,
+                """
+                Records a step that already ran; it runs nothing. Returns the index of the new entry, and `created` if the session \
+                began with it. To go on only if nobody else has, give the index that the entry must get as `expected_index`, or the \
+                `output_heap` of the latest entry you know as `expected_head` (null for an empty session). If you are not told \
+                whether it happened, call again with the same `idempotency_key`.
+                """),
+            Tool(
+                "fork_session", "Fork a session log", .creates, [.from, .to, .through],
+                returns: Schema.object(
+                    ["outcome": ["type": "string", "enum": .array(SessionOutcome.forkTexts.map(JSONValue.string))]],
+                    required: ["outcome"]),
+                SessionTools.fork,
+                """
+                Copies the session `from` to a new session `to`, which then goes its own way: all entries, or those up to and including \
+                `through`, to try something else from that step on. Changes nothing if `to` exists (`target_exists`), `from` has no \
+                entries (`source_empty`), or no such entry (`entry_missing`).
+                """),
+            Tool(
+                "trim_session", "Drop old entries", .replaces, [.namedSession, .before],
+                returns: Schema.object(["removed": Schema.count], required: ["removed"]), SessionTools.trim,
+                "Drops the entries of a session log before an index, for good. The others keep their indexes."),
 
-        // Leases
-        Tool(
-            "get_lease", "See who holds a lease", .none, [.leaseName],
-            returns: Schema.object(
-                ["owner": Schema.text, "value": Schema.text, "token": Schema.count, "ttl": ["type": "number"]],
-                required: ["owner", "value", "token", "ttl"]),
-            LeaseTools.get, "Returns who holds a lease, and what it says to the others."),
-        Tool(
-            "acquire_lease", "Acquire a lease", .creates, [.leaseName, .owner, .ttl, .leaseValue],
-            returns: Schema.grant, LeaseTools.acquire,
-            """
-            Claims something for you alone, such as a task: fails if somebody else holds the lease. Renew it in less than `ttl` \
-            seconds, else it ends and others may have it. Give `if_lease` with what you write meanwhile.
-            """),
-        Tool(
-            "renew_lease", "Renew a lease", .extends, [.leaseName, .leaseToken], returns: Schema.grant,
-            LeaseTools.renew,
-            "Lets a lease that you hold last its `ttl` anew. If it fails, you have lost it: stop the work."),
-        Tool(
-            "release_lease", "Release a lease", .replaces, [.leaseName, .leaseToken], returns: Schema.done,
-            LeaseTools.release, "Ends a lease that you hold, so that others need not wait for its end."),
+            // Keys
+            Tool(
+                "list_keys", "List keys", .none, [.prefix, .limit, .cursor],
+                returns: Schema.page("entries", of: Schema.keyValue(["key": Schema.text])), KeyTools.list,
+                "Lists keys and their values, in byte order. Pass `next_cursor` back as `cursor` for the next page."),
+            Tool(
+                "get_key", "Read a key", .none, [.key], returns: Schema.keyValue([:]), KeyTools.get,
+                "Returns the value of a key, and the revision of its last change."),
+            Tool(
+                "put_key", "Write a key", .replaces, [.key, .value, .expectedRevision],
+                returns: Schema.object(
+                    ["revision": Schema.count, "created": ["type": "boolean"]], required: ["revision", "created"]),
+                KeyTools.put,
+                """
+                Sets the value of a key, for everybody. If others may write it, too, give the revision that you have read as \
+                `expected_revision`.
+                """),
+            Tool(
+                "delete_key", "Delete a key", .replaces, [.key, .expectedRevision],
+                returns: Schema.object(["deleted": ["type": "boolean"]], required: ["deleted"]), KeyTools.delete,
+                "Deletes a key. `deleted` is false if it was not there."),
 
-        // Tags of heap snapshots
-        Tool(
-            "get_heap_tags", "Read the tags of a heap", .none, [.heap],
-            returns: Schema.object(["tags": Schema.tags], required: ["tags"]), HeapTools.tags,
-            "Returns the tags of a heap snapshot; none for a heap that was never tagged."),
-        Tool(
-            "set_heap_tags", "Replace the tags of a heap", .replaces,
-            [.heap, .tags("The tags that the heap shall have: names and texts.")],
-            returns: Schema.done, HeapTools.replace,
-            "Gives a heap exactly these tags: all others it had are gone. To change some, use merge_heap_tags."),
-        Tool(
-            "merge_heap_tags", "Change some tags of a heap", .replaces,
-            [
-                .heap,
-                .tags("Tags to set: names and texts; null takes one away."),
-            ], returns: Schema.object(["tags": Schema.tags], required: ["tags"]), HeapTools.merge,
-            """
-            Sets the given tags of a heap and keeps all others; a tag that is null is taken away. Safe beside others who merge \
-            at the same time. Returns all tags that the heap has then.
-            """),
-        Tool(
-            "delete_heap_tags", "Delete tags of a heap", .replaces, [.heap, .keys], returns: Schema.done,
-            HeapTools.delete, "Takes the tags named in `keys` from a heap, or all of them without `keys`."),
-        Tool(
-            "query_heaps_by_tags", "Find heaps by their tags", .none,
-            [
-                .tags("The tags that a heap must all have: names and texts."), .limit, .cursor,
-            ],
-            returns: Schema.page(
-                "results",
-                of: Schema.object(["heap": Schema.text, "tags": Schema.tags], required: ["heap", "tags"])),
-            HeapTools.query,
-            """
-            Finds the heaps that have all of the given tags with exactly these values. A page may be short, or empty, although \
-            `next_cursor` is there: pass it back as `cursor` until it is not.
-            """),
+            // Leases
+            Tool(
+                "get_lease", "See who holds a lease", .none, [.leaseName],
+                returns: Schema.object(
+                    ["owner": Schema.text, "value": Schema.text, "token": Schema.count, "ttl": ["type": "number"]],
+                    required: ["owner", "value", "token", "ttl"]),
+                LeaseTools.get, "Returns who holds a lease, and what it says to the others."),
+            Tool(
+                "acquire_lease", "Acquire a lease", .creates, [.leaseName, .owner, .ttl, .leaseValue],
+                returns: Schema.grant, LeaseTools.acquire,
+                """
+                Claims something for you alone, such as a task: fails if somebody else holds the lease. Renew it in less than `ttl` \
+                seconds, else it ends and others may have it. Give `if_lease` with what you write meanwhile.
+                """),
+            Tool(
+                "renew_lease", "Renew a lease", .extends, [.leaseName, .leaseToken], returns: Schema.grant,
+                LeaseTools.renew,
+                "Lets a lease that you hold last its `ttl` anew. If it fails, you have lost it: stop the work."),
+            Tool(
+                "release_lease", "Release a lease", .replaces, [.leaseName, .leaseToken], returns: Schema.done,
+                LeaseTools.release, "Ends a lease that you hold, so that others need not wait for its end."),
 
-        // Contents of heaps
-        Tool(
-            "write_heap", "Write the contents of a heap", .replaces,
-            [.heap, .text, .base64, .mimeType, .expectedRevision],
-            returns: Schema.object(
-                ["revision": Schema.count, "size": Schema.count, "digest": Schema.text],
-                required: ["revision", "size", "digest"]),
-            ContentsTools.write,
-            "Stores `text` or `base64`, up to 1 MiB, as the contents of a heap, in place of what it had. Its tags stay."
-        ),
-        Tool(
-            "read_heap", "Read the contents of a heap", .none, [.heap, .offset, .length],
-            returns: Schema.object(
+            // Tags of heap snapshots
+            Tool(
+                "get_heap_tags", "Read the tags of a heap", .none, [.heap],
+                returns: Schema.object(["tags": Schema.tags], required: ["tags"]), HeapTools.tags,
+                "Returns the tags of a heap snapshot; none for a heap that was never tagged."),
+            Tool(
+                "set_heap_tags", "Replace the tags of a heap", .replaces,
+                [.heap, .tags("The tags that the heap shall have: names and texts.")],
+                returns: Schema.done, HeapTools.replace,
+                "Gives a heap exactly these tags: all others it had are gone. To change some, use merge_heap_tags."),
+            Tool(
+                "merge_heap_tags", "Change some tags of a heap", .replaces,
                 [
-                    "text": Schema.text, "base64": Schema.text, "size": Schema.count,
-                    "digest": Schema.optional(Schema.text), "type": Schema.text, "revision": Schema.count,
-                    "next_offset": Schema.count,
-                ], required: ["size", "type", "revision"]),
-            ContentsTools.read,
-            """
-            Returns bytes of a heap as `text`, or else as `base64`, and the `size` of all. Pass `next_offset` back as `offset` for more; \
-            if `revision` differs then, the heap was written meanwhile.
-            """),
-    ]
+                    .heap,
+                    .tags("Tags to set: names and texts; null takes one away."),
+                ], returns: Schema.object(["tags": Schema.tags], required: ["tags"]), HeapTools.merge,
+                """
+                Sets the given tags of a heap and keeps all others; a tag that is null is taken away. Safe beside others who merge \
+                at the same time. Returns all tags that the heap has then.
+                """),
+            Tool(
+                "delete_heap_tags", "Delete tags of a heap", .replaces, [.heap, .keys], returns: Schema.done,
+                HeapTools.delete, "Takes the tags named in `keys` from a heap, or all of them without `keys`."),
+            Tool(
+                "query_heaps_by_tags", "Find heaps by their tags", .none,
+                [
+                    .tags("The tags that a heap must all have: names and texts."), .limit, .cursor,
+                ],
+                returns: Schema.page(
+                    "results",
+                    of: Schema.object(["heap": Schema.text, "tags": Schema.tags], required: ["heap", "tags"])),
+                HeapTools.query,
+                """
+                Finds the heaps that have all of the given tags with exactly these values. A page may be short, or empty, although \
+                `next_cursor` is there: pass it back as `cursor` until it is not.
+                """),
+
+            // Contents of heaps
+            Tool(
+                "write_heap", "Write the contents of a heap", .replaces,
+                [.heap, .text, .base64, .mimeType, .expectedRevision],
+                returns: Schema.object(
+                    ["revision": Schema.count, "size": Schema.count, "digest": Schema.text],
+                    required: ["revision", "size", "digest"]),
+                ContentsTools.write,
+                "Stores `text` or `base64`, up to 1 MiB, as the contents of a heap, in place of what it had. Its tags stay."
+            ),
+            Tool(
+                "read_heap", "Read the contents of a heap", .none, [.heap, .offset, .length],
+                returns: Schema.object(
+                    [
+                        "text": Schema.text, "base64": Schema.text, "size": Schema.count,
+                        "digest": Schema.optional(Schema.text), "type": Schema.text, "revision": Schema.count,
+                        "next_offset": Schema.count,
+                    ], required: ["size", "type", "revision"]),
+                ContentsTools.read,
+                """
+                Returns bytes of a heap as `text`, or else as `base64`, and the `size` of all. Pass `next_offset` back as `offset` for more; \
+                if `revision` differs then, the heap was written meanwhile.
+                """),
+        ]
+    }
 }
