@@ -40,6 +40,15 @@ public final class OpenCalls {
         /// The node is no member any more, so its state no longer changes.
         case nodeRemoved
         case nodeStopping
+
+        public var message: String {
+            switch self {
+            case .tokenRevoked: "the token was revoked, or its rules were changed, while the request waited"
+            case .stateCorrupt(let reason): reason
+            case .nodeRemoved: "this node was removed from its cluster; ask another one"
+            case .nodeStopping: "this node is shutting down; ask another one"
+            }
+        }
     }
 
     public enum Rejection: Error, Equatable {
@@ -223,13 +232,7 @@ public final class OpenCalls {
 
 extension APIError {
     public init(_ reason: OpenCalls.EndReason) {
-        self =
-            switch reason {
-            case .tokenRevoked: .unknownToken
-            case .stateCorrupt(let reason): .unavailable(reason)
-            case .nodeRemoved: .unavailable("this node was removed from its cluster; ask another one")
-            case .nodeStopping: .unavailable("this node is shutting down; ask another one")
-            }
+        self = reason == .tokenRevoked ? .unknownToken : .unavailable(reason.message)
     }
 
     public init(_ rejection: OpenCalls.Rejection) {

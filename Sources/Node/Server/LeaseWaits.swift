@@ -154,9 +154,8 @@ extension OpenCalls.EndReason {
     /// The answer to a wait that ends for this reason; `nil` if it gets the lease as it was last seen.
     fileprivate var answer: Answer? {
         switch self {
-        case .tokenRevoked:
-            .failed(.forbidden(reason: "the token was revoked, or its rules were changed, while the request waited"))
-        case .stateCorrupt, .nodeRemoved: .failed(.unavailable(reason: APIError(self).reason?.message ?? ""))
+        case .tokenRevoked: .failed(.forbidden(reason: message))
+        case .stateCorrupt, .nodeRemoved: .failed(.unavailable(reason: message))
         case .nodeStopping: nil
         }
     }
