@@ -165,8 +165,10 @@ let package = Package(
 )
 
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
-    // `scripts/build` passes -Onone for the dependencies. This overrides it (docs/decisions/0032-build-time.md).
-    target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-O"], .when(configuration: .release)))
+    // `scripts/build` passes -Onone for the dependencies. These flags override it; a module that is emitted separately
+    // has no cross-module optimization (docs/decisions/0032-build-time.md).
+    target.swiftSettings?.append(
+        .unsafeFlags(["-Xfrontend", "-O", "-no-emit-module-separately-wmo"], .when(configuration: .release)))
     guard target.name != "Invariants" else { continue }
     target.dependencies.append("Invariants")
     target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-import-module", "-Xfrontend", "Invariants"]))
