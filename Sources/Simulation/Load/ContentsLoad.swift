@@ -65,6 +65,7 @@ final class ContentsLoad {
             ask(.write(.contents(.compose(heap: heap, parts: parts, .none, maxSize: 800))), transfer) { _ in
                 self.end(transfer)
             }
+        case 7: readExcerpt(of: heap, transfer)
         default: download(heap, transfer)
         }
     }
@@ -140,6 +141,22 @@ final class ContentsLoad {
                 return simulation.fail(Violation("\(transfer.node.nodeID) serves other bytes as chunk \(chunk.id)"))
             }
             later { $0.read(chunks.dropFirst(), transfer) }
+        }
+    }
+
+    /// Reads a range in one request, as MCP does.
+    private func readExcerpt(of heap: [UInt8], _ transfer: Transfer) {
+        let start = Int.random(in: 0..<200, using: &random)
+        let count = Int.random(in: 1..<400, using: &random)
+        let query = ExcerptQuery(heap: heap, range: UInt64(start)..<UInt64(start + count))
+        ask(.read(.excerpt(query), .linearizable), transfer) { [self] answer in
+            defer { end(transfer) }
+            guard case .excerpt(let bytes, let found) = answer else { return }
+            let whole = (found.contents?.manifest.chunks ?? []).flatMap { chunk in
+                ContentsLoad.pieces.first { .simulated($0) == chunk.id } ?? []
+            }
+            guard !bytes.elementsEqual(whole.dropFirst(start).prefix(count)) else { return }
+            simulation.fail(Violation("\(transfer.node.nodeID) serves an excerpt that differs from its manifest"))
         }
     }
 

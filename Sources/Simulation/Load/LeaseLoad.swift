@@ -98,6 +98,8 @@ final class LeaseLoad {
             guard let self, isRunning else { return }
             if isSilent || Int.random(in: 0..<4, using: &random) == 0 {
                 write(owner, isLast: isSilent)
+            } else if random.chance(20) {
+                askRemainingTime(owner)
             } else {
                 renew(owner)
             }
@@ -114,6 +116,17 @@ final class LeaseLoad {
                 held[owner]?.end = max(lease.end, asked.advanced(byMilliseconds: lease.milliseconds))
             }
             goOn(owner)
+        }
+    }
+
+    /// The remaining time never exceeds the TTL. `.max` means that the leader runs no countdown for it.
+    private func askRemainingTime(_ owner: Int) {
+        guard let lease = held[owner] else { return }
+        ask(.read(.leaseTime(lease.token), .linearizable)) { [unowned self] answer in
+            if case .leaseTime(let left) = answer, left != .max, left > lease.milliseconds {
+                simulation.fail(Violation("lease \(lease.name) has \(left) of \(lease.milliseconds) ms left"))
+            }
+            renew(owner)
         }
     }
 
