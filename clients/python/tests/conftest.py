@@ -7,6 +7,7 @@ from random import Random, SystemRandom
 
 import pytest
 from testbed.cluster import Cluster
+from testbed.node import Node
 from testbed.programs import Programs
 
 SEED = int(os.environ.get("RAFTD_TEST_SEED") or SystemRandom().randrange(1_000_000))
@@ -32,6 +33,14 @@ def cluster(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Ite
     with Cluster.on_free_ports(programs, Path(tmp_path_factory.mktemp("cluster"))) as cluster:
         cluster.start()
         yield cluster
+
+
+@pytest.fixture(scope="session")
+def node(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    """A cluster of one node, for tests that never stop it."""
+    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), count=1) as cluster:
+        cluster.start()
+        yield cluster.nodes[0]
 
 
 @pytest.fixture(scope="module")

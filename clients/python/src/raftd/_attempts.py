@@ -54,14 +54,16 @@ Reply = Answer | Failure | None
 Attempts = Generator[Send | Wait, Reply, T]
 
 
-def attempts(call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], float]) -> Attempts[T]:
-    """Asks node after node until one has an answer or time is over.
+def attempts(
+    call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], float], spent: float = 0.0
+) -> Attempts[T]:
+    """Asks node after node until one has an answer or time is over. `spent` seconds of it have passed in a queue.
 
     Every attempt of a write has the same Idempotency-Key, the caller's or a new one, so it happens only once."""
     request = call.request
     if request.is_write:
         request = replace(request, headers={"Idempotency-Key": str(uuid4()), **request.headers})
-    deadline = clock() + timeout + call.wait
+    deadline = clock() + timeout + call.wait - spent
     is_unknown = False
     broken_transfers = 0
     reason = said = ""
@@ -91,7 +93,7 @@ def attempts(call: Call[T], nodes: Nodes, timeout: float, clock: Callable[[], fl
                 reason = f"{node.url}: {reply.reason}"
             is_unknown |= request.is_write and reply.was_sent
     # What a node says tells more than the silence of others.
-    reason = said or reason
+    reason = said or reason or "it was not sent, since the calls queued ahead of it found no available node"
     advice = "It may have happened: read before you write again." if is_unknown else "Nothing was changed: try later."
     raise Unavailable(
         f"{request.subject}: no node could do it within {timeout + call.wait:g} s. {advice} The last failure: {reason}",

@@ -10,6 +10,7 @@ from typing import Generic
 from . import _events as events
 from ._events import E, Event, KeyChange, Readers
 from ._messages import Call, Request, query
+from ._queues import Lane
 
 SILENCE_SECONDS = 15.0
 """raftd says something every ten seconds. A node that is silent for longer is given up."""
@@ -39,7 +40,7 @@ class Changes(Generic[E]):
         # What a broken connection has left of an event comes again.
         self._rest = b""
         subject = "watch " + ", ".join(f"{prefix}*" for prefix in self._prefixes.values())
-        return Call(Request(subject, "GET", path, headers), lambda answer: None)
+        return Call(Request(subject, "GET", path, headers, lane=Lane.WATCH), lambda answer: None)
 
     def take(self, received: bytes) -> None:
         *blocks, self._rest = (self._rest + received).split(b"\n\n")

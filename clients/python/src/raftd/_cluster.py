@@ -55,8 +55,8 @@ class Cluster:
             self._own = (getpid(), nodes)
         return nodes
 
-    def attempts(self, call: Call[T]) -> Attempts[T]:
-        return attempts(call, self._nodes, min(self.timeout, call.time_limit), self.clock)
+    def attempts(self, call: Call[T], spent: float = 0.0) -> Attempts[T]:
+        return attempts(call, self._nodes, min(self.timeout, call.time_limit), self.clock, spent)
 
     def failed(self, node: Node) -> None:
         """A stream from this node has ended: others are asked first."""

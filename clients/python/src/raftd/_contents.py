@@ -9,9 +9,12 @@ from ._errors import Conflict, RaftdError
 from ._files import Source
 from ._keys import if_match, if_revision
 from ._messages import Answer, Call, Page, Request, json_request, query, segment
+from ._queues import Lane
 
 RANGE_SIZE = 8 * 1024 * 1024
 """The bytes that one request of a download asks for."""
+SMALL_UPLOAD_SIZE = 64 * 1024
+"""An upload of up to this many bytes queues with ordinary calls, not behind long uploads."""
 LONGEST_STORING_SECONDS = 30
 """A node waits so long for the other members. An upload allows it a second for each whole MiB, up to this."""
 
@@ -45,8 +48,13 @@ def write(heap: str, source: Source, content_type: str | None, expected_revision
     headers = {"Repr-Digest": f"sha-256=:{b64encode(source.digest).decode()}:", **if_revision(expected_revision)}
     if content_type is not None:
         headers["Content-Type"] = content_type
-    request = Request(f"write heap {heap}", "PUT", _path(heap), headers, source, is_transfer=True)
+    lane = upload_lane(len(source))
+    request = Request(f"write heap {heap}", "PUT", _path(heap), headers, source, is_transfer=True, lane=lane)
     return Call(request, _contents, wait=min(len(source) >> 20, LONGEST_STORING_SECONDS))
+
+
+def upload_lane(size: int) -> Lane:
+    return Lane.CALL if size <= SMALL_UPLOAD_SIZE else Lane.UPLOAD
 
 
 def compose(heap: str, parts: Sequence[str], expected_revision: int | None) -> Call[Contents]:
@@ -98,7 +106,9 @@ class Download:
         """Asks for the next range. HTTP has no empty one."""
         length = RANGE_SIZE if self._stop is None else max(1, min(RANGE_SIZE, self._stop - self._offset))
         headers = {"Range": f"bytes={self._offset}-{self._offset + length - 1}", **if_match(self._revision)}
-        request = Request(f"read heap {self._heap}", "GET", _path(self._heap), headers, is_transfer=True)
+        request = Request(
+            f"read heap {self._heap}", "GET", _path(self._heap), headers, is_transfer=True, lane=Lane.DOWNLOAD
+        )
         return Call(request, self._read, accepts=lambda answer: answer.status in (412, 416))
 
     def _read(self, answer: Answer) -> Page[bytes]:

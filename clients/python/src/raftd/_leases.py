@@ -1,11 +1,12 @@
 """Leases, rights that one client has at a time for as long as it renews them: `/v1/leases`."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from os import getpid
 from socket import gethostname
 from typing import Any
 
 from ._messages import Answer, Call, Page, Request, json_request, query, segment
+from ._queues import Lane
 
 
 def this_process() -> str:
@@ -47,7 +48,7 @@ def acquire(terms: Terms, wait: float) -> Call[int]:
 
 def renew(lease: str, token: int, time_limit: float) -> Call[None]:
     request = json_request(f"renew lease {lease}", "POST", _path(lease) + "/renew", {"token": token})
-    return Call(request, lambda answer: None, time_limit=time_limit)
+    return Call(replace(request, lane=Lane.RENEWAL), lambda answer: None, time_limit=time_limit)
 
 
 def release(lease: str, token: int, time_limit: float) -> Call[None]:

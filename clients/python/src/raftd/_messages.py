@@ -9,6 +9,7 @@ from typing import Any, Generic, TypeVar
 from urllib.parse import quote, urlencode
 
 from ._files import Source
+from ._queues import Lane
 
 T = TypeVar("T")
 
@@ -29,6 +30,7 @@ class Request:
     body: bytes | Source = b""
     is_transfer: bool = False
     """True if it may take any time while its bytes move."""
+    lane: Lane = Lane.CALL
 
     @property
     def is_write(self) -> bool:

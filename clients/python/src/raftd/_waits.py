@@ -24,38 +24,54 @@ class Asking:
         self._open: Call[int] | None = None
         """The request whose outcome is not known."""
 
+    @property
+    def may_hold(self) -> bool:
+        """Whether there is anything to release."""
+        return self._open is not None if self.lease is None else self.lease.is_held
+
+    def first_attempts(self, spent: float) -> Attempts[Lease | None]:
+        """The lease if it is free now. None if it is held and the caller is willing to wait."""
+        try:
+            return (yield from self._acquire(0.0, spent))
+        except LeaseHeld:
+            if self._terms.wait <= 0:
+                raise
+            return None
+
     def attempts(self) -> Attempts[Lease]:
         """The lease, as soon as nobody else holds it. Raises LeaseHeld when the time to wait is over."""
         cluster, terms = self._cluster, self._terms
         deadline = cluster.clock() + terms.wait
         while True:
-            asked_at = cluster.clock()
             # The lease is counted from now on: a longer wait would leave little of it.
-            wait = min(deadline - asked_at, cluster.longest_wait, terms.ttl / 3)
-            self._open = named(leases.acquire(terms, max(0.0, wait)), str(uuid4()))
+            wait = min(deadline - cluster.clock(), cluster.longest_wait, terms.ttl / 3)
             try:
-                token = yield from cluster.attempts(self._open)
-            except RaftdError as error:
-                if not error.outcome_unknown:
-                    self._open = None
-                if not isinstance(error, LeaseHeld) or cluster.clock() >= deadline:
+                return (yield from self._acquire(max(0.0, wait)))
+            except LeaseHeld:
+                if cluster.clock() >= deadline:
                     raise
-            else:
-                self.lease = Lease(terms.lease, token, terms.ttl, asked_at, cluster.clock)
-                return self.lease
 
-    def ended(self) -> Attempts[None]:
-        """Gives back what was granted, or may have been, in the time of one call. What cannot be given back ends by
-        itself."""
-        deadline = self._cluster.clock() + self._cluster.timeout
+    def ended(self, spent: float) -> Attempts[None]:
+        """Gives back what was granted, or may have been, in the time of one call."""
+        deadline = self._cluster.clock() + self._cluster.timeout - spent
+        if self.lease is None and self._open is not None:
+            yield from self._find(self._open, deadline)
+        if self.lease is not None and self.lease.is_held:
+            limit = min(self.lease.seconds_left, deadline - self._cluster.clock())
+            yield from self._cluster.attempts(leases.release(self.lease.name, self.lease.token, limit))
+
+    def _acquire(self, wait: float, spent: float = 0.0) -> Attempts[Lease]:
+        cluster, terms = self._cluster, self._terms
+        asked_at = cluster.clock()
+        self._open = named(leases.acquire(terms, wait), str(uuid4()))
         try:
-            if self.lease is None and self._open is not None:
-                yield from self._find(self._open, deadline)
-            if self.lease is not None and self.lease.is_held:
-                limit = min(self.lease.seconds_left, deadline - self._cluster.clock())
-                yield from self._cluster.attempts(leases.release(self.lease.name, self.lease.token, limit))
-        except RaftdError:
-            pass
+            token = yield from cluster.attempts(self._open, spent)
+        except RaftdError as error:
+            if not error.outcome_unknown:
+                self._open = None
+            raise
+        self.lease = Lease(terms.lease, token, terms.ttl, asked_at, cluster.clock)
+        return self.lease
 
     def _find(self, asked: Call[int], deadline: float) -> Attempts[None]:
         terms, clock = self._terms, self._cluster.clock
@@ -69,12 +85,15 @@ class Asking:
         self.lease = Lease(terms.lease, token, terms.ttl, asked_at, clock)
 
 
+def is_next(holder: Holder | None, after: int | None) -> bool:
+    return holder is not None and holder.token != after
+
+
 def next_holder(cluster: Cluster, lease: str, after: int | None, wait: float) -> Attempts[Holder | None]:
     """Who holds the lease as soon as that is not the owner of the token `after`, or when the time to wait is over."""
     deadline = cluster.clock() + wait
     while True:
         time_left = max(0.0, deadline - cluster.clock())
         holder = yield from cluster.attempts(leases.holder(lease, after, min(time_left, cluster.longest_wait)))
-        is_next = holder is not None and holder.token != after
-        if is_next or cluster.clock() >= deadline:
+        if is_next(holder, after) or cluster.clock() >= deadline:
             return holder

@@ -31,7 +31,10 @@ class AsyncClient:
 
     Each call takes at most `timeout` seconds in all, beside a `wait`, and goes on at another node when one fails. Every
     write takes an `idempotency_key`: whoever repeats it within ten minutes under the same key, in any process, gets the
-    first outcome. `lease=` makes a write depend on a Lease, or on the `claim` of one as text."""
+    first outcome. `lease=` makes a write depend on a Lease, or on the `claim` of one as text.
+
+    Concurrent calls queue for a bounded number of connections. That time counts against `timeout` only while the
+    cluster is unavailable."""
 
     def __init__(
         self,
@@ -162,6 +165,9 @@ class AsyncClient:
     async def holder(self, lease: str, *, after: int | None = None, wait: float = 0.0) -> Holder | None:
         """Who holds this lease: None, if nobody does. Waits up to `wait` seconds until somebody holds it, and not the
         owner of the token `after`."""
+        holder = await self._transport.call(leases.holder(lease, after, 0.0))
+        if wait <= 0 or waits.is_next(holder, after):
+            return holder
         return await self._transport.carry_out(waits.next_holder(self._transport.cluster, lease, after, wait))
 
     def holders(self, prefix: str = "") -> AsyncIterator[Holder]:

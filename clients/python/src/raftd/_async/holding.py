@@ -27,15 +27,15 @@ async def holding(
     asking = Asking(transport.cluster, terms)
     process = getpid()
     try:
-        lease = await transport.carry_out(asking.attempts())
+        lease = await transport.acquire(asking)
     except Unavailable:
         # The time of the call is over, so nobody waits for this.
-        ending = asyncio.create_task(transport.carry_out(asking.ended()))
+        ending = asyncio.create_task(transport.release(asking))
         _endings.add(ending)
         ending.add_done_callback(_endings.discard)
         raise
     except BaseException:
-        await transport.carry_out(asking.ended())
+        await transport.release(asking)
         raise
     try:
         # It never runs out by itself: whoever keeps the lease ends it.
@@ -48,7 +48,7 @@ async def holding(
                 if getpid() == process:
                     keeper.cancel()
                     await asyncio.wait([keeper])
-                    await transport.carry_out(asking.ended())
+                    await transport.release(asking)
     except TimeoutError:
         lease.check()
         raise

@@ -6,10 +6,11 @@ from os import getpid
 
 import httpcore
 
+from .._pool import IDLE_SECONDS, Pool
 from .connections import TimedBackend
 
-IDLE_SECONDS = 30.0
-"""The time after which a connection without work is closed."""
+Connection = httpcore.AsyncHTTPConnection
+Ticket = asyncio.Event
 
 
 class Pools:
@@ -17,11 +18,11 @@ class Pools:
 
     def __init__(self, certificates: ssl.SSLContext):
         self._certificates = certificates
-        self._pools: dict[asyncio.AbstractEventLoop, httpcore.AsyncConnectionPool] = {}
+        self._pools: dict[asyncio.AbstractEventLoop, Pool[Connection]] = {}
         self._process = getpid()
         self.is_closed = False
 
-    def get(self) -> httpcore.AsyncConnectionPool:
+    def get(self) -> Pool[Connection]:
         """The pool of the running loop."""
         if self.is_closed:
             raise RuntimeError("the client is closed: make a new one")
@@ -32,12 +33,7 @@ class Pools:
             for other in list(self._pools):
                 if other.is_closed():
                     self._pools.pop(other, None)
-            self._pools[loop] = httpcore.AsyncConnectionPool(
-                self._certificates,
-                max_connections=None,
-                keepalive_expiry=IDLE_SECONDS,
-                network_backend=TimedBackend(httpcore.AnyIOBackend()),
-            )
+            self._pools[loop] = Pool(self._connection)
         return self._pools[loop]
 
     async def aclose(self) -> None:
@@ -46,4 +42,9 @@ class Pools:
         pool = self._pools.pop(asyncio.get_running_loop(), None)
         self._pools.clear()
         if pool is not None and self._process == getpid():
-            await pool.aclose()
+            for connection in pool.close():
+                await connection.aclose()
+
+    def _connection(self, origin: httpcore.Origin) -> Connection:
+        backend = TimedBackend(httpcore.AnyIOBackend())
+        return Connection(origin, self._certificates, keepalive_expiry=IDLE_SECONDS, network_backend=backend)

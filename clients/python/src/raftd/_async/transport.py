@@ -2,18 +2,23 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
 from typing import TypeVar
 
 from .._attempts import Attempts, Reply, Send, Wait
 from .._cluster import Cluster
 from .._deadlines import Progress, within
+from .._errors import RaftdError
 from .._files import Source
-from .._lease import Claim, claim_of
+from .._lease import Claim, Lease, claim_of
 from .._messages import Call, Page, named
+from .._pool import Pool
+from .._queues import Lane
+from .._waits import Asking
 from .._wire import FAILURES, answer_of, failure_of, request_of
 from .blocking import run_blocking
 from .connections import PIECE_SIZE
-from .pools import Pools
+from .pools import Connection, Pools, Ticket
 
 T = TypeVar("T")
 
@@ -28,14 +33,45 @@ class AsyncTransport:
     async def close(self) -> None:
         await self.pools.aclose()
 
+    @asynccontextmanager
+    async def admitted(self, lane: Lane) -> AsyncIterator[float]:
+        """Waits for a place in the lane, and holds it during the body. Yields the seconds of the timeout used up."""
+        ticket = Ticket()
+        with self.pools.get().queues[lane].joined(ticket) as spent:
+            await ticket.wait()
+            yield spent()
+
     async def call(self, call: Call[T], lease: Claim | str | None = None, key: str | None = None) -> T:
         """Raises LeaseLost if there is a lease that is lost, and then changes nothing."""
+        async with self.admitted(call.request.lane) as spent:
+            return await self.call_admitted(call, spent, lease, key)
+
+    async def call_admitted(
+        self, call: Call[T], spent: float, lease: Claim | str | None = None, key: str | None = None
+    ) -> T:
+        """The same for a caller that holds a place already."""
         call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
-            return await self.carry_out(self.cluster.attempts(call))
+            return await self.carry_out(self.cluster.attempts(call, spent))
         with claim._condition(call) as conditional:
-            return await self.carry_out(self.cluster.attempts(conditional))
+            return await self.carry_out(self.cluster.attempts(conditional, spent))
+
+    async def acquire(self, asking: Asking) -> Lease:
+        """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
+        async with self.admitted(Lane.CALL) as spent:
+            lease = await self.carry_out(asking.first_attempts(spent))
+        return lease or await self.carry_out(asking.attempts())
+
+    async def release(self, asking: Asking) -> None:
+        """A lease that cannot be released expires by itself."""
+        if not asking.may_hold:
+            return
+        try:
+            async with self.admitted(Lane.RELEASE) as spent:
+                await self.carry_out(asking.ended(spent))
+        except RaftdError:
+            pass
 
     async def items(
         self, call: Call[Page[T]], lease: Claim | str | None = None, key: str | None = None
@@ -71,8 +107,10 @@ class AsyncTransport:
         pool = self.pools.get()
         progress = Progress(step.timeout)
         pieces = _pieces(step.request.body, progress) if isinstance(step.request.body, Source) else None
+        request = request_of(step, self.cluster.access.headers, pieces=pieces)
+        connection = pool.take(request.url.origin)
         try:
-            response = await pool.handle_async_request(request_of(step, self.cluster.access.headers, pieces=pieces))
+            response = await connection.handle_async_request(request)
             try:
                 parts = []
                 async for part in response.aiter_stream():
@@ -84,6 +122,13 @@ class AsyncTransport:
                 await response.aclose()
         except FAILURES as error:
             return failure_of(error, progress.seconds)
+        finally:
+            await give_back(pool, connection)
+
+
+async def give_back(pool: Pool[Connection], connection: Connection) -> None:
+    for discarded in pool.give_back(connection):
+        await discarded.aclose()
 
 
 async def _pieces(source: Source, progress: Progress) -> AsyncIterator[bytes]:

@@ -11,14 +11,17 @@ from .._changes import READINESS, SILENCE_SECONDS, Changes
 from .._events import E
 from .._messages import Answer
 from .._nodes import Node
+from .._pool import Pool
 from .._wire import FAILURES, answer_of, failure_of, request_of
-from .transport import AsyncTransport
+from .pools import Connection
+from .transport import AsyncTransport, give_back
 
 
 @dataclass
 class _Stream:
     node: Node
-    pool: httpcore.AsyncConnectionPool
+    pool: Pool[Connection]
+    connection: Connection
     response: httpcore.Response
     parts: AsyncIterator[bytes]
 
@@ -53,6 +56,7 @@ class AsyncWatch(Generic[E]):
         if stream is not None:
             self._stream = None
             await stream.response.aclose()
+            await give_back(stream.pool, stream.connection)
 
     def __aiter__(self) -> Self:
         return self
@@ -89,14 +93,15 @@ class AsyncWatch(Generic[E]):
             return readiness
         pool = self._transport.pools.get()
         request = request_of(step, self._transport.cluster.access.headers, SILENCE_SECONDS)
+        connection = pool.take(request.url.origin)
         try:
-            response = await pool.handle_async_request(request)
+            response = await connection.handle_async_request(request)
             if response.status != 200:
-                try:
-                    return answer_of(response, await response.aread())
-                finally:
-                    await response.aclose()
+                return answer_of(response, await response.aread())
+            self._stream = _Stream(step.node, pool, connection, response, response.aiter_stream())
+            return answer_of(response, b"")
         except FAILURES as error:
             return failure_of(error)
-        self._stream = _Stream(step.node, pool, response, response.aiter_stream())
-        return answer_of(response, b"")
+        finally:
+            if self._stream is None:
+                await give_back(pool, connection)

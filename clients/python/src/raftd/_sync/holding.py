@@ -24,7 +24,7 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
     is_over = Event()
     keeper: Thread | None = None
     try:
-        lease = transport.carry_out(asking.attempts())
+        lease = transport.acquire(asking)
         # A program that ends within the body does not wait for this thread.
         keeper = Thread(target=_keep, args=(transport, lease, is_over, on_lost), name=repr(lease), daemon=True)
         keeper.start()
@@ -34,14 +34,14 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
         if asking.lease is None:
             # The time of the call is over, so nobody waits for this.
             ending, asking = asking, Asking(transport.cluster, terms)
-            Thread(target=transport.carry_out, args=(ending.ended(),), daemon=True).start()
+            Thread(target=transport.release, args=(ending,), daemon=True).start()
         raise
     finally:
         if getpid() == process:
             is_over.set()
             if keeper is not None:
                 keeper.join()
-            transport.carry_out(asking.ended())
+            transport.release(asking)
 
 
 def _keep(transport: Transport, lease: Lease, is_over: Event, on_lost: Callable[[Lease], object] | None) -> None:

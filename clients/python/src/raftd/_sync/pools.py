@@ -5,14 +5,15 @@ import ssl
 from collections.abc import Iterable
 from os import getpid
 from queue import Empty, SimpleQueue
-from threading import Thread
+from threading import Event, Thread
 
 import httpcore
 
+from .._pool import IDLE_SECONDS, Pool
 from .connections import TimedBackend
 
-IDLE_SECONDS = 30.0
-"""The time after which a connection without work is closed."""
+Connection = httpcore.HTTPConnection
+Ticket = Event
 
 
 class Pools:
@@ -20,16 +21,16 @@ class Pools:
 
     def __init__(self, certificates: ssl.SSLContext):
         self._certificates = certificates
-        self._own = (getpid(), self._new())
+        self._own = (getpid(), Pool(self._connection))
         self.is_closed = False
 
-    def get(self) -> httpcore.ConnectionPool:
+    def get(self) -> Pool[Connection]:
         """The pool of this process."""
         if self.is_closed:
             raise RuntimeError("the client is closed: make a new one")
         process, pool = self._own
         if process != getpid():
-            pool = self._new()
+            pool = Pool(self._connection)
             self._own = (getpid(), pool)
         return pool
 
@@ -37,15 +38,12 @@ class Pools:
         self.is_closed = True
         process, pool = self._own
         if process == getpid():
-            pool.close()
+            for connection in pool.close():
+                connection.close()
 
-    def _new(self) -> httpcore.ConnectionPool:
-        return httpcore.ConnectionPool(
-            self._certificates,
-            max_connections=None,
-            keepalive_expiry=IDLE_SECONDS,
-            network_backend=TimedBackend(_Backend()),
-        )
+    def _connection(self, origin: httpcore.Origin) -> Connection:
+        backend = TimedBackend(_Backend())
+        return Connection(origin, self._certificates, keepalive_expiry=IDLE_SECONDS, network_backend=backend)
 
 
 class _Backend(httpcore.SyncBackend):

@@ -4,18 +4,23 @@
 
 import time
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import TypeVar
 
 from .._attempts import Attempts, Reply, Send, Wait
 from .._cluster import Cluster
 from .._deadlines import Progress, within
+from .._errors import RaftdError
 from .._files import Source
-from .._lease import Claim, claim_of
+from .._lease import Claim, Lease, claim_of
 from .._messages import Call, Page, named
+from .._pool import Pool
+from .._queues import Lane
+from .._waits import Asking
 from .._wire import FAILURES, answer_of, failure_of, request_of
 from .blocking import run_blocking
 from .connections import PIECE_SIZE
-from .pools import Pools
+from .pools import Connection, Pools, Ticket
 
 T = TypeVar("T")
 
@@ -30,14 +35,43 @@ class Transport:
     def close(self) -> None:
         self.pools.close()
 
+    @contextmanager
+    def admitted(self, lane: Lane) -> Iterator[float]:
+        """Waits for a place in the lane, and holds it during the body. Yields the seconds of the timeout used up."""
+        ticket = Ticket()
+        with self.pools.get().queues[lane].joined(ticket) as spent:
+            ticket.wait()
+            yield spent()
+
     def call(self, call: Call[T], lease: Claim | str | None = None, key: str | None = None) -> T:
         """Raises LeaseLost if there is a lease that is lost, and then changes nothing."""
+        with self.admitted(call.request.lane) as spent:
+            return self.call_admitted(call, spent, lease, key)
+
+    def call_admitted(self, call: Call[T], spent: float, lease: Claim | str | None = None, key: str | None = None) -> T:
+        """The same for a caller that holds a place already."""
         call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
-            return self.carry_out(self.cluster.attempts(call))
+            return self.carry_out(self.cluster.attempts(call, spent))
         with claim._condition(call) as conditional:
-            return self.carry_out(self.cluster.attempts(conditional))
+            return self.carry_out(self.cluster.attempts(conditional, spent))
+
+    def acquire(self, asking: Asking) -> Lease:
+        """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
+        with self.admitted(Lane.CALL) as spent:
+            lease = self.carry_out(asking.first_attempts(spent))
+        return lease or self.carry_out(asking.attempts())
+
+    def release(self, asking: Asking) -> None:
+        """A lease that cannot be released expires by itself."""
+        if not asking.may_hold:
+            return
+        try:
+            with self.admitted(Lane.RELEASE) as spent:
+                self.carry_out(asking.ended(spent))
+        except RaftdError:
+            pass
 
     def items(self, call: Call[Page[T]], lease: Claim | str | None = None, key: str | None = None) -> Iterator[T]:
         """The items of all pages. A page is read when it is needed."""
@@ -70,8 +104,10 @@ class Transport:
         pool = self.pools.get()
         progress = Progress(step.timeout)
         pieces = _pieces(step.request.body, progress) if isinstance(step.request.body, Source) else None
+        request = request_of(step, self.cluster.access.headers, pieces=pieces)
+        connection = pool.take(request.url.origin)
         try:
-            response = pool.handle_request(request_of(step, self.cluster.access.headers, pieces=pieces))
+            response = connection.handle_request(request)
             try:
                 parts = []
                 for part in response.iter_stream():
@@ -83,6 +119,13 @@ class Transport:
                 response.close()
         except FAILURES as error:
             return failure_of(error, progress.seconds)
+        finally:
+            give_back(pool, connection)
+
+
+def give_back(pool: Pool[Connection], connection: Connection) -> None:
+    for discarded in pool.give_back(connection):
+        discarded.close()
 
 
 def _pieces(source: Source, progress: Progress) -> Iterator[bytes]:

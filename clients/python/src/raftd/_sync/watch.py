@@ -13,14 +13,17 @@ from .._changes import READINESS, SILENCE_SECONDS, Changes
 from .._events import E
 from .._messages import Answer
 from .._nodes import Node
+from .._pool import Pool
 from .._wire import FAILURES, answer_of, failure_of, request_of
-from .transport import Transport
+from .pools import Connection
+from .transport import Transport, give_back
 
 
 @dataclass
 class _Stream:
     node: Node
-    pool: httpcore.ConnectionPool
+    pool: Pool[Connection]
+    connection: Connection
     response: httpcore.Response
     parts: Iterator[bytes]
 
@@ -55,6 +58,7 @@ class Watch(Generic[E]):
         if stream is not None:
             self._stream = None
             stream.response.close()
+            give_back(stream.pool, stream.connection)
 
     def __iter__(self) -> Self:
         return self
@@ -91,14 +95,15 @@ class Watch(Generic[E]):
             return readiness
         pool = self._transport.pools.get()
         request = request_of(step, self._transport.cluster.access.headers, SILENCE_SECONDS)
+        connection = pool.take(request.url.origin)
         try:
-            response = pool.handle_request(request)
+            response = connection.handle_request(request)
             if response.status != 200:
-                try:
-                    return answer_of(response, response.read())
-                finally:
-                    response.close()
+                return answer_of(response, response.read())
+            self._stream = _Stream(step.node, pool, connection, response, response.iter_stream())
+            return answer_of(response, b"")
         except FAILURES as error:
             return failure_of(error)
-        self._stream = _Stream(step.node, pool, response, response.iter_stream())
-        return answer_of(response, b"")
+        finally:
+            if self._stream is None:
+                give_back(pool, connection)
