@@ -7,7 +7,18 @@ from random import Random
 from typing import TypeVar
 
 import pytest
-from raftd import Compacted, Conflict, Forbidden, InvalidRequest, NotFound, RaftdError, Unauthorized, Unavailable, _keys
+from raftd import (
+    Compacted,
+    Conflict,
+    Forbidden,
+    InvalidRequest,
+    NotFound,
+    RaftdError,
+    Unauthorized,
+    Unavailable,
+    WrongAddress,
+    _keys,
+)
 from raftd._attempts import Failure, Reply, Send, attempts
 from raftd._messages import Answer, Call
 from raftd._nodes import Nodes
@@ -161,7 +172,7 @@ def test_a_conflict_is_certain_after_a_broken_connection(trial: Trial) -> None:
 
 
 def test_a_missing_page_of_a_proxy_is_no_missing_key(trial: Trial) -> None:
-    with pytest.raises(NotFound, match="HTTP status 404"):
+    with pytest.raises(WrongAddress, match="HTTP status 404"):
         trial.run(_keys.get("key"), [Answer(404, {}, b"<html>")])
 
 

@@ -6,6 +6,7 @@ from threading import Thread
 
 import pytest
 from raftd import Client
+from servers import passes_probe
 
 
 class EndingNode(ThreadingHTTPServer):
@@ -14,6 +15,8 @@ class EndingNode(ThreadingHTTPServer):
 
 class EmptyStream(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
+        if passes_probe(self):
+            return
         assert isinstance(self.server, EndingNode)
         self.server.was_asked = True
         self.send_response(200)

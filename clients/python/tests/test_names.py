@@ -57,6 +57,7 @@ def test_former_modules_can_still_be_imported(name: str) -> None:
     [
         raftd.LeaseHeld("held", owner="w3"),
         raftd.Compacted("gone", revision=7),
+        raftd.SourceChanged("changed", outcome_unknown=True),
         raftd.Unavailable("", outcome_unknown=True),
     ],
 )

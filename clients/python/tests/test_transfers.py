@@ -15,6 +15,7 @@ from raftd import Client, RaftdError, Unavailable
 from raftd._attempts import MOST_BROKEN_TRANSFERS, Failure, Reply, Send, attempts
 from raftd._contents import Download
 from raftd._nodes import Nodes
+from servers import passes_probe
 from virtual import Clock, carry_out
 
 CONTENT = b"twelve bytes"
@@ -25,6 +26,8 @@ class Way(BaseHTTPRequestHandler):
     """The name of the heap says what happens to it."""
 
     def do_GET(self) -> None:
+        if passes_probe(self):
+            return
         self.send_response(200)
         self.send_header("ETag", '"1"')
         self.send_header("Repr-Digest", f"sha-256=:{b64encode(sha256(CONTENT).digest()).decode()}:")

@@ -3,7 +3,10 @@
 from collections.abc import Callable
 from typing import TypeVar
 
+from raftd._addresses import PROBE
 from raftd._attempts import Attempts, Reply, Send
+from raftd._messages import Answer
+from servers import PROBED
 
 T = TypeVar("T")
 
@@ -16,7 +19,7 @@ class Clock:
 
 
 def carry_out(attempts: Attempts[T], clock: Clock, send: Callable[[Send], Reply]) -> T:
-    """What a transport does. `send` moves the clock on by the time that a reply takes."""
+    """What a transport does. `send` moves the clock on by the time that a reply takes. Every address is raftd's."""
     reply: Reply = None
     while True:
         try:
@@ -24,7 +27,9 @@ def carry_out(attempts: Attempts[T], clock: Clock, send: Callable[[Send], Reply]
         except StopIteration as end:
             result: T = end.value
             return result
-        if isinstance(step, Send):
+        if isinstance(step, Send) and step.request is PROBE:
+            reply = Answer(PROBED.status, {}, PROBED.body)
+        elif isinstance(step, Send):
             reply = send(step)
         else:
             clock.now += step.seconds

@@ -13,8 +13,10 @@ from ._errors import (
     LeaseLost,
     NotFound,
     RaftdError,
+    SourceChanged,
     Unauthorized,
     Unavailable,
+    WrongAddress,
 )
 from ._events import (
     Event,
@@ -95,6 +97,7 @@ __all__ = [
     "SessionFork",
     "SessionInfo",
     "SessionTrim",
+    "SourceChanged",
     "TaggedHeap",
     "TransactionResult",
     "Unauthorized",
@@ -102,6 +105,7 @@ __all__ = [
     "UNSET",
     "ValueIs",
     "Watch",
+    "WrongAddress",
 ]
 
 for _name in __all__:

@@ -3,14 +3,16 @@
 A generator decides and does no I/O. It yields what to do, and gets what came of it. So the same decisions serve both
 clients, and tests need neither a network nor time."""
 
+import logging
 from collections.abc import Callable, Generator
 from dataclasses import dataclass, replace
 from typing import TypeVar
 from uuid import uuid4
 
-from ._errors import Unavailable
+from . import _addresses as addresses
+from ._errors import Unavailable, WrongAddress
 from ._messages import Answer, Call, Request
-from ._nodes import Node, Nodes
+from ._nodes import Identity, Node, Nodes
 from ._refusals import refusal
 
 T = TypeVar("T")
@@ -21,6 +23,8 @@ NOTHING_DONE = {429, 503}
 """Of these, the ones that say for certain that nothing was changed."""
 MOST_BROKEN_TRANSFERS = 5
 """A call gets back the time in which its bytes moved only so often, so that it ends."""
+LOOKUP_SECONDS = 2.0
+"""The longest wait for a cluster port to name its client port."""
 
 
 @dataclass(frozen=True)
@@ -50,6 +54,13 @@ class Failure:
     """How long the bytes of a transfer moved."""
 
 
+@dataclass(frozen=True)
+class _Misdirected:
+    """The response did not come from raftd's client port."""
+
+    problem: str
+
+
 Reply = Answer | Failure | None
 Attempts = Generator[Send | Wait, Reply, T]
 
@@ -67,6 +78,7 @@ def attempts(
     is_unknown = False
     broken_transfers = 0
     reason = said = ""
+    wrong: dict[str, str] = {}
     while (time_left := deadline - clock()) > 0:
         node = nodes.next()
         # What nodes have said to other calls need not hold for this one, so its first attempt is made at once.
@@ -76,10 +88,18 @@ def attempts(
         if pause > 0:
             yield Wait(pause)
             continue
-        reply = yield Send(node, request, min(time_left, timeout / len(nodes) + call.wait))
-        if isinstance(reply, Answer) and (reply.status not in RETRIED or call.accepts(reply)):
+        step = Send(node, request, min(time_left, timeout / len(nodes) + call.wait))
+        reply = yield from _exchange(step, call, deadline, clock)
+        if isinstance(reply, _Misdirected):
+            nodes.failed(node, clock())
+            reason = wrong[node.url] = f"{node.url} is a wrong address: {reply.problem}."
+            if len(wrong) == nodes.address_count:
+                raise WrongAddress(f"{request.subject}: {' '.join(wrong.values())}", outcome_unknown=is_unknown)
+            _report(node, reason)
+            continue
+        if isinstance(reply, Answer) and _is_final(call, reply):
             nodes.succeeded(node)
-            return _result(call, reply, is_unknown)
+            return _result(call, node, reply, is_unknown)
         nodes.failed(node, clock(), _retry_after(reply))
         if reply is not None and reply.moving_seconds and broken_transfers < MOST_BROKEN_TRANSFERS:
             broken_transfers += 1
@@ -94,6 +114,7 @@ def attempts(
             is_unknown |= request.is_write and reply.was_sent
     # What a node says tells more than the silence of others.
     reason = said or reason or "it was not sent, since the calls queued ahead of it found no available node"
+    reason = "; ".join(dict.fromkeys([reason, *wrong.values()]))
     advice = "It may have happened: read before you write again." if is_unknown else "Nothing was changed: try later."
     raise Unavailable(
         f"{request.subject}: no node could do it within {timeout + call.wait:g} s. {advice} The last failure: {reason}",
@@ -101,11 +122,63 @@ def attempts(
     )
 
 
-def _result(call: Call[T], answer: Answer, is_unknown: bool) -> T:
-    is_missing = answer.status == 404 and answer.error["code"] == "not_found"
-    if answer.status < 300 or (is_missing and call.is_optional) or call.accepts(answer):
+def _exchange(step: Send, call: Call[T], deadline: float, clock: Callable[[], float]) -> Attempts[Reply | _Misdirected]:
+    """One attempt. An address is probed before its first response is believed."""
+    node, request = step.node, step.request
+    is_probed_first = addresses.needs_probe_before(node, request)
+    if is_probed_first:
+        if setback := (yield from _probe(step, was_sent=False)):
+            return setback
+        step = replace(step, timeout=min(step.timeout, deadline - clock()))
+    reply = yield step
+    if not isinstance(reply, Answer) or not _is_final(call, reply):
+        return reply
+    if not is_probed_first and addresses.needs_probe_after(node, request, reply):
+        step = replace(step, timeout=min(step.timeout, deadline + reply.moving_seconds - clock()))
+        if setback := (yield from _probe(step, was_sent=True)):
+            return replace(setback, moving_seconds=reply.moving_seconds) if isinstance(setback, Failure) else setback
+    problem = addresses.problem_with(node, request, reply)
+    return reply if problem is None else _Misdirected(problem)
+
+
+def _probe(step: Send, was_sent: bool) -> Attempts[Failure | _Misdirected | None]:
+    """None unless the probe fails or shows a wrong address. `was_sent` refers to the request of the step."""
+    probe = yield replace(step, request=addresses.PROBE)
+    if not isinstance(probe, Answer):
+        return probe and replace(probe, was_sent=was_sent)
+    if probe.status in RETRIED:
+        return Failure(probe.error["error"], was_sent)
+    problem = addresses.identify(step.node, probe)
+    if addresses.is_cluster_port(probe):
+        members = yield replace(step, request=addresses.MEMBERS, timeout=min(step.timeout, LOOKUP_SECONDS))
+        if isinstance(members, Answer):
+            problem = addresses.cluster_port_problem(step.node.url, members) or problem
+    return None if problem is None else _Misdirected(problem)
+
+
+def _report(node: Node, problem: str) -> None:
+    if not node.was_reported:
+        node.was_reported = True
+        logging.getLogger("raftd").warning("%s Failing over to the other addresses.", problem)
+
+
+def _is_final(call: Call[T], answer: Answer) -> bool:
+    return answer.status not in RETRIED or call.accepts(answer)
+
+
+def _result(call: Call[T], node: Node, answer: Answer, is_unknown: bool) -> T:
+    is_missing = answer.status == 404 and answer.error["code"] == "not_found" and not addresses.is_unknown_route(answer)
+    if not (answer.status < 300 or (is_missing and call.is_optional) or call.accepts(answer)):
+        raise refusal(call.request, answer, is_unknown)
+    try:
         return call.read(answer)
-    raise refusal(call.request, answer, is_unknown)
+    except (ValueError, LookupError, TypeError) as error:
+        node.identity = Identity.UNKNOWN
+        raise WrongAddress(
+            f"{call.request.subject}: the response of {node.url} is not in raftd's format. Check that the address is "
+            "that of a node's client port, and that no proxy changes the response.",
+            outcome_unknown=call.request.is_write,
+        ) from error
 
 
 def _retry_after(reply: Reply) -> float:

@@ -5,16 +5,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
 
+from ._encodings import encoding_of
 from ._errors import Conflict, RaftdError
 from ._files import Source
 from ._keys import if_match, if_revision
-from ._messages import Answer, Call, Page, Request, json_request, query, segment
+from ._messages import Answer, Call, Page, Request, json_request, query, segment, thing
 from ._queues import Lane
 
 RANGE_SIZE = 8 * 1024 * 1024
 """The bytes that one request of a download asks for."""
 SMALL_UPLOAD_SIZE = 64 * 1024
-"""An upload of up to this many bytes queues with ordinary calls, not behind long uploads."""
+"""An upload of up to this many bytes does not queue behind long uploads."""
 LONGEST_STORING_SECONDS = 30
 """A node waits so long for the other members. An upload allows it a second for each whole MiB, up to this."""
 
@@ -44,17 +45,31 @@ class ListedHeap(HeapInfo):
     tags: dict[str, str]
 
 
+class SizeHidden(RaftdError):
+    """A proxy has changed the response to HEAD, so that it does not show the size of the heap."""
+
+
 def write(heap: str, source: Source, content_type: str | None, expected_revision: int | None) -> Call[Contents]:
+    def read(answer: Answer) -> Contents:
+        stored = _contents(answer)
+        if stored.digest not in (None, source.digest.hex()):
+            raise RaftdError(
+                f"write heap {heap}: the node stored other bytes than were sent. Make the proxy pass the body and "
+                "Repr-Digest unchanged, then write it again.",
+                outcome_unknown=True,
+            )
+        return stored
+
     headers = {"Repr-Digest": f"sha-256=:{b64encode(source.digest).decode()}:", **if_revision(expected_revision)}
     if content_type is not None:
         headers["Content-Type"] = content_type
     lane = upload_lane(len(source))
     request = Request(f"write heap {heap}", "PUT", _path(heap), headers, source, is_transfer=True, lane=lane)
-    return Call(request, _contents, wait=min(len(source) >> 20, LONGEST_STORING_SECONDS))
+    return Call(request, read, wait=min(len(source) >> 20, LONGEST_STORING_SECONDS))
 
 
 def upload_lane(size: int) -> Lane:
-    return Lane.CALL if size <= SMALL_UPLOAD_SIZE else Lane.UPLOAD
+    return Lane.SMALL_UPLOAD if size <= SMALL_UPLOAD_SIZE else Lane.UPLOAD
 
 
 def compose(heap: str, parts: Sequence[str], expected_revision: int | None) -> Call[Contents]:
@@ -71,10 +86,26 @@ def info(heap: str) -> Call[HeapInfo | None]:
     def read(answer: Answer) -> HeapInfo | None:
         if answer.status == 404:
             return None
-        size = int(answer.headers["content-length"])
-        return HeapInfo(answer.revision, size, _digest(answer), heap, answer.headers.get("content-type"))
+        revision = answer.revision
+        size = int(answer.headers.get("content-length", -1))
+        digest = _digest(answer)
+        if size < 0 or encoding_of(answer.headers) or (size == 0 and digest not in (None, sha256().hexdigest())):
+            raise SizeHidden(f"read heap {heap}: a proxy hides its size. Make it honor Accept-Encoding: identity.")
+        return HeapInfo(revision, size, digest, heap, answer.headers.get("content-type"))
 
-    return Call(Request(f"read heap {heap}", "HEAD", _path(heap)), read, accepts=lambda answer: answer.status == 404)
+    request = Request(f"read heap {heap}", "HEAD", _path(heap), reads=thing("heap", heap))
+    return Call(request, read, accepts=lambda answer: answer.status == 404)
+
+
+def listed_info(heap: str) -> Call[HeapInfo | None]:
+    """The same as `info`, from the list of heaps, which has the size in its body."""
+    listing = page(heap)
+
+    def read(answer: Answer) -> HeapInfo | None:
+        found = next((each for each in listing.read(answer).items if each.heap == heap), None)
+        return found and HeapInfo(found.revision, found.size, found.digest, heap, found.content_type)
+
+    return Call(listing.request, read)
 
 
 def page(prefix: str, start_after: str | None = None) -> Call[Page[ListedHeap]]:
@@ -107,13 +138,20 @@ class Download:
         length = RANGE_SIZE if self._stop is None else max(1, min(RANGE_SIZE, self._stop - self._offset))
         headers = {"Range": f"bytes={self._offset}-{self._offset + length - 1}", **if_match(self._revision)}
         request = Request(
-            f"read heap {self._heap}", "GET", _path(self._heap), headers, is_transfer=True, lane=Lane.DOWNLOAD
+            f"read heap {self._heap}",
+            "GET",
+            _path(self._heap),
+            headers,
+            is_transfer=True,
+            lane=Lane.DOWNLOAD,
+            reads=thing("heap", self._heap),
         )
         return Call(request, self._read, accepts=lambda answer: answer.status in (412, 416))
 
     def _read(self, answer: Answer) -> Page[bytes]:
         if answer.status == 412:
             raise Conflict(f"read heap {self._heap}: it was written or deleted meanwhile. Read it again.")
+        self._revision = answer.revision
         if answer.status == 416 or self._offset == self._stop:
             return Page([], None)
         if answer.status == 206:
@@ -121,7 +159,6 @@ class Download:
         else:
             # HTTP lets a proxy ignore the range.
             piece, size = answer.body[self._offset : self._stop], len(answer.body)
-        self._revision = answer.revision
         self._offset += len(piece)
         if self._hashed is not None:
             self._hashed.update(piece)

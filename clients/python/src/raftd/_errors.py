@@ -46,6 +46,10 @@ class InvalidRequest(RaftdError):
     """raftd does not accept the request: it would refuse it again."""
 
 
+class SourceChanged(InvalidRequest, OSError):
+    """The file was rewritten, truncated or extended during its upload."""
+
+
 class Compacted(RaftdError):
     """The changes that a watch asks for are no longer kept."""
 
@@ -55,9 +59,15 @@ class Compacted(RaftdError):
         """A recent one. Read the keys, then watch from it: nothing is missed, though some changes may be in both."""
 
 
+class WrongAddress(RaftdError):
+    """An address of the client does not lead to the client port of a raftd node."""
+
+
 class Unavailable(RaftdError):
     """No node has carried out the request in time."""
 
 
 def _blank(kind: type[RaftdError], *arguments: object) -> RaftdError:
-    return kind.__new__(kind, *arguments)
+    error = kind.__new__(kind)
+    error.args = arguments
+    return error

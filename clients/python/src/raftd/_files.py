@@ -2,64 +2,96 @@
 
 import os
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from hashlib import sha256
-from io import BytesIO, TextIOBase
 from pathlib import Path
 from secrets import token_hex
-from shutil import copyfileobj, copymode
-from tempfile import TemporaryFile
-from typing import IO
+from shutil import copymode
+from stat import S_ISREG
+from typing import IO, Protocol
+
+from ._errors import SourceChanged
+from ._saved import expanded
 
 PIECE_SIZE = 1024 * 1024
 
-Writable = bytes | bytearray | memoryview | str | os.PathLike[str] | IO[bytes]
+
+class Seekable(Protocol):
+    def read(self, size: int, /) -> bytes: ...
+
+    def seek(self, offset: int, /) -> object: ...
+
+    def tell(self) -> int: ...
+
+    def fileno(self) -> int: ...
 
 
 class Source:
-    """The rest of a file that can seek. Each attempt of an upload reads it again."""
+    """The rest of a file that can seek. Each attempt of an upload reads it again.
 
-    def __init__(self, file: IO[bytes]):
+    An attempt gets the last piece only if the file is unchanged, so no node ever receives a complete wrong body."""
+
+    def __init__(self, file: Seekable, may_change: bool = True, subject: str = "write heap"):
+        self._subject = subject
         self._file = file
+        self._may_change = may_change
         self._start = file.tell()
-        hashed = sha256()
+        self._version = self._read_version()
+        self._size = 0
+        self._was_sent = False
+        self._hashed = sha256()
         while piece := file.read(PIECE_SIZE):
-            hashed.update(piece)
-        self._size = file.tell() - self._start
-        self.digest = hashed.digest()
+            self._hashed.update(piece)
+            self._size += len(piece)
+        self.digest = self._hashed.digest()
+        if self._read_version() != self._version:
+            raise self._changed("changed")
 
     def __len__(self) -> int:
         return self._size
 
     def piece(self, offset: int) -> bytes:
-        """Some bytes from this offset on. Raises OSError if the file has shrunk."""
+        """The next bytes of an attempt, which reads in order from offset 0. Raises SourceChanged."""
         self._file.seek(self._start + offset)
         piece = self._file.read(min(PIECE_SIZE, self._size - offset))
         if not piece:
-            raise OSError("the file has shrunk during its upload: write it again when it is complete")
+            raise self._changed("shrunk")
+        if self._may_change:
+            if offset == 0:
+                self._hashed = sha256()
+            self._hashed.update(piece)
+            if offset + len(piece) >= self._size:
+                self._check_unchanged()
+                self._was_sent = True
         return piece
 
+    def _check_unchanged(self) -> None:
+        if self._file.read(1):
+            raise self._changed("grown")
+        if self._hashed.digest() != self.digest or self._read_version() != self._version:
+            raise self._changed("changed")
 
-def source_of(contents: Writable, opened: ExitStack) -> Source:
-    """A pipe is copied to a temporary file. `opened` closes the files that are opened here."""
-    if isinstance(contents, bytes | bytearray | memoryview):
-        return Source(BytesIO(contents))
-    if isinstance(contents, str | os.PathLike):
-        contents = opened.enter_context(open(contents, "rb"))  # noqa: SIM115
-    if isinstance(contents, TextIOBase) or not hasattr(contents, "seekable"):
-        raise TypeError(f"give bytes, a path, or a file opened with 'rb', not {type(contents).__name__}")
-    if contents.seekable():
-        return Source(contents)
-    copy = opened.enter_context(TemporaryFile())  # noqa: SIM115
-    copyfileobj(contents, copy)
-    copy.seek(0)
-    return Source(copy)
+    def _read_version(self) -> tuple[int, int] | None:
+        """Not the change time: a file that is renamed or replaced keeps its bytes for those who have it open."""
+        try:
+            status = os.fstat(self._file.fileno()) if self._may_change else None
+        except (AttributeError, OSError):
+            return None
+        return (status.st_size, status.st_mtime_ns) if status and S_ISREG(status.st_mode) else None
+
+    def _changed(self, how: str) -> SourceChanged:
+        outcome = "An earlier attempt may have stored it as it was" if self._was_sent else "Nothing was stored"
+        return SourceChanged(
+            f"{self._subject}: the file has {how} during its upload. {outcome}: write it again when it is complete, "
+            "or upload a copy.",
+            outcome_unknown=self._was_sent,
+        )
 
 
 @contextmanager
 def replacing(path: str | os.PathLike[str]) -> Iterator[IO[bytes]]:
     """A new file that takes the place and the permissions of `path`, unless the body raises."""
-    target = Path(path).resolve()
+    target = Path(expanded(path)).resolve()
     if target.exists() and not target.is_file():
         raise ValueError(f"{path} is not a regular file: name one, or use stream()")
     draft = target.with_name(f".raftd-{token_hex(8)}")

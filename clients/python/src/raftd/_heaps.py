@@ -39,8 +39,8 @@ def merge(heap: str, changes: Mapping[str, str | None]) -> Call[dict[str, str]]:
     return Call(json_request(f"merge tags of heap {heap}", "PATCH", _path(heap), dict(changes)), _tags)
 
 
-def delete(heap: str, keys: str | Iterable[str]) -> Call[dict[str, str]]:
-    return merge(heap, dict.fromkeys([keys] if isinstance(keys, str) else keys))
+def delete(heap: str, keys: Iterable[str]) -> Call[dict[str, str]]:
+    return merge(heap, dict.fromkeys(keys))
 
 
 def _path(heap: str) -> str:

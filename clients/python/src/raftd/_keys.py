@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from ._lease import Lease, claim_text
-from ._messages import Answer, Call, Page, Request, key_of, query, segment, value_of
+from ._messages import Answer, Call, Page, Request, key_of, query, segment, thing, value_of
 
 
 @dataclass(frozen=True)
@@ -22,7 +22,8 @@ def get(key: str) -> Call[KeyValue | None]:
             return None
         return KeyValue(key, answer.body, answer.revision)
 
-    return Call(Request(f"get {key}", "GET", f"/v1/kv/{segment(key)}"), read, is_optional=True)
+    request = Request(f"get {key}", "GET", f"/v1/kv/{segment(key)}", reads=thing("key", key))
+    return Call(request, read, is_optional=True)
 
 
 def lifetime(ttl: float | None, ends_with: Lease | str | None) -> str:
@@ -31,7 +32,7 @@ def lifetime(ttl: float | None, ends_with: Lease | str | None) -> str:
 
 
 def put(key: str, value: bytes | str, expected_revision: int | None, lifetime: str = "") -> Call[int]:
-    body = value.encode() if isinstance(value, str) else value
+    body = value.encode() if isinstance(value, str) else bytes(value)
     request = Request(f"put {key}", "PUT", f"/v1/kv/{segment(key)}{lifetime}", if_revision(expected_revision), body)
     return Call(request, lambda answer: int(answer.json()["revision"]))
 

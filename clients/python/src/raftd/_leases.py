@@ -5,7 +5,7 @@ from os import getpid
 from socket import gethostname
 from typing import Any
 
-from ._messages import Answer, Call, Page, Request, json_request, query, segment
+from ._messages import Answer, Call, Page, Request, json_request, query, segment, thing
 from ._queues import Lane
 
 
@@ -46,9 +46,10 @@ def acquire(terms: Terms, wait: float) -> Call[int]:
     return Call(request, lambda answer: int(answer.json()["token"]), wait=wait)
 
 
-def renew(lease: str, token: int, time_limit: float) -> Call[None]:
+def renew(lease: str, token: int, time_limit: float) -> Call[int]:
+    """Returns the token, so that only raftd's own response counts as a renewal."""
     request = json_request(f"renew lease {lease}", "POST", _path(lease) + "/renew", {"token": token})
-    return Call(replace(request, lane=Lane.RENEWAL), lambda answer: None, time_limit=time_limit)
+    return Call(replace(request, lane=Lane.RENEWAL), lambda answer: int(answer.json()["token"]), time_limit=time_limit)
 
 
 def release(lease: str, token: int, time_limit: float) -> Call[None]:
@@ -62,7 +63,8 @@ def holder(lease: str, after: int | None, wait: float) -> Call[Holder | None]:
     def read(answer: Answer) -> Holder | None:
         return None if answer.status == 404 else _holder(lease, answer.json())
 
-    request = Request(f"read lease {lease}", "GET", _path(lease) + query(after=after, wait=wait))
+    path = _path(lease) + query(after=after, wait=wait)
+    request = Request(f"read lease {lease}", "GET", path, reads=thing("lease", lease))
     return Call(request, read, is_optional=True, wait=wait)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Any, Generic, TypeVar
-from urllib.parse import quote, urlencode
+from urllib.parse import quote, unquote_to_bytes, urlencode
 
 from ._files import Source
 from ._queues import Lane
@@ -31,6 +31,8 @@ class Request:
     is_transfer: bool = False
     """True if it may take any time while its bytes move."""
     lane: Lane = Lane.CALL
+    reads: tuple[str, bytes] | None = None
+    """The kind and name of what it reads, if a 404 can mean that this is absent. See `thing`."""
 
     @property
     def is_write(self) -> bool:
@@ -48,7 +50,8 @@ class Answer:
 
     @property
     def revision(self) -> int:
-        return int(self.headers["etag"].strip('"'))
+        """A compressing proxy makes the entity tag weak, or appends the encoding to it."""
+        return int(self.headers["etag"].removeprefix("W/").strip('"').partition("-")[0])
 
     def json(self) -> Any:
         return json.loads(self.body)
@@ -60,8 +63,9 @@ class Answer:
             document = self.json()
         except ValueError:
             document = None
-        if isinstance(document, dict) and "error" in document:
-            return document
+        if isinstance(document, dict) and isinstance(document.get("error"), str):
+            code = document.get("code")
+            return document | {"code": code if isinstance(code, str) else ""}
         line = self.body.split(b"\n", 1)[0].decode(errors="replace").strip()
         is_text = self.headers.get("content-type", "").startswith("text/plain")
         return {"error": line if is_text and line else f"HTTP status {self.status}", "code": ""}
@@ -104,6 +108,11 @@ def named(call: Call[T], key: str | None) -> Call[T]:
 
 def json_request(subject: str, method: str, path: str, document: object) -> Request:
     return Request(subject, method, path, {"Content-Type": "application/json"}, json.dumps(document).encode())
+
+
+def thing(kind: str, name: str) -> tuple[str, bytes]:
+    """A key, session, heap or lease as the header `Raftd-Absent` identifies it."""
+    return kind, unquote_to_bytes(segment(name))
 
 
 def segment(name: str) -> str:

@@ -1,10 +1,20 @@
 """Which node is asked next, and when."""
 
 from dataclasses import dataclass
+from enum import Enum, auto
 from random import Random
 
 FIRST_PAUSE_SECONDS = 0.05
 LONGEST_PAUSE_SECONDS = 1.0
+
+
+class Identity(Enum):
+    """What is known to be at an address."""
+
+    UNKNOWN = auto()
+    RAFTD = auto()
+    GATEWAY = auto()
+    """It rejects the probe in its own words, as a proxy does that forwards only some routes to raftd."""
 
 
 @dataclass
@@ -14,12 +24,16 @@ class Node:
     """The time before which it should not be asked; 0 since its last good answer."""
     failures: int = 0
     """How often it failed since then."""
+    identity: Identity = Identity.UNKNOWN
+    was_reported: bool = False
+    """True once a warning has said that the address is wrong."""
 
 
 class Nodes:
     """Goes on with a node that answers. One that failed gets a pause, which grows from failure to failure."""
 
     def __init__(self, urls: tuple[str, ...], random: Random):
+        self.address_count = len(set(urls))
         self._random = random
         self._nodes = [Node(url) for url in urls]
         # So that many clients do not all begin with the same node.

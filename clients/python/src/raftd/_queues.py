@@ -15,6 +15,7 @@ class Lane(Enum):
     """A kind of call."""
 
     CALL = auto()
+    SMALL_UPLOAD = auto()
     UPLOAD = auto()
     DOWNLOAD = auto()
     RELEASE = auto()
@@ -24,6 +25,7 @@ class Lane(Enum):
 
 LIMITS: dict[Lane, float] = {
     Lane.CALL: 32,
+    Lane.SMALL_UPLOAD: 16,
     Lane.UPLOAD: 8,
     Lane.DOWNLOAD: 16,
     Lane.RELEASE: 8,

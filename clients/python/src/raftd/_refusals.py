@@ -16,7 +16,7 @@ from ._messages import Answer, Request
 KINDS: dict[int, tuple[type[RaftdError], str]] = {
     401: (Unauthorized, "Give the client a token that is valid; `raftctl token list` shows them."),
     403: (Forbidden, "`raftctl token create` makes a token that may do more."),
-    404: (NotFound, "Check the name, and that the address is that of a raftd."),
+    404: (NotFound, "Check the name."),
     507: (RaftdError, "Delete something, or give the cluster more room."),
 }
 OTHERS = (InvalidRequest, "Correct the request: it would be refused again.")

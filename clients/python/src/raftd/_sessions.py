@@ -6,7 +6,7 @@ from enum import Enum
 from typing import Any
 
 from ._errors import Conflict, NotFound
-from ._messages import Answer, Call, Page, Request, json_request, query, segment
+from ._messages import Answer, Call, Page, Request, json_request, query, segment, thing
 
 
 class Unset(Enum):
@@ -67,7 +67,8 @@ def info(session: str) -> Call[SessionInfo | None]:
         origin = document["forked_from"]
         return SessionInfo(document["first_index"], document["next_index"], Origin(**origin) if origin else None)
 
-    return Call(Request(f"read session {session}", "GET", _path(session)), read, is_optional=True)
+    request = Request(f"read session {session}", "GET", _path(session), reads=thing("session", session))
+    return Call(request, read, is_optional=True)
 
 
 def entries(session: str, start_after: int | str | None, newest_first: bool, contains: str | None) -> Call[Page[Entry]]:
@@ -88,7 +89,8 @@ def latest(session: str) -> Call[Entry | None]:
     def read(answer: Answer) -> Entry | None:
         return None if answer.status == 404 else entry_of(answer.json())
 
-    request = Request(f"read session {session}", "GET", _path(session) + "/entries/latest")
+    path = _path(session) + "/entries/latest"
+    request = Request(f"read session {session}", "GET", path, reads=thing("session", session))
     return Call(request, read, is_optional=True)
 
 

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ._arguments import check
 from ._former import former
 from ._keys import KeyValue
 from ._messages import Answer, Call, json_request, value_members, value_of
@@ -15,6 +16,9 @@ class Condition(ABC):
     """What must be true of a key."""
 
     key: str
+
+    def __post_init__(self) -> None:
+        _check_fields(self)
 
     @abstractmethod
     def _members(self) -> dict[str, Any]:
@@ -62,6 +66,9 @@ class Operation(ABC):
     """What is done with a key."""
 
     key: str
+
+    def __post_init__(self) -> None:
+        _check_fields(self)
 
     @abstractmethod
     def _document(self) -> dict[str, Any]:
@@ -119,6 +126,14 @@ class TransactionResult:
     revision: int
     results: list[KeyValue | bool | None]
     """One for each operation: whether a Put made a new key, whether a Delete found one, what a Get found."""
+
+
+def _check_fields(part: Condition | Operation) -> None:
+    check(transaction_key=part.key)
+    if isinstance(part, Put | ValueIs):
+        check(value=part.value)
+    elif isinstance(part, RevisionIs):
+        check(revision=part.revision)
 
 
 def transaction(

@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 import httpcore
 
 from ._attempts import Failure, Send
+from ._encodings import decoded
 from ._files import Source
 from ._messages import Answer
 from ._version import __version__
@@ -56,7 +57,7 @@ def request_of(
     body that is a Source."""
     place = _place(step.node.url)
     request = step.request
-    headers = {"Host": place.authority, "User-Agent": f"raftd-python/{__version__}"}
+    headers = {"Host": place.authority, "User-Agent": f"raftd-python/{__version__}", "Accept-Encoding": "identity"}
     if request.is_write:
         headers["Content-Length"] = str(len(request.body))
     return httpcore.Request(
@@ -72,7 +73,7 @@ def request_of(
 
 def answer_of(response: httpcore.Response, body: bytes, moving_seconds: float = 0.0) -> Answer:
     headers = {name.decode("latin-1").lower(): value.decode("latin-1") for name, value in response.headers}
-    return Answer(response.status, headers, body, moving_seconds)
+    return Answer(response.status, headers, decoded(headers, body), moving_seconds)
 
 
 def failure_of(error: Exception, moving_seconds: float = 0.0) -> Failure:

@@ -13,6 +13,7 @@ from .. import _sessions as sessions
 from .. import _transactions as transactions
 from .. import _waits as waits
 from .._access import Token
+from .._arguments import check, list_of, tags_of
 from .._cluster import Cluster
 from .._events import Event, KeyChange
 from .._keys import KeyValue, lifetime
@@ -43,6 +44,7 @@ class AsyncClient:
         authority: str | Path | None = None,
         timeout: float = 10.0,
     ):
+        check(token=token, authority=authority, timeout=timeout)
         self._transport = AsyncTransport(Cluster(nodes, token, authority, timeout))
 
     def __repr__(self) -> str:
@@ -62,6 +64,7 @@ class AsyncClient:
 
     async def get(self, key: str) -> KeyValue | None:
         """The value of the key, and the revision that made it. None if there is no such key."""
+        check(key=key)
         return await self._transport.call(keys.get(key))
 
     async def put(
@@ -78,6 +81,7 @@ class AsyncClient:
         """Returns the revision. Raises Conflict unless the key is at `expected_revision`; 0: it must not exist.
 
         The key is deleted after `ttl` seconds, or when the lease `ends_with` ends, unless it is put again."""
+        check(key=key, value=value, expected_revision=expected_revision, ttl=ttl, ends_with=ends_with)
         return await self._transport.call(
             keys.put(key, value, expected_revision, lifetime(ttl, ends_with)), lease, idempotency_key
         )
@@ -91,16 +95,19 @@ class AsyncClient:
         idempotency_key: str | None = None,
     ) -> bool:
         """Returns whether the key was there. Raises Conflict unless it is at `expected_revision`."""
+        check(key=key, expected_revision=expected_revision)
         return await self._transport.call(keys.delete(key, expected_revision), lease, idempotency_key)
 
     async def delete_prefix(
         self, prefix: str, *, lease: Claim | str | None = None, idempotency_key: str | None = None
     ) -> int:
         """Deletes all keys with this prefix, and returns how many. If it fails some may be left."""
+        check(prefix=prefix)
         return sum([count async for count in self._transport.items(keys.delete_prefix(prefix), lease, idempotency_key)])
 
     def list(self, prefix: str = "", *, limit_per_page: int = 100) -> AsyncIterator[KeyValue]:
         """The keys with this prefix, in order. Each page is read when it is needed, and is as new as that."""
+        check(prefix=prefix, limit_per_page=limit_per_page)
         return self._transport.items(keys.page(prefix, limit_per_page))
 
     async def transaction(
@@ -116,6 +123,10 @@ class AsyncClient:
     ) -> TransactionResult:
         """Does all of `then` if all conditions are met, else all of `otherwise`. `ttl` and `ends_with` are for all keys
         that it puts."""
+        check(ttl=ttl, ends_with=ends_with)
+        conditions = list_of("conditions", conditions, Condition, "Exists, Missing, RevisionIs or ValueIs")
+        then = list_of("then", then, Operation, "Put, Delete or Get")
+        otherwise = list_of("otherwise", otherwise, Operation, "Put, Delete or Get")
         return await self._transport.call(
             transactions.transaction(conditions, then, otherwise, lifetime(ttl, ends_with)), lease, idempotency_key
         )
@@ -127,6 +138,7 @@ class AsyncClient:
 
         `after` is the `id` of a change. Keep that of the last one that you are done with: a new watch goes on behind
         it, so that you get each change once."""
+        check(prefix=prefix, from_revision=from_revision, after=after)
         return AsyncWatch(self._transport, changes.of_keys(prefix, from_revision, after))
 
     def feed(
@@ -140,6 +152,7 @@ class AsyncClient:
     ) -> AsyncWatch[Event]:
         """The changes of keys, session logs and heaps in one order. Give a prefix for each kind that you want,
         or none for everything. `from_revision` and `after` are those of `watch`."""
+        check(keys=keys, sessions=sessions, heaps=heaps, from_revision=from_revision, after=after)
         return AsyncWatch(self._transport, changes.of_all(keys, sessions, heaps, from_revision, after))
 
     # Leases
@@ -160,11 +173,13 @@ class AsyncClient:
         It is renewed meanwhile, and ends `ttl` seconds after the last renewal: at least 1, and more than 5 to survive
         the loss of a node. When it is lost, `on_lost` is called, writes with `lease=` fail, and `lease.check()` raises
         LeaseLost, as leaving the body does. With AsyncClient the body is cancelled, too."""
+        check(name=name, owner=owner, lease_ttl=ttl, wait=wait, lease_value=value, on_lost=on_lost)
         return holding(self._transport, Terms(name, owner or this_process(), ttl, value, wait), on_lost)
 
     async def holder(self, lease: str, *, after: int | None = None, wait: float = 0.0) -> Holder | None:
         """Who holds this lease: None, if nobody does. Waits up to `wait` seconds until somebody holds it, and not the
         owner of the token `after`."""
+        check(name=lease, after_token=after, wait=wait)
         holder = await self._transport.call(leases.holder(lease, after, 0.0))
         if wait <= 0 or waits.is_next(holder, after):
             return holder
@@ -172,16 +187,19 @@ class AsyncClient:
 
     def holders(self, prefix: str = "") -> AsyncIterator[Holder]:
         """Who holds the leases with this prefix."""
+        check(prefix=prefix)
         return self._transport.items(leases.holders(prefix))
 
     # Session logs and heaps
 
     def session(self, name: str) -> "AsyncSession":
         """The session with this name. It begins with its first entry."""
+        check(name=name)
         return AsyncSession(self._transport, name)
 
     def sessions(self, prefix: str = "") -> AsyncIterator[str]:
         """The names of the sessions with this prefix."""
+        check(prefix=prefix)
         return self._transport.items(sessions.names(prefix))
 
     def heap(self, name: str) -> AsyncHeap:
@@ -226,6 +244,8 @@ class AsyncSession:
 
         Raises Conflict unless the entry gets `expected_index`, and `expected_head` is the latest output heap; None: no
         entries."""
+        check(code=code, output_heap=output_heap, input_heap=input_heap, output_fs=output_fs, meta=meta)
+        check(expected_head=None if expected_head is UNSET else expected_head, expected_index=expected_index)
         call = sessions.append(
             self.name,
             expected_head,
@@ -233,8 +253,8 @@ class AsyncSession:
             output_heap=output_heap,
             input_heap=input_heap,
             output_fs=output_fs,
-            meta=meta,
-            tags=tags,
+            meta=None if meta is None else dict(meta),
+            tags=None if tags is None else tags_of("tags", tags),
             expected_index=expected_index,
         )
         return await self._transport.call(call, lease, idempotency_key)
@@ -244,6 +264,7 @@ class AsyncSession:
     ) -> AsyncIterator[Entry]:
         """The entries in order, or the newest first; those that come after the index `start_after`, and have the text
         `contains` in their code."""
+        check(start_after=start_after, contains=contains)
         return self._transport.items(sessions.entries(self.name, start_after, newest_first, contains))
 
     async def latest(self) -> Entry | None:
@@ -259,11 +280,13 @@ class AsyncSession:
         idempotency_key: str | None = None,
     ) -> "AsyncSession":
         """Copies the log, up to the entry `through` if it is given. Raises Conflict if `to` has entries."""
+        check(to=to, through=through)
         await self._transport.call(sessions.fork(self.name, to, through), lease, idempotency_key)
         return AsyncSession(self._transport, to)
 
     async def trim(self, before: int, *, lease: Claim | str | None = None, idempotency_key: str | None = None) -> int:
         """Removes the entries with a lower index. Returns how many."""
+        check(before=before)
         return await self._transport.call(sessions.trim(self.name, before), lease, idempotency_key)
 
     async def delete(self, *, lease: Claim | str | None = None, idempotency_key: str | None = None) -> bool:

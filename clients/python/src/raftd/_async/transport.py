@@ -5,6 +5,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from typing import TypeVar
 
+from .._arguments import check
 from .._attempts import Attempts, Reply, Send, Wait
 from .._cluster import Cluster
 from .._deadlines import Progress, within
@@ -50,6 +51,7 @@ class AsyncTransport:
         self, call: Call[T], spent: float, lease: Claim | str | None = None, key: str | None = None
     ) -> T:
         """The same for a caller that holds a place already."""
+        check(lease=lease, idempotency_key=key)
         call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
@@ -61,7 +63,9 @@ class AsyncTransport:
         """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
         async with self.admitted(Lane.CALL) as spent:
             lease = await self.carry_out(asking.first_attempts(spent))
-        return lease or await self.carry_out(asking.attempts())
+        if lease is not None:
+            return lease
+        return await self.carry_out(asking.attempts())
 
     async def release(self, asking: Asking) -> None:
         """A lease that cannot be released expires by itself."""

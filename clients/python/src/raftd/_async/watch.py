@@ -8,10 +8,12 @@ import httpcore
 
 from .._attempts import Reply, Send
 from .._changes import READINESS, SILENCE_SECONDS, Changes
+from .._encodings import encoding_of, unreadable
 from .._events import E
 from .._messages import Answer
 from .._nodes import Node
 from .._pool import Pool
+from .._queues import Lane
 from .._wire import FAILURES, answer_of, failure_of, request_of
 from .pools import Connection
 from .transport import AsyncTransport, give_back
@@ -87,6 +89,8 @@ class AsyncWatch(Generic[E]):
             self._transport.cluster.failed(stream.node)
 
     async def _open(self, step: Send) -> Reply:
+        if step.request.lane is not Lane.WATCH:
+            return await self._transport.send(step)
         # A silent node would take too long, and one without a majority would have nothing to tell.
         readiness = await self._transport.send(replace(step, request=READINESS))
         if not isinstance(readiness, Answer) or readiness.status != 200:
@@ -98,8 +102,11 @@ class AsyncWatch(Generic[E]):
             response = await connection.handle_async_request(request)
             if response.status != 200:
                 return answer_of(response, await response.aread())
+            head = answer_of(response, b"")
+            if encoding := encoding_of(head.headers):
+                raise unreadable(encoding)
             self._stream = _Stream(step.node, pool, connection, response, response.aiter_stream())
-            return answer_of(response, b"")
+            return head
         except FAILURES as error:
             return failure_of(error)
         finally:

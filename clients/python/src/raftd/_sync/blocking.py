@@ -2,4 +2,13 @@
 
 from operator import call as run_blocking
 
-__all__ = ["run_blocking"]
+from .._uploads import Upload
+
+__all__ = ["drain", "run_blocking"]
+
+
+def drain(upload: Upload) -> None:
+    raise TypeError(
+        f"source is asynchronous ({type(upload.source).__name__}): use AsyncClient, or pass bytes, a Path, a file "
+        "opened with 'rb', or an iterable of bytes"
+    )

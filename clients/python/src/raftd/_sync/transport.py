@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TypeVar
 
+from .._arguments import check
 from .._attempts import Attempts, Reply, Send, Wait
 from .._cluster import Cluster
 from .._deadlines import Progress, within
@@ -50,6 +51,7 @@ class Transport:
 
     def call_admitted(self, call: Call[T], spent: float, lease: Claim | str | None = None, key: str | None = None) -> T:
         """The same for a caller that holds a place already."""
+        check(lease=lease, idempotency_key=key)
         call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
@@ -61,7 +63,9 @@ class Transport:
         """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
         with self.admitted(Lane.CALL) as spent:
             lease = self.carry_out(asking.first_attempts(spent))
-        return lease or self.carry_out(asking.attempts())
+        if lease is not None:
+            return lease
+        return self.carry_out(asking.attempts())
 
     def release(self, asking: Asking) -> None:
         """A lease that cannot be released expires by itself."""

@@ -10,10 +10,12 @@ import httpcore
 
 from .._attempts import Reply, Send
 from .._changes import READINESS, SILENCE_SECONDS, Changes
+from .._encodings import encoding_of, unreadable
 from .._events import E
 from .._messages import Answer
 from .._nodes import Node
 from .._pool import Pool
+from .._queues import Lane
 from .._wire import FAILURES, answer_of, failure_of, request_of
 from .pools import Connection
 from .transport import Transport, give_back
@@ -89,6 +91,8 @@ class Watch(Generic[E]):
             self._transport.cluster.failed(stream.node)
 
     def _open(self, step: Send) -> Reply:
+        if step.request.lane is not Lane.WATCH:
+            return self._transport.send(step)
         # A silent node would take too long, and one without a majority would have nothing to tell.
         readiness = self._transport.send(replace(step, request=READINESS))
         if not isinstance(readiness, Answer) or readiness.status != 200:
@@ -100,8 +104,11 @@ class Watch(Generic[E]):
             response = connection.handle_request(request)
             if response.status != 200:
                 return answer_of(response, response.read())
+            head = answer_of(response, b"")
+            if encoding := encoding_of(head.headers):
+                raise unreadable(encoding)
             self._stream = _Stream(step.node, pool, connection, response, response.iter_stream())
-            return answer_of(response, b"")
+            return head
         except FAILURES as error:
             return failure_of(error)
         finally:

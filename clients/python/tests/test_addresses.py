@@ -1,0 +1,166 @@
+"""Only raftd's own response about the very thing that was requested means that it is absent."""
+
+import json
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from dataclasses import replace
+
+import pytest
+from raftd import Client, NotFound, Put, Unavailable, WrongAddress
+from servers import Request, Response, forward, serving
+from testbed.node import Node
+from testbed.ports import free_ports
+
+NAME = "addresses/ä b"
+CALLS: dict[str, Callable[[Client], object]] = {
+    "get": lambda client: client.get(NAME),
+    "latest": lambda client: client.session(NAME).latest(),
+    "session info": lambda client: client.session(NAME).info(),
+    "holder": lambda client: client.holder(NAME),
+    "heap info": lambda client: client.heaps[NAME].info(),
+    "heap read": lambda client: client.heaps[NAME].read(),
+    "tags": lambda client: client.heaps[NAME].tags(),
+    "list": lambda client: list(client.list(NAME)),
+    "entries": lambda client: list(client.session(NAME).entries()),
+    "watch": lambda client: next(client.watch(NAME, from_revision=1)),
+    "put": lambda client: client.put("addresses/written", "") > 0,
+    "transaction": lambda client: client.transaction([], [Put("addresses/written", "")]).succeeded,
+    "upload": lambda client: client.heaps["addresses/written"].write(bytes(70_000)).size,
+}
+EMPTY: dict[str, object] = {
+    "entries": [],
+    "next": None,
+    "tags": {},
+    "revision": 1,
+    "succeeded": True,
+    "size": 0,
+    "digest": None,
+}
+FOREIGN = {
+    "not found": Response(404, {"content-type": "text/html"}, b"<html>"),
+    "not found in JSON": Response(404, {}, b'{"error": "no", "code": "not_found"}'),
+    "page": Response(200, {"etag": '"1"'}, b"<html>"),
+    "look-alike": Response(200, {"etag": '"1"'}, json.dumps(EMPTY).encode()),
+    "redirect": Response(301, {"location": "https://raftd.example"}),
+}
+PATHS = ["/mcp", "/v1", "/ui/", "/v1/kv/x", "/api"]
+
+
+@pytest.fixture(scope="module")
+def expected(node: Node) -> Iterator[dict[str, object]]:
+    """The results of CALLS at the right address, where everything exists."""
+    with Client(node.url) as client, client.lease(NAME, ttl=600):
+        client.put(NAME, "value")
+        client.session(NAME).append("code", NAME, tags={"kind": "test"})
+        client.heaps[NAME].write(b"contents")
+        yield {name: call(client) for name, call in CALLS.items()}
+
+
+@pytest.fixture(params=["cluster port", *PATHS, *FOREIGN])
+def wrong(request: pytest.FixtureRequest, node: Node) -> Iterator[tuple[str, str]]:
+    """A wrong address, and what the error must say."""
+    if request.param in FOREIGN:
+        with serving(lambda _: FOREIGN[request.param]) as url:
+            yield url, "redirects to https://raftd.example" if request.param == "redirect" else "client port"
+    else:
+        yield (
+            node.url + request.param if request.param in PATHS else f"http://{node.cluster_address}",
+            f" {node.url}\\.$",
+        )
+
+
+def test_a_wrong_address_is_an_error_that_names_the_right_one(node: Node, wrong: tuple[str, str]) -> None:
+    url, advice = wrong
+    with Client(url) as client:
+        for call in CALLS.values():
+            with pytest.raises(WrongAddress, match=advice) as caught:
+                call(client)
+            assert not caught.value.outcome_unknown
+    with Client(node.url) as client:
+        assert list(client.list("x/")) == []
+
+
+def test_calls_fail_over_from_a_wrong_address(
+    node: Node, wrong: tuple[str, str], expected: dict[str, object], caplog: pytest.LogCaptureFixture
+) -> None:
+    with Client(wrong[0], node.url) as client:
+        [right] = [each for each in client._transport.cluster._nodes._nodes if each.url == node.url]
+        for name, call in CALLS.items():
+            # The wrong address comes first.
+            for each in client._transport.cluster._nodes._nodes:
+                each.ready_at = 1.0 if each is right else 0.0
+            assert call(client) == expected[name]
+    assert caplog.text.count("is a wrong address") == 1
+
+
+def test_an_outage_names_the_wrong_address_too(node: Node) -> None:
+    dead = f"http://127.0.0.1:{free_ports(1)[0]}"
+    with Client(dead, node.url + "/mcp", timeout=0.3) as client, pytest.raises(Unavailable, match="wrong address"):
+        client.get(NAME)
+
+
+def assert_all_absent(client: Client, name: str) -> None:
+    session, heap = client.session(name), client.heaps[name]
+    assert [client.get(name), session.latest(), session.info(), client.holder(name), heap.info()] == [None] * 5
+    with pytest.raises(NotFound):
+        heap.read()
+
+
+@pytest.mark.parametrize("has_header", [True, False])
+def test_only_an_older_node_is_probed_for_absence_and_only_once(node: Node, has_header: bool) -> None:
+    paths = []
+
+    def respond(request: Request) -> Response:
+        paths.append(request.path)
+        response = forward(request, node.url)
+        if not has_header:
+            response.headers.pop("raftd-absent", None)
+        return response
+
+    with serving(respond) as url, Client(url) as client:
+        for name in ("missing", "missing/ä b+%2F?", ".."):
+            assert_all_absent(client, name)
+    assert paths.count("/v1/txn") == (0 if has_header else 1)
+
+
+def test_a_proxy_may_serve_raftd_under_a_path(node: Node, expected: dict[str, object]) -> None:
+    def respond(request: Request) -> Response:
+        return forward(replace(request, path=request.path.removeprefix("/store")), node.url)
+
+    with serving(respond) as url, Client(url + "/store") as client, Client(url + "/store/v1") as too_deep:
+        assert client.get(NAME) == expected["get"]
+        assert_all_absent(client, "missing")
+        with pytest.raises(WrongAddress, match=f"Use {url}/store\\.$"):
+            too_deep.get(NAME)
+
+
+def test_a_gateway_may_block_the_probe(node: Node, expected: dict[str, object]) -> None:
+    def respond(request: Request) -> Response:
+        return forward(request, node.url) if request.path.startswith(("/v1/kv/", "/v1/leases/")) else Response(404)
+
+    with serving(respond) as url, Client(url) as client:
+        assert (client.get(NAME), client.get("missing")) == (expected["get"], None)
+        with pytest.raises(WrongAddress):
+            client.heaps[NAME].info()
+
+
+@pytest.mark.parametrize("instead", ["/v1/kv/another", "/v1/sessions/addresses", "/nowhere"])
+def test_the_absence_of_something_else_does_not_count(node: Node, instead: str) -> None:
+    def respond(request: Request) -> Response:
+        return forward(replace(request, path=request.path.replace("/v1/kv/addresses", instead)), node.url)
+
+    error = NotFound if instead == "/nowhere" else WrongAddress
+    with serving(respond) as url, Client(url) as client, pytest.raises(error):
+        client.get("addresses")
+
+
+@pytest.mark.parametrize("name", ["not found", "page", "redirect"])
+def test_an_address_may_change_hands(node: Node, name: str) -> None:
+    foreign: list[Response] = []
+    with serving(lambda request: foreign[0] if foreign else forward(request, node.url)) as url, ExitStack() as stack:
+        client = stack.enter_context(Client(url))
+        client.put("addresses/written", "")
+        foreign.append(FOREIGN[name])
+        for call in ("list", "get", "put"):
+            with pytest.raises(WrongAddress):
+                CALLS[call](client)
