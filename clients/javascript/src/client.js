@@ -1,15 +1,25 @@
 // What can be asked of a cluster.
 
+import {
+  check,
+  checkOptions,
+  checkWriteOptions,
+  CONDITIONS,
+  OPERATIONS,
+  OPTIONAL_PREFIX,
+  PREFIX,
+  TAG_FILTER,
+} from "./arguments.js";
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
 import { Session } from "./session.js";
 import { Transport } from "./transport.js";
-import { bytesOf, ifRevision, keyValueOf, segment, valueMembers } from "./wire.js";
+import { copyOf, ifRevision, keyValueOf, segment, valueMembers } from "./wire.js";
 
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {import("./wire.js").KeyValue} KeyValue */
-/** @typedef {string | Uint8Array} Value */
+/** @typedef {string | ArrayBufferView | ArrayBuffer} Value */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
 /** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Conflict at any other; 0: none. */
@@ -21,12 +31,13 @@ import { bytesOf, ifRevision, keyValueOf, segment, valueMembers } from "./wire.j
 export class Client {
   #transport;
 
-  /** @param {...(string | import("./transport.js").ClientOptions)} nodes Their addresses, and then the options. */
+  /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, and then the options. */
   constructor(...nodes) {
     if (nodes.some(Array.isArray)) throw new TypeError("give the addresses one by one: new Client(...addresses)");
     const last = nodes.at(-1);
-    const [addresses, options] = typeof last === "object" ? [nodes.slice(0, -1), last] : [nodes, {}];
-    this.#transport = new Transport(addresses.map(String), options);
+    const hasOptions = typeof last === "object" && last !== null && !(last instanceof URL) && !ArrayBuffer.isView(last);
+    if (last instanceof Promise) throw new TypeError("an address or the options are a Promise: is an `await` missing?");
+    this.#transport = hasOptions ? new Transport(nodes.slice(0, -1), last) : new Transport(nodes, {});
   }
 
   /**
@@ -34,7 +45,9 @@ export class Client {
    * @param {string} key @param {CallOptions} [options]
    */
   async get(key, options) {
-    const answer = await this.#transport.find(keyRequest("GET", key), options);
+    checkOptions(options);
+    const request = keyRequest("GET", key, "bytes");
+    const answer = await this.#transport.find({ ...request, about: { kind: "key", name: key } }, options);
     return answer && keyValueOf({ key, value: answer.bytes, revision: answer.revision });
   }
 
@@ -43,8 +56,9 @@ export class Client {
    * @returns {Promise<Integer>} The revision.
    */
   async put(key, value, options = {}) {
-    const request = { ...keyRequest("PUT", key, options.expectedRevision), query: lifetime(options) };
-    return (await this.#transport.write({ ...request, body: bytesOf(value) }, options)).json.revision;
+    checkWriteOptions(options, "expectedRevision", "ttl", "endsWith");
+    const request = { ...keyRequest("PUT", key, ["revision"], options.expectedRevision), query: lifetime(options) };
+    return (await this.#transport.write({ ...request, body: copyOf(value) }, options)).json.revision;
   }
 
   /**
@@ -52,7 +66,8 @@ export class Client {
    * @param {string} key @param {ConditionalOptions} [options]
    */
   async delete(key, options) {
-    const request = keyRequest("DELETE", key, options?.expectedRevision);
+    checkWriteOptions(options, "expectedRevision");
+    const request = keyRequest("DELETE", key, ["deleted", "revision"], options?.expectedRevision);
     return Boolean((await this.#transport.write(request, options)).json.deleted);
   }
 
@@ -61,7 +76,10 @@ export class Client {
    * @param {string} prefix @param {WriteOptions} options
    */
   async deletePrefix(prefix, options = {}) {
-    const request = { subject: `delete ${prefix}*`, method: "DELETE", path: "/v1/kv", query: { prefix } };
+    check("prefix", prefix, PREFIX);
+    checkWriteOptions(options);
+    const expects = ["deleted", "revision", "next"];
+    const request = { subject: `delete ${prefix}*`, method: "DELETE", path: "/v1/kv", query: { prefix }, expects };
     for (let page = 0, count = 0;; page++) {
       const idempotencyKey = options.idempotencyKey && `${options.idempotencyKey}/${page}`;
       const { json } = await this.#transport.write(request, { ...options, idempotencyKey });
@@ -75,7 +93,8 @@ export class Client {
    * @param {CallOptions & { limitPerPage?: number }} [options]
    */
   list(prefix = "", options) {
-    const request = listRequest("kv", prefix, { limit: options?.limitPerPage ?? 100 });
+    checkOptions(options, "limitPerPage");
+    const request = listRequest("kv", "entries", prefix, { limit: options?.limitPerPage ?? 100 });
     return this.#transport.items(request, (page) => Array.from(page.entries, keyValueOf), options);
   }
 
@@ -86,14 +105,25 @@ export class Client {
    * @param {WriteOptions & Lifetime & { otherwise?: Operation[] }} options
    * @returns {Promise<{ succeeded: boolean, revision: Integer, results: (KeyValue | boolean | null)[] }>}
    */
-  async transaction(conditions, operations, { otherwise = [], ...options } = {}) {
+  async transaction(conditions, operations, options = {}) {
+    check("conditions", conditions, CONDITIONS);
+    check("operations", operations, OPERATIONS);
+    checkWriteOptions(options, "otherwise", "ttl", "endsWith");
     const compare = conditions.map((each) => "value" in each ? { key: each.key, ...valueMembers(each.value) } : each);
-    const json = { compare, then: operations.map(documentOf), else: otherwise.map(documentOf) };
-    const request = { subject: "transaction", method: "POST", path: "/v1/txn", query: lifetime(options), json };
+    const json = { compare, then: operations.map(documentOf), else: (options.otherwise ?? []).map(documentOf) };
+    const expects = ["results", "succeeded", "revision"];
+    const request = {
+      subject: "transaction",
+      method: "POST",
+      path: "/v1/txn",
+      query: lifetime(options),
+      json,
+      expects,
+    };
     const { succeeded, revision, results: documents } = (await this.#transport.write(request, options)).json;
-    const results = (succeeded ? operations : otherwise).map((operation, index) => {
+    const results = (succeeded ? json.then : json.else).map((operation, index) => {
       const result = documents[index];
-      if ("get" in operation) return result.get && keyValueOf({ ...result.get, key: operation.get });
+      if (operation.get) return result.get && keyValueOf({ ...result.get, key: operation.get.key });
       return Boolean(result.put?.created ?? result.delete.deleted);
     });
     return { succeeded, revision, results };
@@ -104,6 +134,8 @@ export class Client {
    * @param {import("./feed.js").FeedOptions} options @returns {Feed<import("./feed.js").KeyChange>}
    */
   watch(prefix = "", options = {}) {
+    check("prefix", prefix, OPTIONAL_PREFIX);
+    checkOptions(options, "fromRevision", "after");
     return new Feed(this.#transport, { prefix }, options);
   }
 
@@ -111,7 +143,9 @@ export class Client {
    * The changes of keys, session logs and heaps in one order. Give a prefix for each kind, or none for everything.
    * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, heaps?: string }} options
    */
-  feed({ keys, sessions, heaps, ...options } = {}) {
+  feed(options = {}) {
+    checkOptions(options, "keys", "sessions", "heaps", "fromRevision", "after");
+    let { keys, sessions, heaps } = options;
     if ((keys ?? sessions ?? heaps) === undefined) keys = sessions = heaps = "";
     return new Feed(this.#transport, { prefix: keys, sessions, heaps }, options);
   }
@@ -138,7 +172,9 @@ export class Client {
    * @param {CallOptions} [options]
    */
   holders(prefix = "", options) {
-    return this.#transport.items(listRequest("leases", prefix), (page) => Array.from(page.leases, holderOf), options);
+    checkOptions(options);
+    const request = listRequest("leases", "leases", prefix);
+    return this.#transport.items(request, (page) => Array.from(page.leases, holderOf), options);
   }
 
   /** @param {string} name */
@@ -151,7 +187,8 @@ export class Client {
    * @param {CallOptions} [options] @returns {AsyncGenerator<string, void>}
    */
   sessions(prefix = "", options) {
-    return this.#transport.items(listRequest("sessions", prefix), (page) => page.sessions, options);
+    checkOptions(options);
+    return this.#transport.items(listRequest("sessions", "sessions", prefix), (page) => page.sessions, options);
   }
 
   /** @param {string} name */
@@ -165,7 +202,9 @@ export class Client {
    * @returns {AsyncGenerator<import("./heap.js").HeapInfo & { tags: Record<string, string> }, void>}
    */
   heaps(prefix = "", options) {
-    return this.#transport.items(listRequest("heaps", prefix, { contents: true }), (page) => page.results, options);
+    checkOptions(options);
+    const request = listRequest("heaps", "results", prefix, { contents: true });
+    return this.#transport.items(request, (page) => page.results, options);
   }
 
   /**
@@ -173,26 +212,34 @@ export class Client {
    * @param {Record<string, string>} tags @param {CallOptions & { prefix?: string }} options
    * @returns {AsyncGenerator<{ heap: string, tags: Record<string, string> }, void>}
    */
-  taggedHeaps(tags = {}, { prefix = "", signal } = {}) {
+  taggedHeaps(tags = {}, options = {}) {
+    check("tags", tags, TAG_FILTER);
+    checkOptions(options, "prefix");
     const tag = Object.entries(tags).map((pair) => pair.join("="));
-    return this.#transport.items(listRequest("heaps", prefix, { tag }), (page) => page.results, { signal });
+    const request = listRequest("heaps", "results", options.prefix ?? "", { tag });
+    return this.#transport.items(request, (page) => page.results, options);
   }
 }
 
-/** @param {string} method @param {string} key @param {Integer} [revision] */
-function keyRequest(method, key, revision) {
-  const subject = `${method.toLowerCase()} ${key}`;
-  return { subject, method, path: `/v1/kv/${segment(key)}`, headers: ifRevision(revision) };
+/**
+ * @param {string} method @param {string} key @param {import("./responses.js").Expectation} expects
+ * @param {Integer} [revision]
+ */
+function keyRequest(method, key, expects, revision) {
+  const path = `/v1/kv/${segment(key)}`;
+  return { subject: `${method.toLowerCase()} ${key}`, method, path, expects, headers: ifRevision(revision) };
 }
 
-/** @param {string} kind @param {string} prefix */
-function listRequest(kind, prefix, query = {}) {
-  return { subject: `list ${kind}/${prefix}*`, path: `/v1/${kind}`, query: { prefix, ...query } };
+/** @param {string} kind @param {string} member Where a page has its items. @param {string} prefix */
+function listRequest(kind, member, prefix, query = {}) {
+  check("prefix", prefix, OPTIONAL_PREFIX);
+  const expects = [member, "next"];
+  return { subject: `list ${kind}/${prefix}*`, path: `/v1/${kind}`, query: { prefix, ...query }, expects };
 }
 
 /** @param {Lifetime} options */
 function lifetime({ ttl, endsWith }) {
-  return { ttl, lease: typeof endsWith === "object" ? endsWith.claim : endsWith };
+  return { ttl: ttl && Number(ttl), lease: typeof endsWith === "object" ? endsWith.claim : endsWith?.trim() };
 }
 
 /** @param {Operation} operation */

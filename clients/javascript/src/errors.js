@@ -31,6 +31,10 @@ export class Forbidden extends RaftdError {}
 export class InvalidRequest extends RaftdError {}
 /** No node has carried out the request in time. */
 export class Unavailable extends RaftdError {}
+/** No address of the client leads to raftd's client API. The message names the right address, if it is known. */
+export class WrongAddress extends RaftdError {}
+/** The source of an upload changed while it was read, or gave other bytes for a retry. */
+export class SourceChanged extends RaftdError {}
 /** The caller's signal has ended the call. Its reason is the `cause`. */
 export class AbortError extends RaftdError {}
 /** The changes that a feed asks for are no longer kept. */
@@ -38,3 +42,21 @@ export class Compacted extends RaftdError {
   /** @type {import("./wire.js").Integer} Read what you need, then follow from this revision. */
   revision = 0;
 }
+
+// Minifiers rename classes, but not the keys of an object.
+const CLASSES = {
+  RaftdError,
+  Conflict,
+  LeaseHeld,
+  LeaseLost,
+  NotFound,
+  Unauthorized,
+  Forbidden,
+  InvalidRequest,
+  Unavailable,
+  WrongAddress,
+  SourceChanged,
+  AbortError,
+  Compacted,
+};
+for (const [value, Class] of Object.entries(CLASSES)) Object.defineProperty(Class, "name", { value });

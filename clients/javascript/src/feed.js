@@ -1,7 +1,7 @@
 // Changes as they happen: the server-sent events of `/v1/watch`.
 
 import { entryOf } from "./session.js";
-import { sleep } from "./time.js";
+import { forwardAbort, sleep } from "./time.js";
 import { keyOf, keyValueOf, parse } from "./wire.js";
 
 /** @typedef {{ id: string, revision: import("./wire.js").Integer }} Place A feed with `after: id` goes on behind it. */
@@ -22,6 +22,15 @@ import { keyOf, keyValueOf, parse } from "./wire.js";
 /** raftd says something every ten seconds. */
 const SILENCE_SECONDS = 15;
 const REOPENING_PAUSE_SECONDS = 0.05;
+/** @type {import("./transport.js").Request} */
+const WATCH = {
+  subject: "watch",
+  path: "/v1/watch",
+  expects: "events",
+  lane: null,
+  isStream: true,
+  needsReadiness: true,
+};
 
 /** @type {Record<string, ((members: any) => object) | undefined>} */
 const READERS = {
@@ -47,13 +56,15 @@ export class Feed {
   #lastId;
   #signal;
   #isClosed = false;
+  /** Aborts on `close`, and with the caller's signal. */
+  #stop = new AbortController();
   /** @type {import("./transport.js").Stream | undefined} */
   #stream;
 
   /** @param {import("./transport.js").Transport} transport @param {object} prefixes @param {FeedOptions} options */
   constructor(transport, prefixes, { fromRevision, after, signal }) {
     const query = { ...prefixes, from_revision: fromRevision };
-    this.#request = { subject: "watch", path: "/v1/watch", query, isStream: true, needsReadiness: true };
+    this.#request = { ...WATCH, query };
     this.#transport = transport;
     this.#lastId = after;
     this.#signal = signal;
@@ -71,6 +82,7 @@ export class Feed {
   close() {
     this.#isClosed = true;
     this.#stream?.close(false);
+    this.#stop.abort();
   }
 
   /** @returns {AsyncGenerator<T, void>} */
@@ -86,9 +98,12 @@ export class Feed {
   /** The events that have an id. After an `error` the node ends the stream, and tells why when it is asked again. */
   async *#events() {
     while (!this.#isClosed) {
-      const headers = this.#lastId === undefined ? undefined : { "Last-Event-ID": this.#lastId };
-      const { stream } = await this.#transport.call({ ...this.#request, headers }, { signal: this.#signal });
-      this.#stream = stream;
+      const stopForwarding = forwardAbort(this.#signal, this.#stop);
+      const stream = this.#stream = await this.#connect().catch((error) => {
+        stopForwarding();
+        if (!this.#isClosed) throw error;
+        return undefined;
+      });
       const decoder = new TextDecoder();
       let piece;
       try {
@@ -104,8 +119,14 @@ export class Feed {
         }
       } finally {
         stream?.close(!piece);
+        stopForwarding();
       }
       await sleep(REOPENING_PAUSE_SECONDS, this.#signal);
     }
+  }
+
+  async #connect() {
+    const headers = this.#lastId === undefined ? undefined : { "Last-Event-ID": this.#lastId };
+    return (await this.#transport.call({ ...this.#request, headers }, { signal: this.#stop.signal })).stream;
   }
 }

@@ -1,7 +1,9 @@
 // The contents and the tags of heaps.
 
+import { check, checkOptions, checkWriteOptions, NAMES, TAG_CHANGES, TAGS } from "./arguments.js";
 import { RaftdError, Unavailable } from "./errors.js";
 import { hasNodeModules, nodeModule, streamOf } from "./runtime.js";
+import { forwardAbort } from "./time.js";
 import { MOST_BROKEN_TRANSFERS } from "./transport.js";
 import { Upload } from "./upload.js";
 import { fromBase64, ifRevision, segment, toHex } from "./wire.js";
@@ -13,6 +15,14 @@ import { fromBase64, ifRevision, segment, toHex } from "./wire.js";
 /** @typedef {Record<string, string>} Tags */
 /** @typedef {{ revision: import("./wire.js").Integer, size: number, digest: string | null }} Contents */
 /** @typedef {Contents & { heap: string, type: string | null }} HeapInfo */
+
+/** A smaller upload is an ordinary call, so it does not queue behind long transfers. */
+const SMALL_UPLOAD_BYTES = 2 ** 20;
+/**
+ * Asks proxies not to compress. A page cannot set Accept-Encoding, but browsers do so for a request with a range.
+ * @type {Record<string, string>}
+ */
+const UNCOMPRESSED = hasNodeModules ? { "Accept-Encoding": "identity" } : { Range: "bytes=0-" };
 
 /** One heap. It begins with its first write. What changes its tags returns what they are then. */
 export class Heap {
@@ -26,15 +36,35 @@ export class Heap {
 
   /**
    * Stores text, bytes, a Blob, or the stream that a function opens. When a node fails the source is read again.
+   * Throws SourceChanged if it then gives other bytes, or if its file changes during the upload.
    * @param {import("./upload.js").Source} source @param {ConditionalOptions & { type?: string }} options
    * @returns {Promise<Contents>}
    */
   async write(source, options = {}) {
-    const upload = await Upload.of(source);
-    const type = options.type || (source instanceof Blob && source.type) || "application/octet-stream";
-    const headers = { ...ifRevision(options.expectedRevision), "Content-Type": type };
-    const request = { ...this.#request("write", "PUT"), headers, upload, wait: upload.wait };
-    return (await this.#transport.write(request, options)).json;
+    checkWriteOptions(options, "type", "expectedRevision");
+    const { type, expectedRevision, lease, idempotencyKey, signal } = options;
+    const request = this.#request("write", "PUT", ["size"]);
+    const upload = new Upload(source);
+    try {
+      await upload.prepare(signal);
+      const { size = Infinity, wait } = upload;
+      const headers = {
+        ...ifRevision(expectedRevision),
+        ...size < Infinity && { "Content-Length": String(size) },
+        "Content-Type": type || (source instanceof Blob && source.type) || "application/octet-stream",
+      };
+      const lane = size < SMALL_UPLOAD_BYTES ? "calls" : "uploads";
+      const sent = this.#transport.write({ ...request, headers, upload, wait, lane }, {
+        lease,
+        idempotencyKey,
+        signal,
+      });
+      const { json } = await sent;
+      upload.confirm(request.subject, json);
+      return json;
+    } finally {
+      upload.close();
+    }
   }
 
   /**
@@ -42,8 +72,11 @@ export class Heap {
    * @param {string[]} parts @param {ConditionalOptions} [options] @returns {Promise<Contents>}
    */
   async compose(parts, options) {
-    const request = { ...this.#request("compose", "POST", "/compose"), headers: ifRevision(options?.expectedRevision) };
-    return (await this.#transport.write({ ...request, json: { parts } }, options)).json;
+    check("parts", parts, NAMES);
+    checkWriteOptions(options, "expectedRevision");
+    const request = this.#request("compose", "POST", ["size", "revision"], "/compose");
+    const headers = ifRevision(options?.expectedRevision);
+    return (await this.#transport.write({ ...request, headers, json: { parts } }, options)).json;
   }
 
   /**
@@ -51,10 +84,28 @@ export class Heap {
    * @param {CallOptions} [options] @returns {Promise<HeapInfo | null>}
    */
   async info(options) {
-    const answer = await this.#transport.find(this.#request("read", "HEAD"), options);
+    checkOptions(options);
+    const answer = await this.#transport.find({ ...this.#contentsRequest("HEAD"), headers: UNCOMPRESSED }, options);
     if (!answer) return null;
-    const [size, type] = [Number(answer.headers.get("Content-Length")), answer.headers.get("Content-Type")];
-    return { heap: this.name, revision: answer.revision, size, digest: digestOf(answer.headers), type };
+    const { status, headers, revision } = answer;
+    const size = status === 200 ? rangeOf(answer)?.length : undefined;
+    if (size === undefined) return this.#listedInfo(options);
+    return { heap: this.name, revision, size, digest: digestOf(headers), type: headers.get("Content-Type") };
+  }
+
+  /**
+   * The same from the list of heaps, for when a proxy has changed the headers. A name sorts first among its prefix.
+   * @param {CallOptions} [options] @returns {Promise<HeapInfo | null>}
+   */
+  async #listedInfo(options) {
+    const query = { prefix: this.name, contents: true, limit: 1 };
+    const request = { ...this.#request("read", "GET", ["results", "next"]), path: "/v1/heaps", query };
+    for await (
+      const { heap, revision, size, digest, type } of this.#transport.items(request, (page) => page.results, options)
+    ) {
+      return heap === this.name ? { heap, revision, size, digest, type } : null;
+    }
+    return null;
   }
 
   /**
@@ -63,7 +114,8 @@ export class Heap {
    * @param {RangeOptions} options
    */
   stream(options = {}) {
-    return streamOf(this.#pieces(options));
+    const stop = new AbortController();
+    return streamOf(this.#pieces(options, stop), () => stop.abort());
   }
 
   /**
@@ -72,7 +124,7 @@ export class Heap {
    */
   async read(options = {}) {
     const pieces = [];
-    for await (const piece of this.#pieces(options)) pieces.push(piece);
+    for await (const piece of this.#pieces(options, new AbortController())) pieces.push(piece);
     return new Uint8Array(await new Blob(pieces).arrayBuffer());
   }
 
@@ -81,18 +133,22 @@ export class Heap {
    * @param {ConditionalOptions} [options]
    */
   async delete(options) {
-    const request = { ...this.#request("delete", "DELETE"), headers: ifRevision(options?.expectedRevision) };
+    checkWriteOptions(options, "expectedRevision");
+    const headers = ifRevision(options?.expectedRevision);
+    const request = { ...this.#request("delete", "DELETE", ["deleted", "revision"]), headers };
     return Boolean((await this.#transport.write(request, options)).json.deleted);
   }
 
   /** @param {CallOptions} [options] @returns {Promise<Tags>} */
   async tags(options) {
-    return (await this.#transport.call(this.#request("read tags of", "GET", "/tags"), options)).json.tags;
+    checkOptions(options);
+    return (await this.#transport.call(this.#request("read tags of", "GET", ["tags"], "/tags"), options)).json.tags;
   }
 
   /** @param {Tags} tags @param {WriteOptions} [options] @returns {Promise<Tags>} */
   async replaceTags(tags, options) {
-    return (await this.#transport.write({ ...this.#request("tag", "PUT", "/tags"), json: tags }, options)).json.tags;
+    check("tags", tags, TAGS);
+    return await this.#writeTags("PUT", tags, options);
   }
 
   /**
@@ -100,15 +156,40 @@ export class Heap {
    * @param {Record<string, string | null>} tags @param {WriteOptions} [options] @returns {Promise<Tags>}
    */
   async mergeTags(tags, options) {
-    return (await this.#transport.write({ ...this.#request("tag", "PATCH", "/tags"), json: tags }, options)).json.tags;
+    check("tags", tags, TAG_CHANGES);
+    return await this.#writeTags("PATCH", tags, options);
   }
 
-  /** @param {RangeOptions} options */
-  async *#pieces({ start = 0, end = Infinity, signal }) {
+  /** @param {string} method @param {object} json @param {WriteOptions} [options] @returns {Promise<Tags>} */
+  async #writeTags(method, json, options) {
+    checkWriteOptions(options);
+    return (await this.#transport.write({ ...this.#request("tag", method, ["tags"], "/tags"), json }, options)).json
+      .tags;
+  }
+
+  /** @param {RangeOptions} options @param {AbortController} stop Ends the download, also while it is queued. */
+  async *#pieces(options, stop) {
+    checkOptions(options, "start", "end");
+    const [start, end] = [Number(options.start ?? 0), Number(options.end ?? Infinity)];
     if (!(start >= 0 && end >= start)) throw new RangeError(`start is ${start} and end ${end}: give 0 <= start <= end`);
+    const stopForwarding = forwardAbort(options.signal, stop);
+    try {
+      yield* this.#download(start, end, stop.signal);
+    } finally {
+      stopForwarding();
+    }
+  }
+
+  /** @param {number} start @param {number} end @param {AbortSignal} signal */
+  async *#download(start, end, signal) {
     const hash = hasNodeModules && start === 0 && end === Infinity && (await nodeModule("crypto")).createHash("sha256");
     /** @type {import("./transport.js").Request} */
-    const request = { ...this.#request("read", "GET"), isStream: true, accepts: ({ status }) => status === 416 };
+    const request = {
+      ...this.#contentsRequest("GET"),
+      lane: "downloads",
+      isStream: true,
+      accepts: ({ status }) => status === 416,
+    };
     /** @type {Contents["revision"] | undefined} */
     let revision;
     let digest;
@@ -119,21 +200,22 @@ export class Heap {
       const headers = { ...ifRevision(revision), Range: `bytes=${start}-${end === Infinity ? "" : end - 1}` };
       const answer = await this.#transport.call({ ...request, headers }, { signal });
       if (!answer.stream) return;
-      [revision, digest] = [answer.revision, digestOf(answer.headers)];
       let piece;
       try {
-        const length = Number(answer.headers.get("Content-Length") ?? NaN);
-        if (!(length <= end - start) || (answer.status === 200 && start > 0 && length > 0)) {
+        [revision, digest] = [answer.revision, digestOf(answer.headers)];
+        const range = rangeOf(answer);
+        if (!range || range.length > end - start || (range.start !== start && range.length > 0)) {
           throw new RaftdError(`${request.subject}: a proxy drops Range or Content-Length. Let it pass both.`);
         }
-        end = start + length;
+        end = start + range.length;
         while ((piece = await answer.stream.read(this.#transport.timeout))) {
           [start, fruitless] = [start + piece.length, 0];
+          if (start > end) throw new RaftdError(`${request.subject}: a proxy changes the contents. Exempt /v1/heaps.`);
           if (hash) hash.update(piece);
           yield piece;
         }
       } finally {
-        answer.stream.close(!piece && start < end);
+        answer.stream.close(!piece && start < end && !signal.aborted);
       }
     }
     if (hash && digest && hash.digest("hex") !== digest) {
@@ -141,10 +223,32 @@ export class Heap {
     }
   }
 
-  /** @param {string} verb @param {string} method */
-  #request(verb, method, rest = "") {
-    return { subject: `${verb} heap ${this.name}`, method, path: `/v1/heaps/${segment(this.name)}${rest}` };
+  /** @param {string} method */
+  #contentsRequest(method) {
+    /** @type {import("./responses.js").Resource} */
+    const about = { kind: "heap", name: this.name };
+    return { ...this.#request("read", method, "bytes"), about };
   }
+
+  /** @param {string} verb @param {string} method @param {import("./responses.js").Expectation} expects */
+  #request(verb, method, expects, rest = "") {
+    const path = `/v1/heaps/${segment(this.name)}${rest}`;
+    return { subject: `${verb} heap ${this.name}`, method, path, expects };
+  }
+}
+
+/**
+ * The part of the contents that a response has. Undefined if a proxy has removed or changed its length.
+ * @param {import("./wire.js").Answer} answer
+ */
+function rangeOf({ status, headers }) {
+  if (status === 206) {
+    const [, first, last] = headers.get("Content-Range")?.match(/^bytes (\d+)-(\d+)\//) ?? [];
+    return first ? { start: Number(first), length: Number(last) - Number(first) + 1 } : undefined;
+  }
+  const length = headers.get("Content-Length");
+  const isEncoded = (headers.get("Content-Encoding") ?? "identity") !== "identity";
+  return length === null || isEncoded ? undefined : { start: 0, length: Number(length) };
 }
 
 /**
@@ -152,6 +256,6 @@ export class Heap {
  * @param {Headers} headers
  */
 function digestOf(headers) {
-  const field = headers.get("Repr-Digest");
-  return field && toHex(fromBase64(field.split(":")[1]));
+  const base64 = headers.get("Repr-Digest")?.match(/sha-256=:([^:]+):/)?.[1];
+  return base64 ? toHex(fromBase64(base64)) : null;
 }

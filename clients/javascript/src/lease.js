@@ -1,5 +1,6 @@
 // Leases: rights that one client has at a time, for as long as it renews them.
 
+import { check, checkOptions, JSON_SECONDS } from "./arguments.js";
 import { AbortError, LeaseHeld, LeaseLost, RaftdError } from "./errors.js";
 import { uniqueId } from "./runtime.js";
 import { Deadline, sleep } from "./time.js";
@@ -14,6 +15,8 @@ import { segment } from "./wire.js";
 const SHORTEST_PAUSE_SECONDS = 0.05;
 /** A machine that has slept does not say so: the time is looked at so often. */
 const LONGEST_SLEEP_SECONDS = 1;
+/** The members of the response to a grant or a renewal. */
+const GRANT = ["token", "ttl"];
 
 /** A lease as its holder has it. It renews itself until it is released or lost. */
 export class Lease {
@@ -74,7 +77,7 @@ export class Lease {
   async release() {
     if (!this.isHeld) return;
     this.#renewal.abort();
-    const request = { ...about(this.name, "release"), method: "DELETE", query: { token: this.token } };
+    const request = { ...about(this.name, "release", ["deleted"]), method: "DELETE", query: { token: this.token } };
     await this.#transport.write({ ...request, timeLimit: this.#deadline.left }).catch(() => {});
   }
 
@@ -121,13 +124,17 @@ export class Lease {
 }
 
 /** @param {Transport} transport @param {string} name @param {Terms} terms */
-export async function acquire(transport, name, { owner, ttl = 15, wait = 0, value = "", signal }) {
-  owner ??= `js-${await uniqueId()}`;
-  for (const patience = new Deadline(wait);;) {
-    // The lease is counted from the request on: a longer wait would leave little of it.
-    const json = { owner, ttl, value, wait: Math.min(nextWait(transport, patience), ttl / 3) };
-    const request = { ...about(name, "acquire"), method: "PUT", json, wait: json.wait };
+export async function acquire(transport, name, terms) {
+  checkOptions(terms, "owner", "value", "wait");
+  const { ttl = 15, wait = 0, value = "", signal } = terms;
+  check("the option ttl", ttl, JSON_SECONDS);
+  const owner = terms.owner ?? `js-${await uniqueId()}`;
+  const target = about(name, "acquire", GRANT);
+  for (const patience = new Deadline(Number(wait));;) {
     const idempotencyKey = await uniqueId();
+    // The lease is counted from the request on: a longer wait would leave little of it.
+    const poll = new Poll(transport, patience, ttl / 3);
+    const request = { ...target, ...poll.request, method: "PUT", json: { owner, ttl, value, wait: poll.request.wait } };
     const ask = async (/** @type {AbortSignal=} */ signal) => {
       let deadline = new Deadline(ttl);
       const { token } = (await transport.write(request, { idempotencyKey, signal })).json;
@@ -146,7 +153,10 @@ export async function acquire(transport, name, { owner, ttl = 15, wait = 0, valu
         if (error instanceof AbortError) await givenBack;
       }
       if (!(error instanceof LeaseHeld) || patience.left === 0) throw error;
+    } finally {
+      poll.end();
     }
+    await poll.pause(signal);
   }
 }
 
@@ -157,20 +167,24 @@ export async function acquire(transport, name, { owner, ttl = 15, wait = 0, valu
  */
 async function renew(transport, name, token, ttl, timeLimit = ttl, signal) {
   const deadline = new Deadline(ttl);
-  await transport.write({ ...about(name, "renew", "/renew"), method: "POST", json: { token }, timeLimit }, { signal });
+  const request = { ...about(name, "renew", GRANT, "/renew"), method: "POST", json: { token }, timeLimit };
+  await transport.write({ ...request, lane: "renewals" }, { signal });
   return deadline;
 }
 
 /** @param {Transport} transport @param {string} name @param {Waiting & { after?: Integer }} options */
 export async function nextHolder(transport, name, options) {
-  for (const patience = new Deadline(options.wait ?? 0);;) {
-    const wait = nextWait(transport, patience);
-    const answer = await transport.find(
-      { ...about(name, "read"), query: { after: options.after, wait }, wait },
-      options,
+  checkOptions(options, "after", "wait");
+  const target = about(name, "read", ["owner", "token"]);
+  for (const patience = new Deadline(Number(options.wait ?? 0));;) {
+    const poll = new Poll(transport, patience);
+    const request = { ...target, ...poll.request, query: { after: options.after, wait: poll.request.wait } };
+    const answer = await transport.find({ ...request, about: { kind: "lease", name } }, options).finally(() =>
+      poll.end()
     );
     const holder = answer && holderOf({ ...answer.json, name });
     if ((holder && String(holder.token) !== String(options.after)) || patience.left === 0) return holder;
+    await poll.pause(options.signal);
   }
 }
 
@@ -179,15 +193,37 @@ export function holderOf({ name, owner, value, token, ttl }) {
   return { lease: name, owner, value, token, ttl };
 }
 
-/**
- * A node waits only briefly, so a silent one costs little.
- * @param {Transport} transport @param {Deadline} patience
- */
-function nextWait(transport, patience) {
-  return Math.ceil(1000 * Math.min(patience.left, transport.timeout / 4)) / 1000;
+/** One round of waiting for a lease: at the node while the pool has a slot for that, else in the client. */
+class Poll {
+  #patience;
+  #seconds;
+  #slot;
+
+  /** @param {Transport} transport @param {Deadline} patience */
+  constructor(transport, patience, longestSeconds = Infinity) {
+    this.#patience = patience;
+    // A node waits only briefly, so a silent one costs little.
+    this.#seconds = Math.min(Math.ceil(1000 * Math.min(patience.left, transport.timeout / 4)) / 1000, longestSeconds);
+    this.#slot = this.#seconds > 0 ? transport.pool.waits.tryEnter() : undefined;
+    /** @type {{ wait: number, lane?: null }} */
+    this.request = this.#slot ? { wait: this.#seconds, lane: null } : { wait: 0 };
+  }
+
+  end() {
+    this.#slot?.release();
+  }
+
+  /**
+   * Waits, with jitter, if the node has not.
+   * @param {AbortSignal} [signal]
+   */
+  async pause(signal) {
+    if (!this.#slot) await sleep(Math.min(this.#seconds * (0.25 + Math.random() / 2), this.#patience.left), signal);
+  }
 }
 
-/** @param {string} name @param {string} verb */
-function about(name, verb, rest = "") {
-  return { subject: `${verb} lease ${name}`, path: `/v1/leases/${segment(name)}${rest}` };
+/** @param {string} name @param {string} verb @param {string[]} expects */
+function about(name, verb, expects, rest = "") {
+  const path = `/v1/leases/${segment(name)}${rest}`;
+  return { subject: `${verb} lease ${name}`, path, expects };
 }

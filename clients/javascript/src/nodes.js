@@ -1,7 +1,10 @@
 // Which node is asked next, and when.
 
+import { addressOf } from "./settings.js";
+
 const FIRST_PAUSE_SECONDS = 0.05;
 const LONGEST_PAUSE_SECONDS = 1;
+const WRONG_ADDRESS_PAUSE_SECONDS = 30;
 const THIS_MACHINE = ["localhost", "127.0.0.1", "[::1]"];
 
 /** A node that has failed gets a pause, which grows from failure to failure. */
@@ -9,21 +12,41 @@ export class ClusterNode {
   #failures = 0;
   /** When it may be asked again, by `performance.now()`. */
   readyAt = 0;
+  /** True once the address is known to be a client port. */
+  isVerified = false;
+  /** @type {Promise<import("./wire.js").Answer | undefined> | undefined} The verification in progress. */
+  verification;
+  /** Why the address was last found to be wrong. Empty once it works. */
+  problem = "";
+  #hasPath;
 
-  /** @param {string} address @param {boolean} getsToken */
+  /** @param {unknown} address @param {boolean} getsToken */
   constructor(address, getsToken) {
-    if (!/^https?:\/\/[^/]/.test(address)) {
-      throw new TypeError(`"${address}" is no address of a node: write it like https://10.0.0.1:8001`);
-    }
-    const { protocol, hostname, href } = new URL(address);
+    this.url = addressOf(address);
+    const { protocol, hostname, pathname } = new URL(this.url);
     if (getsToken && protocol === "http:" && !THIS_MACHINE.includes(hostname)) {
-      throw new TypeError(`others could read the token on its way to ${address}: use https, or give no token`);
+      throw new TypeError(`others could read the token on its way to ${this.url}: use https, or give no token`);
     }
-    this.url = href.replace(/\/+$/, "");
+    this.#hasPath = pathname !== "/";
+  }
+
+  /** True if no request may be sent before verification. Under /v1/kv/x, a write would succeed on another key. */
+  get needsVerification() {
+    return !this.isVerified && (this.#hasPath || this.problem !== "");
   }
 
   succeeded() {
     this.#failures = this.readyAt = 0;
+    this.problem = "";
+  }
+
+  /**
+   * Other nodes are preferred for a while. The address may work later, once a proxy has its routes.
+   * @param {string} problem
+   */
+  wasWrong(problem) {
+    this.problem = problem;
+    this.readyAt = performance.now() + WRONG_ADDRESS_PAUSE_SECONDS * 1000;
   }
 
   /** @param {number} retryAfter The seconds that the node has asked for. */
@@ -36,7 +59,7 @@ export class ClusterNode {
 
 /**
  * They begin at a random one, so that clients spread.
- * @param {string[]} addresses @param {boolean} getToken
+ * @param {unknown[]} addresses @param {boolean} getToken
  */
 export function nodesOf(addresses, getToken) {
   if (addresses.length === 0) throw new TypeError("name at least one node, like https://10.0.0.1:8001");

@@ -6,7 +6,7 @@ import * as errors from "./errors.js";
 const KINDS = {
   401: [errors.Unauthorized, "Give the client a valid token; `raftctl token list` shows them."],
   403: [errors.Forbidden, "`raftctl token create` makes a token that may do more."],
-  404: [errors.NotFound, "Check the name, and that the address is that of a raftd."],
+  404: [errors.NotFound, "Check the name."],
   507: [errors.RaftdError, "Delete something, or give the cluster more room."],
 };
 

@@ -5,6 +5,15 @@ import { toHex } from "./wire.js";
 const { process } = /** @type {any} */ (globalThis);
 export const hasNodeModules = Boolean(process?.versions?.node);
 
+/** @type {Record<string, string | undefined>} The functions of `node:zlib` by Content-Encoding. */
+const DECODERS = { gzip: "createUnzip", deflate: "createUnzip", br: "createBrotliDecompress" };
+
+/** @param {string} message */
+export function warn(message) {
+  if (hasNodeModules) process.emitWarning(message, "RaftdWarning");
+  else console.warn(message);
+}
+
 /**
  * The name is computed, so that bundlers for browsers leave it alone.
  * @param {string} name
@@ -36,30 +45,54 @@ export async function nodeFetch(url, { signal, ...options }, body) {
     request.on("response", (/** @type {any} */ response) => {
       // A refusal may come before the body is sent.
       response.on("end", () => request.writableEnded || request.destroy());
-      resolve(responseOf(response));
+      resolve(responseOf(response, options.method));
     });
     if (body === undefined || body instanceof Uint8Array) return request.end(body);
-    const source = Readable.from(body, { objectMode: false }).on("error", reject);
-    source.pipe(request).on("close", () => source.destroy());
+    const send = () => {
+      const source = Readable.from(body, { objectMode: false }).on("error", reject);
+      source.pipe(request).on("close", () => source.destroy());
+    };
+    // A refused connection must not consume a source that can be read only once.
+    request.once("socket", (/** @type {any} */ socket) => {
+      if (socket.connecting) socket.once(url.startsWith("https:") ? "secureConnect" : "connect", send);
+      else send();
+    });
   });
 }
 
-/** @param {any} message An IncomingMessage of `node:http`. @returns {Promise<Response>} */
-function responseOf(message) {
-  const body = streamOf(message[Symbol.asyncIterator]());
-  return new Promise((resolve) =>
-    resolve(new Response(body, { status: message.statusCode, headers: message.headers }))
-  );
+/**
+ * Decompresses the body, as `fetch` does.
+ * @param {any} message An IncomingMessage of `node:http`. @param {string} method
+ */
+async function responseOf(message, method) {
+  const { statusCode: status, headers } = message;
+  if (method === "HEAD" || [204, 205, 304].includes(status)) {
+    message.resume();
+    return new Response(null, { status, headers });
+  }
+  const decoder = DECODERS[headers["content-encoding"]?.toLowerCase()];
+  if (decoder) {
+    const [zlib, { pipeline }] = await Promise.all([nodeModule("zlib"), nodeModule("stream")]);
+    // An error reaches the reader through the last stream.
+    message = pipeline(message, zlib[decoder](), () => {});
+  }
+  return new Response(streamOf(message[Symbol.asyncIterator]()), { status, headers });
 }
 
-/** @param {AsyncIterator<Uint8Array>} pieces @returns {ReadableStream<Uint8Array>} */
-export function streamOf(pieces) {
+/**
+ * @param {AsyncIterator<Uint8Array>} pieces @param {() => void} [onCancel] Ends a pending read.
+ * @returns {ReadableStream<Uint8Array>}
+ */
+export function streamOf(pieces, onCancel) {
   return new ReadableStream({
     async pull(controller) {
       const { done, value } = await pieces.next();
       if (done) controller.close();
       else controller.enqueue(value);
     },
-    cancel: async () => void await pieces.return?.(),
+    async cancel() {
+      onCancel?.();
+      await pieces.return?.();
+    },
   }, { highWaterMark: 0 });
 }

@@ -1,5 +1,6 @@
 // Session logs, which tell what code ran, from which heap to which.
 
+import { check, checkOptions, checkWriteOptions, INDEX, TEXT } from "./arguments.js";
 import { Conflict, NotFound } from "./errors.js";
 import { segment } from "./wire.js";
 
@@ -30,17 +31,22 @@ export class Session {
    * @returns {Promise<number>}
    */
   async append(code, outputHeap, options = {}) {
+    check("code", code, TEXT);
+    check("outputHeap", outputHeap, TEXT);
+    checkWriteOptions(options, "inputHeap", "outputFs", "meta", "tags", "expectedHead", "expectedIndex");
     const { inputHeap, outputFs, meta, tags, expectedHead, expectedIndex } = options;
     const entry = { code, output_heap: outputHeap, input_heap: inputHeap, output_fs: outputFs, meta, tags };
     const json = { ...entry, expected_head: expectedHead, expected_index: expectedIndex };
-    return (await this.#transport.write({ ...this.#request("append to", "POST", "/entries"), json }, options)).json
-      .index;
+    const request = { ...this.#request("append to", "POST", ["index", "revision"], "/entries"), json };
+    return (await this.#transport.write(request, options)).json.index;
   }
 
   /** @param {CallOptions & { startAfter?: number, newestFirst?: boolean, contains?: string }} options */
-  entries({ startAfter, newestFirst, contains, signal } = {}) {
+  entries(options = {}) {
+    checkOptions(options, "startAfter", "newestFirst", "contains");
+    const { startAfter, newestFirst, contains, signal } = options;
     const query = { start_after: startAfter, order: newestFirst ? "desc" : undefined, contains };
-    const request = { ...this.#request("read", "GET", "/entries"), query };
+    const request = { ...this.#request("read", "GET", ["entries", "next"], "/entries"), query };
     return this.#transport.items(request, (page) => Array.from(page.entries, entryOf), { signal });
   }
 
@@ -49,7 +55,7 @@ export class Session {
    * @param {CallOptions} [options]
    */
   async latest(options) {
-    const answer = await this.#transport.find(this.#request("read", "GET", "/entries/latest"), options);
+    const answer = await this.#find(["index", "output_heap"], "/entries/latest", options);
     return answer && entryOf(answer.json);
   }
 
@@ -58,7 +64,7 @@ export class Session {
    * @returns {Promise<{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null } | null>}
    */
   async info(options) {
-    const json = (await this.#transport.find(this.#request("read", "GET"), options))?.json;
+    const json = (await this.#find(["first_index", "next_index"], "", options))?.json;
     return json ? { firstIndex: json.first_index, nextIndex: json.next_index, forkedFrom: json.forked_from } : null;
   }
 
@@ -67,7 +73,9 @@ export class Session {
    * @param {string} to @param {WriteOptions & { through?: number }} options
    */
   async fork(to, options = {}) {
-    const request = { ...this.#request("fork", "POST", "/fork"), json: { to, through: options.through } };
+    check("the name of the fork", to, TEXT);
+    checkWriteOptions(options, "through");
+    const request = { ...this.#request("fork", "POST", ["outcome"], "/fork"), json: { to, through: options.through } };
     const { outcome } = (await this.#transport.write(request, options)).json;
     if (outcome === "forked") return new Session(this.#transport, to);
     if (outcome === "target_exists") throw new Conflict(`${request.subject}: ${to} exists already. Take another name.`);
@@ -79,7 +87,9 @@ export class Session {
    * @param {number} before @param {WriteOptions} [options] @returns {Promise<number>}
    */
   async trim(before, options) {
-    const request = { ...this.#request("trim", "DELETE", "/entries"), query: { before } };
+    check("before", before, INDEX);
+    checkWriteOptions(options);
+    const request = { ...this.#request("trim", "DELETE", ["removed", "revision"], "/entries"), query: { before } };
     return (await this.#transport.write(request, options)).json.removed;
   }
 
@@ -88,12 +98,22 @@ export class Session {
    * @param {WriteOptions} [options]
    */
   async delete(options) {
-    return Boolean((await this.#transport.write(this.#request("delete", "DELETE"), options)).json.deleted);
+    checkWriteOptions(options);
+    const request = this.#request("delete", "DELETE", ["deleted", "revision"]);
+    return Boolean((await this.#transport.write(request, options)).json.deleted);
   }
 
-  /** @param {string} verb @param {string} method */
-  #request(verb, method, rest = "") {
-    return { subject: `${verb} session ${this.name}`, method, path: `/v1/sessions/${segment(this.name)}${rest}` };
+  /** @param {string[]} expects @param {string} rest @param {CallOptions} [options] */
+  #find(expects, rest, options) {
+    checkOptions(options);
+    const request = this.#request("read", "GET", expects, rest);
+    return this.#transport.find({ ...request, about: { kind: "session", name: this.name } }, options);
+  }
+
+  /** @param {string} verb @param {string} method @param {string[]} expects */
+  #request(verb, method, expects, rest = "") {
+    const path = `/v1/sessions/${segment(this.name)}${rest}`;
+    return { subject: `${verb} session ${this.name}`, method, path, expects };
   }
 }
 

@@ -15,6 +15,35 @@ export class Deadline {
   }
 }
 
+/** @type {WeakMap<AbortSignal, { actions: Set<() => void>, listener: () => void }>} */
+const subscriptions = new WeakMap();
+
+/**
+ * Runs the action when the signal aborts, and returns a function that unsubscribes.
+ * All actions share one listener, since thousands of calls may have the same signal.
+ * @param {AbortSignal | undefined} signal @param {() => void} action
+ */
+export function onAbort(signal, action) {
+  if (!signal) return () => {};
+  const actions = subscriptions.get(signal)?.actions ?? new Set();
+  const listener = subscriptions.get(signal)?.listener ?? (() => actions.forEach((each) => each()));
+  subscriptions.set(signal, { actions, listener });
+  if (actions.size === 0) signal.addEventListener("abort", listener);
+  actions.add(action);
+  return () => {
+    if (actions.delete(action) && actions.size === 0) signal.removeEventListener("abort", listener);
+  };
+}
+
+/**
+ * Aborts the controller with the signal, until the returned function is called.
+ * @param {AbortSignal | undefined} signal @param {AbortController} controller
+ */
+export function forwardAbort(signal, controller) {
+  if (signal?.aborted) controller.abort(signal.reason);
+  return onAbort(signal, () => controller.abort(signal?.reason));
+}
+
 /**
  * Ends early when the signal aborts.
  * @param {number} seconds @param {AbortSignal} [signal] @returns {Promise<void>}
@@ -22,10 +51,10 @@ export class Deadline {
 export function sleep(seconds, signal) {
   return new Promise((resolve) => {
     const timer = setTimeout(wake, signal?.aborted ? 0 : seconds * 1000);
-    signal?.addEventListener("abort", wake);
+    const stopListening = onAbort(signal, wake);
     function wake() {
       clearTimeout(timer);
-      signal?.removeEventListener("abort", wake);
+      stopListening();
       resolve();
     }
   });
@@ -34,9 +63,10 @@ export function sleep(seconds, signal) {
 /** An exchange with a node has broken or timed out. */
 export class NoAnswer extends Error {
   /** @param {any} error `fetch` hides the reason in its cause. */
-  constructor(error) {
+  constructor(error, isTimeout = false) {
     const { code, message } = error.cause ?? error;
     super(typeof code === "string" && !message.includes(code) ? `${code} ${message}` : message);
+    this.isTimeout = isTimeout;
   }
 }
 
@@ -50,13 +80,13 @@ export class Watchdog extends AbortController {
     let timer = 0;
     let end = () => {};
     /** @type {Promise<never>} */
-    const ended = new Promise((_, reject) => end = () => reject(new NoAnswer(new Error("no answer in time"))));
+    const ended = new Promise((_, reject) => end = () => reject(new NoAnswer(new Error("no answer in time"), true)));
     this.prolong = () => {
       clearTimeout(timer);
       timer = setTimeout(end, caller?.aborted ? 0 : seconds * 1000);
     };
     this.prolong();
-    caller?.addEventListener("abort", end);
+    const stopListening = onAbort(caller, end);
     try {
       return await Promise.race([work, ended]);
     } catch (error) {
@@ -65,7 +95,7 @@ export class Watchdog extends AbortController {
     } finally {
       this.prolong = () => {};
       clearTimeout(timer);
-      caller?.removeEventListener("abort", end);
+      stopListening();
     }
   }
 }

@@ -1,16 +1,22 @@
 // One call from its first attempt to its result: what is tried again, and for how long.
 
-import { AbortError, Unavailable } from "./errors.js";
+import { Misdirected } from "./addresses.js";
+import { check, SECONDS, typeName } from "./arguments.js";
+import { AbortError, SourceChanged, Unavailable, WrongAddress } from "./errors.js";
+import { Exchange, RETRIED } from "./exchange.js";
 import { nodesOf } from "./nodes.js";
+import { Pool, Slot } from "./pool.js";
 import { refusal } from "./refusals.js";
-import { hasNodeModules, nodeFetch, uniqueId } from "./runtime.js";
-import { Deadline, NoAnswer, sleep, Watchdog } from "./time.js";
-import { Answer, bytesOf, query, stringify } from "./wire.js";
+import { uniqueId, warn } from "./runtime.js";
+import { authorityOf } from "./settings.js";
+import { Deadline, sleep } from "./time.js";
+import { Answer, copyOf, query, stringify } from "./wire.js";
 
+/** @typedef {string | Uint8Array} Text A string, or the bytes of a file in UTF-8 or UTF-16. */
 /**
  * @typedef {object} ClientOptions
- * @property {string | (() => string | Promise<string>)} [token] A function is asked at each attempt.
- * @property {string} [authority] The certificate to trust, as PEM text. Not for browsers.
+ * @property {Text | (() => Text | Promise<Text>)} [token] A function is asked at each attempt.
+ * @property {Text} [authority] The certificate to trust, as PEM text. Not for browsers.
  * @property {number} [timeout] The seconds of a whole call, beside a `wait` and moving contents: 10, at most 50.
  */
 /** @typedef {{ signal?: AbortSignal }} CallOptions */
@@ -20,15 +26,18 @@ import { Answer, bytesOf, query, stringify } from "./wire.js";
  * @typedef {object} Request
  * @property {string} subject What it does to what, for messages.
  * @property {string} path
+ * @property {import("./responses.js").Expectation} expects
+ * @property {import("./responses.js").Resource} [about] What a 404 may report as absent.
+ * @property {keyof Pool | null} [lane] Where it queues: in `calls` unless given, and nowhere if null.
  * @property {string} [method]
  * @property {Record<string, unknown>} [query]
  * @property {Record<string, string>} [headers]
- * @property {unknown} [json]
+ * @property {unknown} [json] Only for `write`.
  * @property {Uint8Array} [body]
  * @property {import("./upload.js").Upload} [upload]
  * @property {(answer: Answer) => boolean} [accepts] Whether a refusal is a result.
  * @property {number} [wait] The seconds that a node may take on purpose.
- * @property {number} [timeLimit] Ends the call before the client's timeout.
+ * @property {number} [timeLimit] Ends the call before the client's timeout, even in the queue.
  * @property {boolean} [isStream] The body of a good answer is left to the caller.
  * @property {boolean} [needsReadiness] Only a node that is ready is asked.
  */
@@ -38,10 +47,11 @@ import { Answer, bytesOf, query, stringify } from "./wire.js";
  * @property {(hasFailed: boolean) => void} close After a failure other nodes are asked first.
  */
 /** @typedef {import("./nodes.js").ClusterNode} ClusterNode */
+/** @typedef {{ outcomeUnknown: boolean, reason: string, refusal?: Error }} Failure Without a refusal: out of time. */
 
-const RETRIED = [408, 429, 500, 502, 503, 504];
+/** @type {Failure} */
+const NOT_STARTED = { outcomeUnknown: false, reason: "" };
 const NOTHING_DONE = [429, 503];
-const NOT_SENT = /ECONNREFUSED|Connection ?refused|ENOTFOUND|EAI_AGAIN|certificate/i;
 /** raftd remembers an idempotency key for a minute at least. A later attempt could write twice. */
 const LONGEST_TIMEOUT = 50;
 /** A transfer may break only so often without running out of time, so that it ends. */
@@ -49,31 +59,29 @@ export const MOST_BROKEN_TRANSFERS = 5;
 
 export class Transport {
   #nodes;
-  #token;
-  #authority;
+  #credentials;
+  pool = new Pool();
 
-  /** @param {string[]} addresses @param {ClientOptions} options */
+  /** @param {unknown[]} addresses @param {ClientOptions} options */
   constructor(addresses, { token, authority, timeout = 10 }) {
+    check("the option timeout", timeout, SECONDS);
     if (!(timeout > 0 && timeout <= LONGEST_TIMEOUT)) {
       throw new RangeError(`timeout is more than 0 and at most ${LONGEST_TIMEOUT} seconds, not ${timeout}`);
     }
-    if (authority !== undefined && !(hasNodeModules && authority.includes("BEGIN CERTIFICATE"))) {
-      throw new TypeError("authority is the text of a PEM file, not its name; a browser must trust it by itself");
+    if (!["undefined", "string", "function"].includes(typeof token) && !ArrayBuffer.isView(token)) {
+      throw new TypeError(`the token must be a string, bytes or a function, but got ${typeName(token)}`);
     }
     this.#nodes = nodesOf(addresses, token !== undefined);
-    this.#token = token;
-    this.#authority = authority;
-    this.timeout = timeout;
+    this.#credentials = { token, authority: authority === undefined ? undefined : authorityOf(authority) };
+    this.timeout = Number(timeout);
   }
 
   /**
-   * Null if there is no such thing.
-   * @param {Request} request @param {CallOptions} [options]
+   * Null if raftd reports that there is no such thing.
+   * @param {Request & Required<Pick<Request, "about">>} request @param {CallOptions} [options]
    */
   async find(request, options) {
-    const accepts = (/** @type {Answer} */ { status, failure }) =>
-      status === 404 && (failure.code === "not_found" || request.method === "HEAD");
-    const answer = await this.call({ ...request, accepts }, options);
+    const answer = await this.call({ ...request, accepts: ({ status }) => status === 404 }, options);
     return answer.status === 404 ? null : answer;
   }
 
@@ -94,7 +102,12 @@ export class Transport {
    * All attempts have one idempotency key, so it happens once.
    * @param {Request} request @param {WriteOptions} options
    */
-  async write(request, { lease, idempotencyKey, signal } = {}) {
+  async write({ json, ...request }, { lease, idempotencyKey, signal } = {}) {
+    if (json) {
+      // Before the first await, since the caller may go on to modify its objects.
+      request.body = copyOf(stringify(json));
+      request.headers = { ...request.headers, "Content-Type": "application/json" };
+    }
     const key = idempotencyKey ?? await uniqueId();
     if (!/^[!#-~]{1,255}$/.test(key)) {
       throw new RangeError("idempotencyKey has 1 to 255 visible ASCII characters, no quotes");
@@ -105,17 +118,62 @@ export class Transport {
   }
 
   /**
-   * Asks node after node.
+   * Waits for a slot of the pool, then asks node after node.
    * @param {Request} request @param {CallOptions} options @returns {Promise<Answer>}
    */
-  async call(request, { signal } = {}) {
+  async call({ query: parameters = {}, ...request }, { signal } = {}) {
+    request.path += query(parameters);
+    const { subject, wait = 0, timeLimit = Infinity } = request;
+    const lane = request.lane === null ? undefined : this.pool[request.lane ?? "calls"];
+    const queuedAt = performance.now();
+    const limit = new Deadline(timeLimit);
+    const slot = lane ? await lane.enter(timeLimit, signal) : new Slot();
+    const startedAt = performance.now();
+    const outage = lane?.outageAfter(queuedAt);
+    const timeout = Math.min(this.timeout - (outage?.seconds ?? 0), limit.left);
+    let result;
+    try {
+      result = slot && timeout > 0 ? await this.#attempts(request, timeout, slot, signal) : NOT_STARTED;
+      if (result instanceof Answer) {
+        lane?.responded();
+        return result;
+      }
+      if (result.refusal) {
+        lane?.responded();
+        throw result.refusal;
+      }
+      if (result.reason && !signal?.aborted) lane?.timedOut(startedAt, result.reason);
+    } finally {
+      // A stream keeps the slot until it is closed.
+      if (!(result instanceof Answer && result.stream)) slot?.release();
+    }
+    const { outcomeUnknown } = result;
+    if (signal?.aborted) {
+      throw new AbortError(`${subject}: aborted. ${advice(outcomeUnknown)}`, { outcomeUnknown, cause: signal.reason });
+    }
+    const what = `${subject}: no node could do it within ${Math.min(this.timeout, timeLimit) + wait} s.`;
+    const reason = result.reason || outage?.reason || "it waited for a connection until its time limit";
+    const wrong = this.#nodes.map(({ problem }) => problem && ` Also, ${problem}`).join("");
+    throw new Unavailable(`${what} ${advice(outcomeUnknown)} The last failure: ${reason}${wrong && `.${wrong}`}`, {
+      outcomeUnknown,
+    });
+  }
+
+  /**
+   * @param {Request} request @param {number} timeout @param {Slot} slot @param {AbortSignal} [signal]
+   * @returns {Promise<Answer | Failure>}
+   */
+  async #attempts(request, timeout, slot, signal) {
     const { subject, wait = 0, timeLimit = Infinity } = request;
     const isWrite = request.headers?.["Idempotency-Key"] !== undefined;
-    const timeout = Math.min(this.timeout, timeLimit);
     const deadline = new Deadline(timeout + wait);
+    const attemptSeconds = Math.min(this.timeout, timeLimit) / this.#nodes.length + wait;
+    /** @type {Map<ClusterNode, string>} */
+    const misdirected = new Map();
     let [outcomeUnknown, brokenTransfers, said, silence] = [false, 0, "", ""];
     while (deadline.left > 0 && !signal?.aborted) {
-      const node = this.#nodes.reduce((best, other) => other.readyAt < best.readyAt ? other : best);
+      const candidates = this.#nodes.filter((node) => !misdirected.has(node));
+      const node = candidates.reduce((best, other) => other.readyAt < best.readyAt ? other : best);
       // What nodes have said to other calls need not hold for this one, so its first attempt is made at once.
       const pause = said || silence ? (node.readyAt - performance.now()) / 1000 : 0;
       if (pause > deadline.left) break;
@@ -123,100 +181,60 @@ export class Transport {
         await sleep(pause, signal);
         continue;
       }
-      const seconds = Math.min(deadline.left, timeout / this.#nodes.length + wait);
-      const { answer, reason, wasSent, movingSeconds } = await this.#attempt(node, request, seconds, signal);
+      const exchange = new Exchange(node, this.#credentials, slot, signal);
+      const result = await exchange.run(request, Math.min(deadline.left, attemptSeconds)).catch((error) => {
+        throw withOutcome(subject, error, outcomeUnknown);
+      });
+      const mayHaveWritten = isWrite && exchange.wasSent && request.upload?.wasSentWhole !== false;
+      if (result instanceof Misdirected) {
+        outcomeUnknown ||= mayHaveWritten && result.mayHaveSucceeded;
+        misdirected.set(node, result.message);
+        this.#avoid(node, result);
+        if (candidates.length > 1) continue;
+        const problems = [...misdirected.values()].join(" ");
+        throw new WrongAddress(`${subject}: ${problems} ${advice(outcomeUnknown)}`, { outcomeUnknown });
+      }
+      const answer = result instanceof Answer ? result : undefined;
       if (answer && !RETRIED.includes(answer.status)) {
         node.succeeded();
         if (answer.status < 300 || request.accepts?.(answer)) return answer;
-        throw refusal(subject, answer, outcomeUnknown);
+        return { outcomeUnknown, reason: "", refusal: refusal(subject, answer, outcomeUnknown) };
       }
       if (!signal?.aborted) node.failed(Number(answer?.headers.get("Retry-After")) || 0);
+      const { movingSeconds } = exchange;
       if (movingSeconds && brokenTransfers++ < MOST_BROKEN_TRANSFERS) deadline.seconds += movingSeconds;
-      if (answer) said = `${node.url} says: ${answer.failure.error}`;
-      else silence = `${node.url}: ${reason}`;
-      outcomeUnknown ||= isWrite && (answer ? !NOTHING_DONE.includes(answer.status) : wasSent);
+      if (result instanceof Answer) said = `${node.url} says: ${result.failure.error}`;
+      else silence = `${node.url}: ${result.message}`;
+      outcomeUnknown ||= mayHaveWritten && !(answer && NOTHING_DONE.includes(answer.status));
     }
-    const advice = outcomeUnknown ? "It may have happened: read before you write again." : "Nothing was changed.";
-    if (signal?.aborted) {
-      throw new AbortError(`${subject}: aborted. ${advice}`, { outcomeUnknown, cause: signal.reason });
-    }
-    const what = `${subject}: no node could do it within ${timeout + wait} s.`;
-    throw new Unavailable(`${what} ${advice} The last failure: ${said || silence}`, { outcomeUnknown });
+    return { outcomeUnknown, reason: said || silence };
   }
 
   /**
-   * Throws only what is the caller's fault: a bad token, header, document or source.
-   * @param {ClusterNode} node @param {Request} request @param {number} seconds @param {AbortSignal} [signal]
+   * Other nodes hide a wrong address, so it is reported once.
+   * @param {ClusterNode} node @param {Misdirected} misdirected
    */
-  async #attempt(node, request, seconds, signal) {
-    const [watchdog, start] = [new Watchdog(), performance.now()];
-    let [isPrepared, movingSeconds] = [false, 0];
-    const onProgress = () => {
-      movingSeconds = (performance.now() - start) / 1000;
-      watchdog.prolong();
-    };
-    const exchange = async () => {
-      const prepared = await this.#prepared(request);
-      isPrepared = true;
-      try {
-        if (request.needsReadiness) {
-          const readiness = await this.#send(node, { subject: "", path: "/readyz" }, watchdog, onProgress);
-          if (readiness.status !== 200) return readiness;
-        }
-        return await this.#send(node, prepared, watchdog, onProgress, signal);
-      } catch (error) {
-        throw request.upload?.failure ?? new NoAnswer(error);
-      }
-    };
-    try {
-      return { answer: await watchdog.limit(exchange(), seconds, signal), wasSent: true, movingSeconds };
-    } catch (error) {
-      if (!(error instanceof NoAnswer)) throw error;
-      const reason = isPrepared ? error.message : "the function for the token did not return in time";
-      return { reason, wasSent: isPrepared && !NOT_SENT.test(reason), movingSeconds };
-    }
+  #avoid(node, { message, reachesRaftd }) {
+    if (reachesRaftd) return node.failed();
+    if (!node.problem && this.#nodes.length > 1) warn(`raftd: skipping an address: ${message}`);
+    node.wasWrong(message);
   }
+}
 
-  /**
-   * With its body and all headers.
-   * @param {Request} request @returns {Promise<Request>}
-   */
-  async #prepared(request) {
-    const headers = new Headers(request.headers);
-    if (this.#token !== undefined) {
-      const token = (typeof this.#token === "string" ? this.#token : await this.#token()).trim();
-      // `Headers` would quote the token in its complaint.
-      if (!/^[!-~]+$/.test(token)) throw new TypeError("the token is empty or has odd characters: check its source");
-      headers.set("Authorization", `Bearer ${token}`);
-    }
-    if (request.json) headers.set("Content-Type", "application/json");
-    if (request.upload?.size !== undefined) headers.set("Content-Length", String(request.upload.size));
-    const body = request.json ? bytesOf(stringify(request.json)) : request.body;
-    return { ...request, path: request.path + query(request.query ?? {}), headers: Object.fromEntries(headers), body };
-  }
+/** @param {boolean} outcomeUnknown */
+function advice(outcomeUnknown) {
+  return outcomeUnknown ? "It may have happened: read before you write again." : "Nothing was changed.";
+}
 
-  /**
-   * @param {ClusterNode} node @param {Request} request @param {Watchdog} watchdog @param {() => void} onProgress
-   * @param {AbortSignal} [caller]
-   */
-  async #send(node, { method = "GET", path, headers = {}, body, upload, isStream }, watchdog, onProgress, caller) {
-    const options = { method, headers, signal: watchdog.signal };
-    const whole = /** @type {BodyInit | undefined} */ (upload?.source ?? body);
-    const response = hasNodeModules && (this.#authority || upload)
-      ? await nodeFetch(node.url + path, { ...options, ca: this.#authority }, upload?.pieces(onProgress) ?? body)
-      : await fetch(node.url + path, { ...options, body: whole, cache: "no-store", redirect: "error" });
-    if (!isStream || !response.ok || !response.body) {
-      return new Answer(response, new Uint8Array(await response.arrayBuffer()));
-    }
-    const reader = response.body.getReader();
-    return new Answer(response, new Uint8Array(), {
-      read: (seconds) => watchdog.limit(reader.read(), seconds, caller).then(({ value }) => value, () => undefined),
-      close(hasFailed) {
-        // A stream that has broken rejects this with its old error.
-        reader.cancel().catch(() => {});
-        watchdog.abort();
-        if (hasFailed) node.failed();
-      },
-    });
+/**
+ * The error of a source or of a function for the token, marked if an earlier attempt may have succeeded.
+ * @param {string} subject @param {unknown} error @param {boolean} outcomeUnknown
+ */
+function withOutcome(subject, error, outcomeUnknown) {
+  if (error instanceof SourceChanged) {
+    const outcome = outcomeUnknown ? "An earlier, complete attempt may have been stored." : "Nothing was changed.";
+    return new SourceChanged(`${subject}: ${error.message} ${outcome}`, { outcomeUnknown });
   }
+  if (outcomeUnknown && error instanceof Error) Reflect.set(error, "outcomeUnknown", true);
+  return error;
 }

@@ -1,5 +1,7 @@
 // How names, values and numbers are written in requests and answers.
 
+import { typeName } from "./arguments.js";
+
 /** @typedef {number | bigint} Integer A revision or a token: a bigint only beyond 2^53. */
 /** @typedef {{ key: string, value: Uint8Array, readonly text: string, revision: Integer }} KeyValue */
 
@@ -38,9 +40,18 @@ function newMark() {
  * @param {string} name
  */
 export function segment(name) {
-  if (typeof name !== "string") throw new TypeError(`a name is a string, not ${typeof name}`);
+  if (typeof name !== "string") throw new TypeError(`a key or name must be a string, but got ${typeName(name)}`);
   if (["", ".", ".."].includes(name)) throw new RangeError(`a URL cannot have the name "${name}": choose another`);
-  return encodeURIComponent(name);
+  return percentEncoded(name);
+}
+
+/** @param {string} text */
+function percentEncoded(text) {
+  try {
+    return encodeURIComponent(text);
+  } catch {
+    throw new TypeError(`${JSON.stringify(text)} has half of a surrogate pair: pass well-formed Unicode`);
+  }
 }
 
 /**
@@ -49,7 +60,7 @@ export function segment(name) {
  */
 export function query(parameters) {
   const pairs = Object.entries(parameters).flatMap(([name, values]) =>
-    [values ?? []].flat().map((value) => `${name}=${encodeURIComponent(String(value))}`)
+    [values ?? []].flat().map((value) => `${name}=${percentEncoded(String(value))}`)
   );
   return pairs.length ? `?${pairs.join("&")}` : "";
 }
@@ -57,14 +68,36 @@ export function query(parameters) {
 /** @param {Integer} [revision] 0: nothing must be there. @returns {Record<string, string>} */
 export function ifRevision(revision) {
   if (revision === undefined) return {};
-  return revision === 0 || revision === 0n ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
+  return Number(revision) === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
 }
 
-/** @param {string | Uint8Array} value */
-export function bytesOf(value) {
+/** @param {unknown} value @returns {value is ArrayBufferView | ArrayBuffer} */
+export function isBinary(value) {
+  return ArrayBuffer.isView(value) || /ArrayBuffer]$/.test(Object.prototype.toString.call(value));
+}
+
+/**
+ * The bytes of a value as they are now. Later changes to its buffer do not affect them.
+ * @param {string | ArrayBufferView | ArrayBuffer} value
+ */
+export function copyOf(value) {
   if (typeof value === "string") return new TextEncoder().encode(value);
-  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
-  throw new TypeError("a value is a string or a Uint8Array: serialize anything else first");
+  if (!isBinary(value)) {
+    throw new TypeError(`a value must be a string or bytes, but got ${typeName(value)}: serialize it first`);
+  }
+  let bytes;
+  try {
+    // A view that has lost its memory reports a length of 0, but its methods throw.
+    /** @type {Partial<Uint8Array>} */ (value).at?.(0);
+    bytes = ArrayBuffer.isView(value)
+      ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+      : new Uint8Array(value);
+  } catch (cause) {
+    throw new TypeError("the buffer was detached or shrunk: pass its bytes before you transfer or resize it", {
+      cause,
+    });
+  }
+  return bytes.slice();
 }
 
 /** @param {Uint8Array} bytes */
@@ -74,11 +107,11 @@ export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => c
 
 /**
  * A value in a JSON object.
- * @param {string | Uint8Array} value
+ * @param {string | ArrayBufferView | ArrayBuffer} value
  */
 export function valueMembers(value) {
   if (typeof value === "string") return { value };
-  return { value_base64: btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")) };
+  return { value_base64: btoa(Array.from(copyOf(value), (byte) => String.fromCharCode(byte)).join("")) };
 }
 
 /**
@@ -92,7 +125,7 @@ export function keyValueOf({ revision, value, value_base64, ...name }) {
   return {
     key: keyOf(name),
     revision,
-    value: value === undefined ? fromBase64(value_base64) : bytesOf(value),
+    value: value === undefined ? fromBase64(value_base64) : typeof value === "string" ? copyOf(value) : value,
     get text() {
       return decoder.decode(this.value);
     },
@@ -121,13 +154,24 @@ export class Answer {
     return parse(String(this.headers.get("ETag")).replace(/\D/g, ""));
   }
 
+  /** Like `json`, but undefined for another body. A proxy, or a port with TLS, does not answer in JSON. */
+  get document() {
+    try {
+      return this.json;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** @returns {string | undefined} The code of an error in raftd's format. */
+  get code() {
+    const { error, code } = this.document ?? {};
+    return typeof error === "string" && typeof code === "string" ? code : undefined;
+  }
+
   /** `{ error, code }` and more. */
   get failure() {
-    try {
-      if (this.json.error) return this.json;
-    } catch {
-      // A proxy, or a port with TLS, does not answer in JSON.
-    }
+    if (this.document?.error) return this.json;
     const line = this.headers.get("Content-Type")?.startsWith("text/plain") &&
       decoder.decode(this.bytes).split("\n")[0];
     return { error: line || `HTTP status ${this.status}` };

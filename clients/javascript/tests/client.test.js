@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { AbortError, Client, Conflict, InvalidRequest, NotFound } from "raftd";
 import { startCluster, take } from "./cluster.js";
@@ -87,6 +88,76 @@ test("mistakes are named", async () => {
   await assert.rejects(client.put("k", { an: "object" }), /serialize/);
   await assert.rejects(client.put("k", "", { lease: "two\nlines" }), TypeError);
   await assert.rejects(client.put("k".repeat(2000), ""), InvalidRequest);
+});
+
+test("an argument of the wrong type gets a TypeError that says what is accepted", async () => {
+  const [heap, session] = [client.heap("types"), client.session("types")];
+  const lease = await client.lease("types");
+  await lease.release();
+  for (
+    const [call, message] of [
+      [() => new Client(urls[0], { timeout: true }), /timeout must be a number/],
+      [() => new Client(urls[0], { token: 7 }), /string, bytes or a function/],
+      [() => client.get(Symbol()), /must be a string, but got symbol/],
+      [() => client.get("\uD800"), /surrogate/],
+      [() => client.get("k", AbortSignal.abort()), /pass { signal }/],
+      [() => client.get("k", { signal: new AbortController() }), /an AbortSignal/],
+      [() => client.put("k", Promise.resolve("")), /`await` missing/],
+      [() => client.put("k", "", 30), /object such as .*ttl/],
+      [() => client.put("k", "", lease), /pass { lease }/],
+      [() => client.put("k", "", { lease: null }), /a Lease/],
+      [() => client.put("k", "", { endsWith: Promise.resolve(lease) }), /a Lease/],
+      [() => client.put("k", "", { ttl: "5s" }), /number of seconds/],
+      [() => client.delete("k", { expectedRevision: {} }), /an integer/],
+      [() => client.deletePrefix({ prefix: "k" }), /prefix must be a string/],
+      [() => client.list({ prefix: "k" }), /prefix must be a string/],
+      [() => client.watch(["a", "b"]), /prefix must be a string/],
+      [() => client.feed("k"), /object such as { keys/],
+      [() => client.feed({ keys: true }), /keys must be a string/],
+      [() => client.transaction({ key: "k", exists: true }, []), /array of { key/],
+      [() => client.transaction([], [{ set: "k" }]), /array of { put/],
+      [() => client.lease("k", { ttl: "15" }), /number of seconds/],
+      [() => client.holder("k", { wait: NaN }), /number of seconds/],
+      [() => client.taggedHeaps(new Map([["a", "b"]])), /plain object/],
+      [() => heap.write({ a: 1 }), /string, bytes, a Blob, or a function/],
+      [() => heap.write(() => 7), /must return a stream/],
+      [() => heap.write(() => [1, 2]), /must yield strings or bytes/],
+      [() => heap.write("", "text/plain"), /object such as { type/],
+      [() => heap.read({ end: 1.5 }), /end must be an integer/],
+      [() => heap.compose("a"), /array of heap names/],
+      [() => heap.replaceTags(new Map()), /plain object/],
+      [() => heap.mergeTags({ a: 1 }), /strings or null/],
+      [() => session.append("code"), /outputHeap must be a string/],
+      [() => session.append("", "h", { meta: new Map() }), /plain object/],
+      [() => session.entries({ newestFirst: "false" }), /a boolean/],
+      [() => session.fork(session), /must be a string/],
+      [() => session.trim({ before: 1 }), /an integer/],
+    ]
+  ) await assert.rejects(async () => await call(), { name: "TypeError", message }, String(call));
+});
+
+test("URLs, numbers in strings, and null for an option are accepted", async () => {
+  const lenient = new Client(new URL(urls[0]), { timeout: "20\r" });
+  const revision = await lenient.put("2024/a", "", { ttl: "600\r", idempotencyKey: 7, signal: null });
+  await new Client(new URL(urls[0])).put("2024/a", "", { expectedRevision: String(revision), ttl: null });
+  assert.equal((await take(lenient.list(2024, { limitPerPage: "1" }))).length, 1);
+});
+
+test("a write sends its arguments as they were at the call", async () => {
+  const [value, meta] = [Uint8Array.of(1), { step: 1 }];
+  const writes = [client.put("copied", value), client.session("copied").append("", "h", { meta })];
+  value[0] = meta.step = 2;
+  await Promise.all(writes);
+  assert.deepEqual((await client.get("copied")).value, Uint8Array.of(1));
+  assert.deepEqual((await client.session("copied").latest()).meta, { step: 1 });
+});
+
+test("errors keep their names when a minifier renames the classes", async () => {
+  const source = readFileSync(new URL("../src/errors.js", import.meta.url), "utf8");
+  const renamed = source.replace(/^export class (\w+)/gm, ";export const $1 = class a");
+  const errors = await import(`data:text/javascript,${encodeURIComponent(renamed)}`);
+  for (const [name, Class] of Object.entries(errors)) assert.equal(new Class("").name, name);
+  assert.equal(new (class Custom extends errors.Conflict {})("").name, "Custom");
 });
 
 test("a key that is no text does not break a list", async () => {

@@ -1,6 +1,7 @@
 // A cluster with TLS that wants tokens.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -38,6 +39,44 @@ test("a token is neither shown nor sent in the clear", async () => {
   const client = new Client(...urls, { authority, token: "very\nsecret" });
   await assert.rejects(client.get("a"), (error) => !inspect([error, client], { depth: 9 }).includes("secret"));
   assert.throws(() => new Client("http://node.invalid", { token: "secret" }), /use https/);
+});
+
+test("tokens, CA text and addresses work as editors and shells save them", async () => {
+  const token = tokens("create", "saved", "--read=kv/*").trim();
+  const utf16 = (text) => Buffer.from(`\uFEFF${text}\r\n`, "utf16le");
+  const forms = [
+    (text) => `\uFEFF${text.replaceAll("\n", "\r\n")}\r\n`,
+    (text) => `  ${text.replaceAll("\n", " \r")} \r`,
+    (text) => text.replaceAll("\n", "\\n"),
+    (text) => Buffer.from(`\uFEFF${text}`).toString("latin1"),
+    (text) => Buffer.from(text),
+    utf16,
+    (text) => utf16(text).swap16(),
+  ];
+  for (const saved of forms) {
+    const client = new Client(saved(urls[0]), { authority: saved(authority), token: saved(token) });
+    assert.equal(await client.get("absent"), null, String(saved));
+  }
+  const get = async (address, options) => await new Client(address, { authority, token, ...options }).get("absent");
+  for (
+    const [address, options, message] of [
+      [urls[0], { token: String(utf16(token)) }, /token is .*UTF-16/],
+      [urls[0], { token: `"${token}"` }, /quotes/],
+      [urls[0], { token: `Bearer ${token}` }, /Bearer/],
+      [urls[0], { token: `${token}\u200B` }, /invisible/],
+      [urls[0], { token: "\r" }, /empty/],
+      [urls[0], { token: () => undefined }, /must be a string or bytes, but got undefined/],
+      [urls[0], { authority: String(utf16(authority)) }, /authority is .*UTF-16/],
+      [urls[0], { authority: authority.replace("-----END CERTIFICATE", "") }, /truncated/],
+      [String(utf16(urls[0])), {}, /address is .*UTF-16/],
+      [`"${urls[0]}"`, {}, /quotes/],
+      [urls.join(), {}, /split the list/],
+      [`${urls[0]}/ui#keys`, {}, new RegExp(`use ${urls[0]}$`)],
+      [undefined, {}, /environment variable/],
+    ]
+  ) await assert.rejects(get(address, options), { name: "TypeError", message });
+  await assert.rejects(get(`${urls[0]}/mcp`), { name: "WrongAddress", message: new RegExp(`Use ${urls[0]}\\.`) });
+  await assert.rejects(get(nodes[0].url, { authority: undefined }), /speaks TLS/);
 });
 
 test("without the authority no node is trusted", async () => {

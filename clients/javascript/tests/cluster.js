@@ -6,6 +6,7 @@ import { createServer, request as forward } from "node:http";
 import { tmpdir } from "node:os";
 import { env } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
+import { Client } from "raftd";
 
 if (!env.TEST_PORTS) throw new Error("run these tests with scripts/prove/javascript");
 const ports = env.TEST_PORTS.split(" ");
@@ -66,6 +67,17 @@ export async function until(condition) {
   }
 }
 
+/** A client that tries the addresses in this order. */
+export function inOrder(...addresses) {
+  const { random } = Math;
+  Math.random = () => 0;
+  try {
+    return new Client(...addresses);
+  } finally {
+    Math.random = random;
+  }
+}
+
 /** The first `count` items, or all. */
 export async function take(items, count = Infinity) {
   const taken = [];
@@ -80,16 +92,25 @@ export async function serve(handler) {
   return `http://127.0.0.1:${server.unref().address().port}`;
 }
 
+/** A proxy to the node. `relay(request, response, answer)` passes each response on, and `route` changes the path. */
+export function proxy(url, relay, route = (path) => path) {
+  return serve((request, response) => {
+    const { method, headers } = request;
+    const onward = forward(url + route(request.url), { method, headers }, (answer) => relay(request, response, answer));
+    response.on("close", () => onward.destroy());
+    request.pipe(onward).on("error", () => response.destroy());
+  });
+}
+
+/** The relay that changes nothing. */
+export const pass = (_, response, answer) => answer.pipe(response.writeHead(answer.statusCode, answer.headers));
+
 /** A way to the node on which `spoil(response, answer)` gets the first answer to such a method. */
 export function spoiling(url, method, spoil) {
   let isDone = false;
-  return serve((request, response) => {
-    const onward = forward(url + request.url, { method: request.method, headers: request.headers }, (answer) => {
-      response.writeHead(answer.statusCode, answer.headers).on("close", () => answer.destroy());
-      if (isDone || request.method !== method) return answer.pipe(response);
-      isDone = true;
-      spoil(response, answer);
-    });
-    request.pipe(onward).on("error", () => response.destroy());
+  return proxy(url, (request, response, answer) => {
+    if (isDone || request.method !== method) return pass(request, response, answer);
+    isDone = true;
+    spoil(response.writeHead(answer.statusCode, answer.headers), answer);
   });
 }

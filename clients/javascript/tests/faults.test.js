@@ -73,7 +73,9 @@ test("a feed is put together from single bytes, skips new kinds, and tells what 
   const events =
     'event: new\nid: 1\ndata: {}\n\nevent: put\nid: 2\ndata: {"key":"ü","value":"","revision":9007199254740993}';
   const url = await serve(async (request, response) => {
-    if (request.headers["last-event-id"] === "2") return response.writeHead(410).end('{"error":"gone","revision":7}');
+    const gone = '{"error":"gone","code":"below_floor","revision":7}';
+    if (request.headers["last-event-id"] === "2") return response.writeHead(410).end(gone);
+    response.setHeader("Content-Type", "text/event-stream");
     for (const byte of new TextEncoder().encode(request.url === "/readyz" ? "" : `${events}\n\nid: 3\n`)) {
       await new Promise((resolve) => response.write(Uint8Array.of(byte), () => setTimeout(resolve)));
     }

@@ -5,11 +5,12 @@ import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import { tmpdir } from "node:os";
-import { text } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { gzipSync } from "node:zlib";
 import { Client, Conflict, NotFound } from "raftd";
-import { serve, spoiling, startCluster, take } from "./cluster.js";
+import { pass, proxy, serve, spoiling, startCluster, take } from "./cluster.js";
 
 const { nodes, urls } = await startCluster("--max-heap-size=8MiB");
 const client = new Client(...urls);
@@ -62,6 +63,31 @@ test("bytes that change on the way are noticed", async () => {
   await client.heap("changed").write("good");
   const url = await spoiling(urls[0], "GET", (response) => response.end("evil"));
   await assert.rejects(new Client(url).heap("changed").read(), /digest/);
+});
+
+test("sizes, digests and bytes are right behind a proxy that compresses", async () => {
+  const contents = "a line of text\n".repeat(1000);
+  const { revision } = await client.heap("text").write(contents, { type: "text/plain" });
+  await client.heap("text/longer").write("");
+  const expected = { heap: "text", revision, size: contents.length, digest: sha256(contents), type: "text/plain" };
+  for (const [isForced, hasLength] of [[false, false], [true, false], [true, true]]) {
+    const paths = new Set();
+    const url = await proxy(urls[0], async (request, response, answer) => {
+      paths.add(request.url.split("?")[0]);
+      if (!isForced && !/gzip/.test(request.headers["accept-encoding"])) return pass(request, response, answer);
+      const body = gzipSync(await buffer(answer));
+      const headers = { ...answer.headers, "content-encoding": "gzip", etag: `W/${answer.headers.etag}` };
+      if (hasLength) headers["content-length"] = body.length;
+      else delete headers["content-length"];
+      response.writeHead(answer.statusCode, headers).end(body);
+    });
+    const heap = new Client(url).heap("text");
+    assert.deepEqual(await heap.info(), expected);
+    assert.equal(paths.has("/v1/heaps"), isForced);
+    assert.equal(await text(heap.stream()), contents);
+    assert.equal(await text(heap.stream({ start: 20, end: 9000 })), contents.slice(20, 9000));
+    assert.equal((await new Client(url).heap("text/copy").write(contents)).digest, expected.digest);
+  }
 });
 
 test("a source that fails, is used up or is too large stores nothing", async () => {

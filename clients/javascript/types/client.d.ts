@@ -1,6 +1,6 @@
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {import("./wire.js").KeyValue} KeyValue */
-/** @typedef {string | Uint8Array} Value */
+/** @typedef {string | ArrayBufferView | ArrayBuffer} Value */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
 /** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Conflict at any other; 0: none. */
@@ -9,8 +9,8 @@
 /** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
 /** A cluster, through any of its nodes. A call goes on at another node when one fails. All times are seconds. */
 export class Client {
-    /** @param {...(string | import("./transport.js").ClientOptions)} nodes Their addresses, and then the options. */
-    constructor(...nodes: (string | import("./transport.js").ClientOptions)[]);
+    /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, and then the options. */
+    constructor(...nodes: (string | URL | import("./transport.js").ClientOptions)[]);
     /**
      * Null if there is no such key.
      * @param {string} key @param {CallOptions} [options]
@@ -45,7 +45,7 @@ export class Client {
      * @param {WriteOptions & Lifetime & { otherwise?: Operation[] }} options
      * @returns {Promise<{ succeeded: boolean, revision: Integer, results: (KeyValue | boolean | null)[] }>}
      */
-    transaction(conditions: Condition[], operations: Operation[], { otherwise, ...options }?: WriteOptions & Lifetime & {
+    transaction(conditions: Condition[], operations: Operation[], options?: WriteOptions & Lifetime & {
         otherwise?: Operation[];
     }): Promise<{
         succeeded: boolean;
@@ -61,10 +61,10 @@ export class Client {
      * The changes of keys, session logs and heaps in one order. Give a prefix for each kind, or none for everything.
      * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, heaps?: string }} options
      */
-    feed({ keys, sessions, heaps, ...options }?: import("./feed.js").FeedOptions & {
-        keys?: string;
-        sessions?: string;
-        heaps?: string;
+    feed(options?: import("./feed.js").FeedOptions & {
+        keys?: string | undefined;
+        sessions?: string | undefined;
+        heaps?: string | undefined;
     }): Feed<import("./feed.js").Change>;
     /**
      * Throws LeaseHeld if somebody else has the lease for longer than `wait`. It ends `ttl` seconds after the last
@@ -107,7 +107,7 @@ export class Client {
      * @param {Record<string, string>} tags @param {CallOptions & { prefix?: string }} options
      * @returns {AsyncGenerator<{ heap: string, tags: Record<string, string> }, void>}
      */
-    taggedHeaps(tags?: Record<string, string>, { prefix, signal }?: CallOptions & {
+    taggedHeaps(tags?: Record<string, string>, options?: CallOptions & {
         prefix?: string;
     }): AsyncGenerator<{
         heap: string;
@@ -117,7 +117,7 @@ export class Client {
 }
 export type Integer = import("./wire.js").Integer;
 export type KeyValue = import("./wire.js").KeyValue;
-export type Value = string | Uint8Array;
+export type Value = string | ArrayBufferView | ArrayBuffer;
 export type CallOptions = import("./transport.js").CallOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
 /**

@@ -36,6 +36,12 @@ export class InvalidRequest extends RaftdError {
 /** No node has carried out the request in time. */
 export class Unavailable extends RaftdError {
 }
+/** No address of the client leads to raftd's client API. The message names the right address, if it is known. */
+export class WrongAddress extends RaftdError {
+}
+/** The source of an upload changed while it was read, or gave other bytes for a retry. */
+export class SourceChanged extends RaftdError {
+}
 /** The caller's signal has ended the call. Its reason is the `cause`. */
 export class AbortError extends RaftdError {
 }

@@ -1,10 +1,3 @@
-/** @typedef {import("./transport.js").CallOptions} CallOptions */
-/** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {import("./client.js").ConditionalOptions} ConditionalOptions */
-/** @typedef {CallOptions & { start?: number, end?: number }} RangeOptions As for `slice`: without the byte at `end`. */
-/** @typedef {Record<string, string>} Tags */
-/** @typedef {{ revision: import("./wire.js").Integer, size: number, digest: string | null }} Contents */
-/** @typedef {Contents & { heap: string, type: string | null }} HeapInfo */
 /** One heap. It begins with its first write. What changes its tags returns what they are then. */
 export class Heap {
     /** @param {import("./transport.js").Transport} transport @param {string} name */
@@ -12,6 +5,7 @@ export class Heap {
     name: string;
     /**
      * Stores text, bytes, a Blob, or the stream that a function opens. When a node fails the source is read again.
+     * Throws SourceChanged if it then gives other bytes, or if its file changes during the upload.
      * @param {import("./upload.js").Source} source @param {ConditionalOptions & { type?: string }} options
      * @returns {Promise<Contents>}
      */
@@ -19,7 +13,7 @@ export class Heap {
         lease?: string | import("./transport.js").Claim | undefined;
         idempotencyKey?: string | undefined;
     } & {
-        expectedRevision?: import("./wire.js").Integer | undefined;
+        expectedRevision?: import("./wire.js").Integer | undefined; /** @typedef {{ revision: import("./wire.js").Integer, size: number, digest: string | null }} Contents */
     } & {
         type?: string | undefined;
     }): Promise<Contents>;

@@ -1,5 +1,5 @@
 /** @param {Transport} transport @param {string} name @param {Terms} terms */
-export function acquire(transport: Transport, name: string, { owner, ttl, wait, value, signal }: Terms): Promise<Lease>;
+export function acquire(transport: Transport, name: string, terms: Terms): Promise<Lease>;
 /** @param {Transport} transport @param {string} name @param {Waiting & { after?: Integer }} options */
 export function nextHolder(transport: Transport, name: string, options: Waiting & {
     after?: Integer;

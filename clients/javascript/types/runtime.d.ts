@@ -1,3 +1,5 @@
+/** @param {string} message */
+export function warn(message: string): void;
 /**
  * The name is computed, so that bundlers for browsers leave it alone.
  * @param {string} name
@@ -18,6 +20,9 @@ export function nodeFetch(url: string, { signal, ...options }: {
     signal: AbortSignal;
     ca?: string;
 }, body?: Uint8Array | AsyncIterable<Uint8Array> | undefined): Promise<Response>;
-/** @param {AsyncIterator<Uint8Array>} pieces @returns {ReadableStream<Uint8Array>} */
-export function streamOf(pieces: AsyncIterator<Uint8Array>): ReadableStream<Uint8Array>;
+/**
+ * @param {AsyncIterator<Uint8Array>} pieces @param {() => void} [onCancel] Ends a pending read.
+ * @returns {ReadableStream<Uint8Array>}
+ */
+export function streamOf(pieces: AsyncIterator<Uint8Array>, onCancel?: (() => void) | undefined): ReadableStream<Uint8Array>;
 export const hasNodeModules: boolean;

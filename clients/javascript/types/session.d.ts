@@ -32,10 +32,10 @@ export class Session {
         expectedIndex?: number | undefined;
     }): Promise<number>;
     /** @param {CallOptions & { startAfter?: number, newestFirst?: boolean, contains?: string }} options */
-    entries({ startAfter, newestFirst, contains, signal }?: CallOptions & {
-        startAfter?: number;
-        newestFirst?: boolean;
-        contains?: string;
+    entries(options?: import("./transport.js").CallOptions & {
+        startAfter?: number | undefined;
+        newestFirst?: boolean | undefined;
+        contains?: string | undefined;
     }): AsyncGenerator<Entry, void, any>;
     /**
      * Null if there are no entries.

@@ -1,4 +1,15 @@
 /**
+ * Runs the action when the signal aborts, and returns a function that unsubscribes.
+ * All actions share one listener, since thousands of calls may have the same signal.
+ * @param {AbortSignal | undefined} signal @param {() => void} action
+ */
+export function onAbort(signal: AbortSignal | undefined, action: () => void): () => void;
+/**
+ * Aborts the controller with the signal, until the returned function is called.
+ * @param {AbortSignal | undefined} signal @param {AbortController} controller
+ */
+export function forwardAbort(signal: AbortSignal | undefined, controller: AbortController): () => void;
+/**
  * Ends early when the signal aborts.
  * @param {number} seconds @param {AbortSignal} [signal] @returns {Promise<void>}
  */
@@ -14,7 +25,8 @@ export class Deadline {
 /** An exchange with a node has broken or timed out. */
 export class NoAnswer extends Error {
     /** @param {any} error `fetch` hides the reason in its cause. */
-    constructor(error: any);
+    constructor(error: any, isTimeout?: boolean);
+    isTimeout: boolean;
 }
 /** Ends one exchange with a node when the node is silent, or the caller aborts. */
 export class Watchdog extends AbortController {

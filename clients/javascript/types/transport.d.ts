@@ -1,14 +1,15 @@
 /** A transfer may break only so often without running out of time, so that it ends. */
 export const MOST_BROKEN_TRANSFERS: 5;
 export class Transport {
-    /** @param {string[]} addresses @param {ClientOptions} options */
-    constructor(addresses: string[], { token, authority, timeout }: ClientOptions);
+    /** @param {unknown[]} addresses @param {ClientOptions} options */
+    constructor(addresses: unknown[], { token, authority, timeout }: ClientOptions);
+    pool: Pool;
     timeout: number;
     /**
-     * Null if there is no such thing.
-     * @param {Request} request @param {CallOptions} [options]
+     * Null if raftd reports that there is no such thing.
+     * @param {Request & Required<Pick<Request, "about">>} request @param {CallOptions} [options]
      */
-    find(request: Request, options?: CallOptions | undefined): Promise<Answer | null>;
+    find(request: Request & Required<Pick<Request, "about">>, options?: CallOptions | undefined): Promise<Answer | null>;
     /**
      * The items of all pages. A page is read when it is needed.
      * @template T @param {Request} request @param {(page: any) => T[]} itemsOf @param {CallOptions} [options]
@@ -19,23 +20,27 @@ export class Transport {
      * All attempts have one idempotency key, so it happens once.
      * @param {Request} request @param {WriteOptions} options
      */
-    write(request: Request, { lease, idempotencyKey, signal }?: WriteOptions): Promise<Answer>;
+    write({ json, ...request }: Request, { lease, idempotencyKey, signal }?: WriteOptions): Promise<Answer>;
     /**
-     * Asks node after node.
+     * Waits for a slot of the pool, then asks node after node.
      * @param {Request} request @param {CallOptions} options @returns {Promise<Answer>}
      */
-    call(request: Request, { signal }?: CallOptions): Promise<Answer>;
+    call({ query: parameters, ...request }: Request, { signal }?: CallOptions): Promise<Answer>;
     #private;
 }
+/**
+ * A string, or the bytes of a file in UTF-8 or UTF-16.
+ */
+export type Text = string | Uint8Array;
 export type ClientOptions = {
     /**
      * A function is asked at each attempt.
      */
-    token?: string | (() => string | Promise<string>) | undefined;
+    token?: Text | (() => Text | Promise<Text>) | undefined;
     /**
      * The certificate to trust, as PEM text. Not for browsers.
      */
-    authority?: string | undefined;
+    authority?: Text | undefined;
     /**
      * The seconds of a whole call, beside a `wait` and moving contents: 10, at most 50.
      */
@@ -57,9 +62,21 @@ export type Request = {
      */
     subject: string;
     path: string;
+    expects: import("./responses.js").Expectation;
+    /**
+     * What a 404 may report as absent.
+     */
+    about?: import("./responses.js").Resource | undefined;
+    /**
+     * Where it queues: in `calls` unless given, and nowhere if null.
+     */
+    lane?: keyof Pool | null | undefined;
     method?: string | undefined;
     query?: Record<string, unknown> | undefined;
     headers?: Record<string, string> | undefined;
+    /**
+     * Only for `write`.
+     */
     json?: unknown;
     body?: Uint8Array | undefined;
     upload?: import("./upload.js").Upload | undefined;
@@ -72,7 +89,7 @@ export type Request = {
      */
     wait?: number | undefined;
     /**
-     * Ends the call before the client's timeout.
+     * Ends the call before the client's timeout, even in the queue.
      */
     timeLimit?: number | undefined;
     /**
@@ -95,4 +112,14 @@ export type Stream = {
     close: (hasFailed: boolean) => void;
 };
 export type ClusterNode = import("./nodes.js").ClusterNode;
+/**
+ * Without a refusal: out of time.
+ */
+export type Failure = {
+    outcomeUnknown: boolean;
+    reason: string;
+    refusal?: Error;
+};
+import { Pool } from "./pool.js";
 import { Answer } from "./wire.js";
+import { refusal } from "./refusals.js";

@@ -20,13 +20,18 @@ export function segment(name: string): string;
 export function query(parameters: Record<string, unknown>): string;
 /** @param {Integer} [revision] 0: nothing must be there. @returns {Record<string, string>} */
 export function ifRevision(revision?: Integer | undefined): Record<string, string>;
-/** @param {string | Uint8Array} value */
-export function bytesOf(value: string | Uint8Array): Uint8Array;
+/** @param {unknown} value @returns {value is ArrayBufferView | ArrayBuffer} */
+export function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView;
+/**
+ * The bytes of a value as they are now. Later changes to its buffer do not affect them.
+ * @param {string | ArrayBufferView | ArrayBuffer} value
+ */
+export function copyOf(value: string | ArrayBufferView | ArrayBuffer): Uint8Array;
 /**
  * A value in a JSON object.
- * @param {string | Uint8Array} value
+ * @param {string | ArrayBufferView | ArrayBuffer} value
  */
-export function valueMembers(value: string | Uint8Array): {
+export function valueMembers(value: string | ArrayBufferView | ArrayBuffer): {
     value: string;
     value_base64?: undefined;
 } | {
@@ -53,6 +58,10 @@ export class Answer {
     get json(): any;
     /** @returns {Integer} */
     get revision(): Integer;
+    /** Like `json`, but undefined for another body. A proxy, or a port with TLS, does not answer in JSON. */
+    get document(): any;
+    /** @returns {string | undefined} The code of an error in raftd's format. */
+    get code(): string | undefined;
     /** `{ error, code }` and more. */
     get failure(): any;
     #private;

@@ -1,0 +1,157 @@
+// Type checks of the public methods' arguments. Ranges and formats are left to the server.
+
+/** @typedef {[accepted: string, test: (value: any) => boolean]} Type */
+
+const tagOf = (/** @type {unknown} */ value) => Object.prototype.toString.call(value).slice(8, -1);
+const isObject = (/** @type {unknown} */ value) => tagOf(value) === "Object";
+const serialized = (/** @type {any} */ value) => typeof value?.toJSON === "function" ? value.toJSON() : value;
+const isText = (/** @type {unknown} */ value) => typeof serialized(value) === "string";
+const isNumber = (/** @type {unknown} */ value) => typeof value === "number" && !Number.isNaN(value);
+const isInteger = (/** @type {unknown} */ value) => typeof value === "bigint" || Number.isInteger(value);
+
+/**
+ * True for a number in a string, as environment variables and URLs provide it.
+ * @param {unknown} value
+ */
+const isNumeral = (value) => typeof value === "string" && value.trim() !== "" && isNumber(Number(value));
+
+/**
+ * True if `String(value)` is meaningful: for numbers, URLs and database IDs, for example.
+ * @param {unknown} value
+ */
+function isPrintable(value) {
+  if (typeof value !== "object") return ["string", "number", "bigint"].includes(typeof value);
+  if (typeof value?.toString !== "function" || value.toString === Array.prototype.toString) return false;
+  return !String(value).startsWith("[object ");
+}
+
+/** @param {Type} type @returns {Type} The same type, or null. */
+const nullable = ([accepted, test]) => [accepted, (value) => value === null || test(value)];
+
+/** @param {string} accepted @param {(value: any) => boolean} test @returns {Type} */
+function record(accepted, test) {
+  return [accepted, (value) => isObject(serialized(value)) && Object.values(serialized(value)).every(test)];
+}
+
+/** @param {string} accepted @param {(value: any) => boolean} test @returns {Type} */
+const list = (accepted, test) => [accepted, (value) => Array.isArray(value) && Array.from(value).every(test)];
+
+/** @type {Type} */
+export const TEXT = ["a string", isText];
+/** @type {Type} */
+export const INDEX = ["an integer", (value) => isInteger(value) || isNumeral(value)];
+/** @type {Type} */
+const JSON_INDEX = ["an integer", isInteger];
+/** @type {Type} */
+export const SECONDS = [
+  "a number of seconds",
+  (value) => isNumber(value) || isNumeral(value) || typeof value === "bigint",
+];
+/** @type {Type} */
+export const JSON_SECONDS = ["a number of seconds", isNumber];
+/** @type {Type} */
+export const PREFIX = ["a string", isPrintable];
+export const OPTIONAL_PREFIX = nullable(PREFIX);
+export const NAMES = list("an array of heap names", isText);
+export const TAGS = record("a plain object with string values", (value) => value === undefined || isText(value));
+export const TAG_CHANGES = record(
+  "a plain object whose values are strings or null",
+  (value) => value === undefined || value === null || isText(value),
+);
+export const TAG_FILTER = record(TAGS[0], (value) => typeof value === "boolean" || isPrintable(value));
+export const CONDITIONS = list(
+  "an array of { key, exists: boolean }, { key, revision: integer } or { key, value }",
+  (each) =>
+    isObject(each) && isText(each.key) &&
+    ("value" in each || "value_base64" in each || typeof each.exists === "boolean" || isInteger(each.revision)),
+);
+export const OPERATIONS = list(
+  "an array of { put: key, value }, { delete: key } or { get: key }",
+  (each) => isObject(each) && isText("put" in each ? each.put : "get" in each ? each.get : each.delete),
+);
+
+/**
+ * The type of every option. A null guard is rejected, because ignoring it would make the write unconditional.
+ * @type {Record<string, Type>}
+ */
+const OPTIONS = {
+  signal: nullable(["an AbortSignal", (value) => typeof value.addEventListener === "function" && "aborted" in value]),
+  lease: [
+    "a Lease, its `ending` or its `claim`",
+    (value) => typeof value === "string" || typeof value?._guard === "function",
+  ],
+  endsWith: ["a Lease or its `claim`", (value) => typeof (value?.claim ?? value) === "string"],
+  expectedRevision: INDEX,
+  idempotencyKey: OPTIONAL_PREFIX,
+  ttl: nullable(SECONDS),
+  wait: nullable(SECONDS),
+  otherwise: OPERATIONS,
+  limitPerPage: nullable(INDEX),
+  fromRevision: nullable(INDEX),
+  after: nullable(["the `id` of a change, or the `token` of a holder", isPrintable]),
+  prefix: OPTIONAL_PREFIX,
+  keys: OPTIONAL_PREFIX,
+  sessions: OPTIONAL_PREFIX,
+  heaps: OPTIONAL_PREFIX,
+  owner: nullable(TEXT),
+  value: nullable(TEXT),
+  type: ["a media type as a string", (value) => !value || (typeof value !== "number" && isPrintable(value))],
+  start: nullable(INDEX),
+  end: nullable(["an integer", (value) => value === Infinity || INDEX[1](value)]),
+  inputHeap: nullable(TEXT),
+  outputFs: nullable(TEXT),
+  expectedHead: nullable(TEXT),
+  expectedIndex: nullable(JSON_INDEX),
+  through: nullable(JSON_INDEX),
+  meta: nullable(record("a plain object", () => true)),
+  tags: nullable(TAGS),
+  startAfter: nullable(INDEX),
+  newestFirst: nullable(["a boolean", (value) => typeof value === "boolean" || typeof value === "number"]),
+  contains: OPTIONAL_PREFIX,
+};
+
+/**
+ * The type of a value for a message. Never the value, which may be secret.
+ * @param {unknown} value
+ */
+export function typeName(value) {
+  if (value === null || Number.isNaN(value)) return String(value);
+  if (typeof value === "number" && !Number.isInteger(value)) return "a number that is not an integer";
+  if (value instanceof Promise) return "a Promise (is an `await` missing?)";
+  return typeof value === "object" ? tagOf(value) : typeof value;
+}
+
+/**
+ * Throws a TypeError unless the value has the type.
+ * @param {string} name @param {unknown} value @param {Type} type
+ */
+export function check(name, value, [accepted, test]) {
+  if (!test(value)) throw new TypeError(`${name} must be ${accepted}, but got ${typeName(value)}`);
+}
+
+/**
+ * Checks `signal` and the named options. Others are ignored, so that calls can share one object.
+ * @param {any} options @param {...string} names
+ */
+export function checkOptions(options, ...names) {
+  if (options === undefined) return;
+  const isSignal = typeof options?.addEventListener === "function" && "aborted" in options;
+  if (isSignal || options?._guard) {
+    throw new TypeError(`options must be an object: pass { ${isSignal ? "signal" : "lease"} } instead of its value`);
+  }
+  if (typeof options !== "object" || !options || Symbol.iterator in options || options instanceof Promise) {
+    const known = [...names, "signal"].join(", ");
+    throw new TypeError(`options must be an object such as { ${known} }, but got ${typeName(options)}`);
+  }
+  for (const name of ["signal", ...names]) {
+    if (options[name] !== undefined) check(`the option ${name}`, options[name], OPTIONS[name]);
+  }
+}
+
+/**
+ * Checks the options of every write, and the named ones.
+ * @param {any} options @param {...string} names
+ */
+export function checkWriteOptions(options, ...names) {
+  checkOptions(options, ...names, "lease", "idempotencyKey");
+}

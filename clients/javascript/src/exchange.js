@@ -1,0 +1,173 @@
+// One attempt of a call at one node.
+
+import { Misdirected, verify } from "./addresses.js";
+import { describe, originOf } from "./responses.js";
+import { hasNodeModules, nodeFetch } from "./runtime.js";
+import { tokenOf } from "./settings.js";
+import { NoAnswer, Watchdog } from "./time.js";
+import { Answer } from "./wire.js";
+
+/** @typedef {import("./transport.js").Request} Request */
+/** @typedef {{ token?: import("./transport.js").ClientOptions["token"], authority?: string }} Credentials */
+
+export const RETRIED = [408, 429, 500, 502, 503, 504];
+const NOT_SENT = /ECONNREFUSED|Connection ?refused|ENOTFOUND|EAI_AGAIN|certificate/i;
+
+export class Exchange {
+  /** Whether the request may have reached the node. */
+  wasSent = false;
+  /** The time until the last progress of an upload. */
+  movingSeconds = 0;
+  #node;
+  #credentials;
+  #slot;
+  #signal;
+  #watchdog = new Watchdog();
+  #start = performance.now();
+  /** @type {Record<string, string> | undefined} */
+  #authorization;
+
+  /**
+   * @param {import("./nodes.js").ClusterNode} node @param {Credentials} credentials
+   * @param {import("./pool.js").Slot} slot @param {AbortSignal} [signal]
+   */
+  constructor(node, credentials, slot, signal) {
+    this.#node = node;
+    this.#credentials = credentials;
+    this.#slot = slot;
+    this.#signal = signal;
+  }
+
+  /**
+   * Returns raftd's response, one that asks for a retry, or the reason why there is neither.
+   * Throws only what is the caller's fault: a bad token, header or source.
+   * @param {Request} request @param {number} seconds @returns {Promise<Answer | NoAnswer | Misdirected>}
+   */
+  async run(request, seconds) {
+    try {
+      return await this.#watchdog.limit(this.#perform(request, seconds), seconds, this.#signal);
+    } catch (error) {
+      if (error instanceof Misdirected) return error;
+      if (!(error instanceof NoAnswer)) throw error;
+      if (!this.#authorization) return new NoAnswer(new Error("the function for the token did not return in time"));
+      if (error.isTimeout && request.upload?.isWaitingForSource) {
+        return new NoAnswer(new Error("the source of the upload gave no data in time"));
+      }
+      this.wasSent &&= !NOT_SENT.test(error.message);
+      return error;
+    }
+  }
+
+  /** @param {Request} request @param {number} seconds */
+  async #perform(request, seconds) {
+    const { token } = this.#credentials;
+    const given = typeof token === "function" ? await token() : token;
+    this.#authorization = token === undefined ? {} : { Authorization: `Bearer ${tokenOf(given)}` };
+    const headers = Object.fromEntries(new Headers({ ...request.headers, ...this.#authorization }));
+    await request.upload?.finishReference(this.#observer);
+    try {
+      const undecided = this.#node.needsVerification && await this.#verify(seconds);
+      if (undecided) return undecided;
+      if (request.needsReadiness) {
+        const readiness = await this.#get(`${this.#node.url}/readyz`, this.#watchdog);
+        if (readiness.status !== 200) return await this.#authenticate(request, readiness, seconds);
+      }
+      this.#watchdog.signal.throwIfAborted();
+      this.wasSent = true;
+      return await this.#authenticate(request, await this.#send(request, headers), seconds);
+    } catch (error) {
+      throw request.upload?.failure ?? (error instanceof Misdirected ? error : new NoAnswer(error));
+    }
+  }
+
+  /**
+   * Passes on a response if it is raftd's own. Throws Misdirected otherwise.
+   * @param {Request} request @param {Answer} answer @param {number} seconds
+   */
+  async #authenticate(request, answer, seconds) {
+    const origin = RETRIED.includes(answer.status) ? "genuine" : originOf(request, answer);
+    if (origin === "genuine") return answer;
+    if (origin === "foreign") this.#node.isVerified = false;
+    const undecided = await this.#verify(seconds);
+    if (undecided) {
+      // This closes a stream.
+      this.#watchdog.abort();
+      return undecided;
+    }
+    if (origin === "plausible") return answer;
+    const advice = "Check for a proxy that rewrites paths or responses, and that the server has this feature.";
+    const what = `${this.#node.url} is a raftd node, but the request got an unexpected response (${describe(answer)}).`;
+    throw new Misdirected(`${what} ${advice}`, { reachesRaftd: true, mayHaveSucceeded: answer.status < 400 });
+  }
+
+  /**
+   * Concurrent calls share one verification, which has its own watchdog so that none of them can abort it.
+   * @param {number} seconds
+   */
+  #verify(seconds) {
+    const node = this.#node;
+    if (node.isVerified) return Promise.resolve(undefined);
+    const run = async () => {
+      const watchdog = new Watchdog();
+      const undecided = await watchdog.limit(verify(node.url, (url) => this.#get(url, watchdog)), seconds);
+      node.isVerified = !undecided;
+      return undecided;
+    };
+    return node.verification ??= run().finally(() => node.verification = undefined);
+  }
+
+  get #observer() {
+    const onProgress = () => {
+      this.movingSeconds = (performance.now() - this.#start) / 1000;
+      this.#watchdog.prolong();
+    };
+    return { onProgress, slot: this.#slot };
+  }
+
+  /** @param {string} url @param {Watchdog} watchdog */
+  async #get(url, { signal }) {
+    const response = await this.#fetch(url, { method: "GET", headers: this.#authorization ?? {}, signal });
+    return new Answer(response, new Uint8Array(await response.arrayBuffer()));
+  }
+
+  /** @param {Request} request @param {Record<string, string>} headers */
+  async #send({ method = "GET", path, body, upload, isStream }, headers) {
+    const [watchdog, slot] = [this.#watchdog, this.#slot];
+    const url = this.#node.url + path;
+    const response = await this.#fetch(url, { method, headers, signal: watchdog.signal }, upload ?? body);
+    if (!isStream || !response.ok || !response.body) {
+      return new Answer(response, new Uint8Array(await response.arrayBuffer()));
+    }
+    const reader = response.body.getReader();
+    return new Answer(response, new Uint8Array(), {
+      read: async (seconds) => {
+        slot.resume();
+        const step = await watchdog.limit(reader.read(), seconds, this.#signal).catch(() => undefined);
+        slot.pause();
+        return step?.value;
+      },
+      close: (hasFailed) => {
+        // A stream that has broken rejects this with its old error.
+        reader.cancel().catch(() => {});
+        watchdog.abort();
+        slot.release();
+        if (hasFailed) this.#node.failed();
+      },
+    });
+  }
+
+  /**
+   * @param {string} url @param {{ method: string, headers: Record<string, string>, signal: AbortSignal }} options
+   * @param {Request["body"] | Request["upload"]} [content]
+   */
+  #fetch(url, options, content) {
+    const { authority: ca } = this.#credentials;
+    const upload = content && "pieces" in content ? content : undefined;
+    const bytes = content && !("pieces" in content) ? content : undefined;
+    if (hasNodeModules && (ca || upload)) {
+      return nodeFetch(url, { ...options, ca }, upload?.pieces(this.#observer) ?? bytes);
+    }
+    const body = /** @type {BodyInit | undefined} */ (upload?.whole ?? bytes);
+    return fetch(url, { ...options, body, cache: "no-store", redirect: "manual" });
+  }
+}

@@ -1,0 +1,38 @@
+/**
+ * The type of a value for a message. Never the value, which may be secret.
+ * @param {unknown} value
+ */
+export function typeName(value: unknown): string;
+/**
+ * Throws a TypeError unless the value has the type.
+ * @param {string} name @param {unknown} value @param {Type} type
+ */
+export function check(name: string, value: unknown, [accepted, test]: Type): void;
+/**
+ * Checks `signal` and the named options. Others are ignored, so that calls can share one object.
+ * @param {any} options @param {...string} names
+ */
+export function checkOptions(options: any, ...names: string[]): void;
+/**
+ * Checks the options of every write, and the named ones.
+ * @param {any} options @param {...string} names
+ */
+export function checkWriteOptions(options: any, ...names: string[]): void;
+/** @type {Type} */
+export const TEXT: Type;
+/** @type {Type} */
+export const INDEX: Type;
+/** @type {Type} */
+export const SECONDS: Type;
+/** @type {Type} */
+export const JSON_SECONDS: Type;
+/** @type {Type} */
+export const PREFIX: Type;
+export const OPTIONAL_PREFIX: Type;
+export const NAMES: Type;
+export const TAGS: Type;
+export const TAG_CHANGES: Type;
+export const TAG_FILTER: Type;
+export const CONDITIONS: Type;
+export const OPERATIONS: Type;
+export type Type = [accepted: string, test: (value: any) => boolean];

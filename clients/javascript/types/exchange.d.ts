@@ -1,0 +1,29 @@
+/** @typedef {import("./transport.js").Request} Request */
+/** @typedef {{ token?: import("./transport.js").ClientOptions["token"], authority?: string }} Credentials */
+export const RETRIED: number[];
+export class Exchange {
+    /**
+     * @param {import("./nodes.js").ClusterNode} node @param {Credentials} credentials
+     * @param {import("./pool.js").Slot} slot @param {AbortSignal} [signal]
+     */
+    constructor(node: import("./nodes.js").ClusterNode, credentials: Credentials, slot: import("./pool.js").Slot, signal?: AbortSignal | undefined);
+    /** Whether the request may have reached the node. */
+    wasSent: boolean;
+    /** The time until the last progress of an upload. */
+    movingSeconds: number;
+    /**
+     * Returns raftd's response, one that asks for a retry, or the reason why there is neither.
+     * Throws only what is the caller's fault: a bad token, header or source.
+     * @param {Request} request @param {number} seconds @returns {Promise<Answer | NoAnswer | Misdirected>}
+     */
+    run(request: Request, seconds: number): Promise<Answer | NoAnswer | Misdirected>;
+    #private;
+}
+export type Request = import("./transport.js").Request;
+export type Credentials = {
+    token?: import("./transport.js").ClientOptions["token"];
+    authority?: string;
+};
+import { Answer } from "./wire.js";
+import { NoAnswer } from "./time.js";
+import { Misdirected } from "./addresses.js";
