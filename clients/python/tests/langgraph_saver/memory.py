@@ -142,6 +142,23 @@ class MemoryClient(Client):
         return found is not None and found.value == value_of(condition)
 
 
+class FullClient(Client):
+    """A view of a MemoryClient that rejects transactions with a put while `is_full()`. Other views can still write."""
+
+    def __init__(self, memory, is_full=lambda: True):
+        def send(call, lease=None):
+            if not (call.request.path.startswith("/v1/txn") and b'{"put":' in call.request.body and is_full()):
+                return memory._call(call)
+            response = Answer(
+                507, body=b'{"error": "the state has reached --max-state-size", "code": "quota_exceeded"}'
+            )
+            if not call.accepts(response):
+                raise refusal(call.request, response, False)
+            return call.read(response)
+
+        self._transport = SimpleNamespace(call=send, pools=memory._transport.pools)
+
+
 class DawdlingClient(AsyncClient):
     """A MemoryClient for tasks, whose calls overtake each other at random."""
 

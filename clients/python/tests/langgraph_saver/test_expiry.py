@@ -69,7 +69,7 @@ def test_an_item_ends_unless_it_is_read(clock):
     assert store.search(("peeked",), refresh_ttl=False)
     clock.minutes = 2.5 * YEAR
     assert (store.get(("got",), "key"), store.get(("peeked",), "key")) == (got, None)
-    assert [item.namespace for item in store.search(())] == [("got",), ("searched",), ("lasting",)]
+    assert [item.namespace for item in store.search(())] == [("lasting",), ("searched",), ("got",)]
     assert store.list_namespaces() == [("got",), ("lasting",), ("searched",)]
     assert RaftdStore(client, ttl={"omit_expired": False}).get(("peeked",), "key", refresh_ttl=False)
     assert (store.sweep_ttl(), len(client.entries)) == (1, 3)
@@ -83,7 +83,7 @@ def test_neither_a_renewal_nor_a_sweep_undoes_a_write(clock):
     client.interpose(1, lambda: store.delete(NOTES, "a"))
     store.search(NOTES)
     clock.minutes = 12
-    assert [item.key for item in store.search(NOTES, refresh_ttl=False)] == ["b", "c"]
+    assert [item.key for item in store.search(NOTES, refresh_ttl=False)] == ["c", "b"]
     clock.minutes = 20
     client.interpose(1, lambda: store.put(NOTES, "b", {"is": "new"}))
     assert store.sweep_ttl() == 1

@@ -2,6 +2,7 @@
 
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
+from math import inf
 from random import Random
 
 import pytest
@@ -55,26 +56,44 @@ def plain(result, score):
     return result
 
 
+def paged(operation, result, ranks):
+    """The page of a complete search result, in the order of the database-backed stores: InMemoryStore has another."""
+    if not isinstance(operation, SearchOp):
+        return result
+    result.sort(key=lambda item: (inf if item.score is None else -item.score, ranks[item.namespace, item.key]))
+    return result[operation.offset : operation.offset + operation.limit]
+
+
+def unpaged(operation):
+    return operation._replace(limit=1000, offset=0) if isinstance(operation, SearchOp) else operation
+
+
 @pytest.mark.parametrize("kind", [Client, AsyncClient])
-def test_random_operations_are_answered_as_by_the_store_in_memory(kind, urls, random):
+def test_random_operations_are_answered_as_by_the_store_in_memory(kind, urls, random, clock):
     """That store is filled anew each time: it never forgets a namespace, nor the vectors of a replaced value."""
     with Client(*urls, timeout=50) as cleaner:
         cleaner.delete_prefix("langgraph/")
 
     async def compare():
         store, present = RaftdStore(client := kind(*urls, timeout=50), index=INDEX), {}
-        for _ in range(200):
+        ranks, created = {}, {}
+        for batch in range(200):
+            clock.minutes = batch
             operations = [random_operation(random) for _ in range(random.randint(1, 4))]
             model = InMemoryStore(index=INDEX)
             model.batch(present.values())
             reads = sorted(enumerate(operations), key=lambda pair: not isinstance(pair[1], ListNamespacesOp))
-            expected = dict(zip(dict(reads), model.batch(dict(reads).values()), strict=True))
+            expected = dict(zip(dict(reads), model.batch([unpaged(each) for _, each in reads]), strict=True))
             answers = store.batch(operations) if kind is Client else await store.abatch(operations)
             for number, operation in enumerate(operations):
-                roughly = plain(expected[number], lambda score: pytest.approx(score, abs=1e-5))
+                page = paged(operation, expected[number], ranks)
+                roughly = plain(page, lambda score: pytest.approx(score, abs=1e-5))
                 assert plain(answers[number], lambda score: score) == roughly, operation
-            present |= {(each.namespace, each.key): each for each in operations if isinstance(each, PutOp)}
-            present = {place: put for place, put in present.items() if put.value is not None}
+            puts = {(each.namespace, each.key): each for each in operations if isinstance(each, PutOp)}
+            for position, place in enumerate(puts):
+                created[place] = created[place] if place in present else (position, -batch)
+                ranks[place] = -batch, created[place]
+            present = {place: put for place, put in (present | puts).items() if put.value is not None}
         if closing := client.close():
             await closing
 
@@ -99,6 +118,18 @@ def test_an_update_keeps_the_time_of_creation_and_drops_old_vectors(clock):
     store.put(NOTES, "a", {"text": "coffee"}, index=False)
     [item] = store.search(NOTES, query="tea")
     assert (round((item.updated_at - item.created_at).total_seconds()), item.score) == (60, None)
+
+
+@pytest.mark.parametrize("options", [{}, {"filter": {"n": 1}}, {"query": "without an index"}])
+def test_a_search_returns_the_most_recently_updated_first(options, clock):
+    store = RaftdStore(MemoryClient(), ttl={"default_ttl": 100})
+    for label, key in ["xa", "yb", "xc", "yd", "yb"]:
+        clock.minutes += 1
+        store.put((label,), key, {"n": 1})
+    clock.minutes += 1
+    assert store.get(("x",), "a", refresh_ttl=True)
+    assert [item.key for item in store.search((), **options)] == list("bdca")
+    assert [item.key for item in store.search((), limit=2, offset=1, **options)] == list("dc")
 
 
 def test_pages_of_a_query_have_each_item_once():

@@ -12,14 +12,14 @@ from ._inventory import Inventory
 from ._keys import Address
 from ._pruning import needed
 from ._steps import Change, Overtaken, Steps, apply_all, read, read_revisions
-from ._turns import Turn, in_turn
+from ._turns import Turn, in_deletion_turn
 
 
 def prune(serde: SerializerProtocol, turn: Turn) -> Steps[None]:
     """Deletes what the newest checkpoints do not need."""
     inventory = yield from Inventory.read(turn)
-    kept = yield from needed(serde, inventory.settled)
-    yield from turn.apply(inventory.deletions({each.address for each in inventory.settled} - kept))
+    kept = yield from needed(serde, inventory.tips)
+    yield from inventory.delete({each.address for each in inventory.settled} - kept)
 
 
 def delete_thread(turn: Turn, marks: Sequence[KeyValue] | None = None) -> Steps[None]:
@@ -28,11 +28,8 @@ def delete_thread(turn: Turn, marks: Sequence[KeyValue] | None = None) -> Steps[
     yield from turn.apply(_deletions(uploads))
     inventory = yield from Inventory.read(turn)
     doomed = {*(each.address for each in inventory.summaries), *(head.address for head in inventory.heads)}
-    unchanged = Change(conditions=[RevisionIs(mark.key, mark.revision) for mark in marks or ()])
-    changes = inventory.deletions(doomed | inventory.attachments.keys())
-    if marks:
-        yield from turn.apply([unchanged + next(changes, Change())])
-    yield from turn.apply(changes)
+    unchanged = [RevisionIs(mark.key, mark.revision) for mark in marks or ()]
+    yield from inventory.delete(doomed | inventory.attachments.keys(), only_if=unchanged)
     yield from _delete_marks(turn)
 
 
@@ -46,14 +43,14 @@ def checkpoints_of_run(run: str) -> Steps[dict[str, set[Address]]]:
 
 def delete_run(run: str, thread: str, addresses: Collection[Address], part_size: int) -> Steps[None]:
     """Deletes what the run has made in one thread. Its own keys go last: a repetition finds the thread by them."""
-    yield from in_turn(thread, part_size, partial(_delete_run, run, addresses))
+    yield from in_deletion_turn(thread, part_size, partial(_delete_run, run, addresses))
     yield from apply_all(_deletions(keys.run_key(run, address) for address in addresses), part_size)
 
 
 def _delete_run(run: str, addresses: Collection[Address], turn: Turn) -> Steps[None]:
     inventory = yield from Inventory.read(turn)
     doomed = set(addresses) - {each.address for each in inventory.summaries if each.run != run}
-    yield from turn.apply(inventory.deletions(doomed, spared_run=run))
+    yield from inventory.delete(doomed, spared_run=run)
     if all(each.address in doomed for each in inventory.summaries):
         yield from _delete_marks(turn)
 
@@ -68,8 +65,10 @@ def _delete_marks(turn: Turn) -> Steps[None]:
     writer, expiry = yield from read_marks(turn.thread)
     if writer and writer.revision > turn.revision:
         raise Overtaken
-    marks = [mark for mark in (writer, expiry) if mark]
-    yield from turn.apply(Change([Delete(mark.key)], [RevisionIs(mark.key, mark.revision)]) for mark in marks)
+    marks = [Change([Delete(mark.key)], [RevisionIs(mark.key, mark.revision)]) for mark in (writer, expiry) if mark]
+    if marks:
+        # One transaction, since deleting the writer ends a delete-only turn.
+        yield from turn.apply([sum(marks, Change())])
 
 
 def _deletions(doomed: Iterable[str]) -> list[Change]:

@@ -6,9 +6,10 @@ from random import SystemRandom
 
 from .. import Conflict, Delete, KeyValue, Put, RevisionIs
 from . import _keys as keys
+from ._capacity import refresh_unless_full
 from ._deleting import delete_thread, read_marks
 from ._steps import Change, Steps, attempt, scan
-from ._turns import Turn, in_turn
+from ._turns import Turn, in_deletion_turn
 
 
 def written(thread: str, expiry: float | None, run: str = "") -> Change:
@@ -22,7 +23,7 @@ def renew(thread: str, time: float) -> Steps[None]:
     writer, expiry = yield from read_marks(thread)
     if writer and expiry and _holds(expiry, writer) and float(expiry.value) < time:
         unchanged = [RevisionIs(mark.key, mark.revision) for mark in (writer, expiry)]
-        yield from attempt(Change([Put(expiry.key, repr(time))], unchanged))
+        yield from refresh_unless_full(f"thread {thread}", attempt(Change([Put(expiry.key, repr(time))], unchanged)))
 
 
 def sweep(part_size: int, now: float) -> Steps[int]:
@@ -32,8 +33,9 @@ def sweep(part_size: int, now: float) -> Steps[int]:
     SystemRandom().shuffle(due)
     count = 0
     for key in due:
+        thread = keys.thread_of_expiry(key)
         with suppress(Conflict):
-            count += yield from in_turn(keys.thread_of_expiry(key), part_size, partial(_delete_if_expired, now))
+            count += yield from in_deletion_turn(thread, part_size, partial(_delete_if_expired, now))
     return count
 
 

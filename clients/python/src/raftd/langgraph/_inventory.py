@@ -3,9 +3,11 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import chain
 
-from .. import Delete, Missing, Put, RevisionIs
+from .. import Condition, Delete, RevisionIs
 from . import _keys as keys
+from ._heads import HeadPlan
 from ._keys import Address
 from ._reading import read_index
 from ._records import Head, Summary
@@ -41,17 +43,49 @@ class Inventory:
         """The checkpoints from before the turn. All later ones descend from the newest of a namespace."""
         return [each for each in self.summaries if each.revision <= self.turn.revision]
 
-    def deletions(self, doomed: Collection[Address], spared_run: str | None = None) -> Iterator[Change]:
+    @property
+    def tips(self) -> set[Address]:
+        """The newest settled checkpoint of each namespace, and what its head names if a deletion was interrupted."""
+        newest = {each.address.namespace: each.address for each in reversed(self.settled)}
+        named = [head.address for head in self.heads if head.revision <= self.turn.revision and head.address.checkpoint]
+        return {*newest.values(), *named}
+
+    def delete(
+        self, doomed: Collection[Address], spared_run: str | None = None, only_if: Sequence[Condition] = ()
+    ) -> Steps[None]:
         """Deletes these checkpoints, and all that no other needs. Wherever it is cut, each checkpoint that can be
-        found is whole. The keys of `spared_run` stay. Raises Overtaken if a run goes on from a doomed checkpoint."""
+        found is whole. The keys of `spared_run` stay. Raises Overtaken if a run goes on from a doomed checkpoint, or
+        if `only_if` does not hold for the first change."""
         gone = {each.address: each for each in self.settled if each.address in doomed}
         kept = [each for each in self.summaries if each.address not in gone]
-        newest = {each.address.namespace: each for each in reversed(kept)}
-        moves, removals = self._heads(doomed, newest)
-        yield from moves
+        plans = self._plans(doomed, kept)
+        summaries: dict[str, list[Change]] = defaultdict(list)
         for address, summary in gone.items():
             runs = [] if summary.run == spared_run else summary.run_keys
-            yield Change([Delete(key) for key in (keys.checkpoint_key(address), *runs)])
+            summaries[address.namespace].append(Change([Delete(key) for key in (keys.checkpoint_key(address), *runs)]))
+        changes: list[Change] = []
+        if self.turn.is_delete_only:
+            for namespace, plan in plans.items():
+                changes += plan.without_puts(summaries[namespace], self.turn.part_size)
+            changes += self._unreferenced(doomed, gone, kept)
+        else:
+            changes += (move for plan in plans.values() for move in plan.moves())
+            changes += chain.from_iterable(summaries.values())
+            changes += self._unreferenced(doomed, gone, kept)
+            changes += (removal for plan in plans.values() for removal in plan.removals())
+        if only_if:
+            yield from self.turn.apply([sum(changes[:1], Change(conditions=only_if))])
+            del changes[:1]
+        yield from self.turn.apply(changes)
+        if self.turn.is_delete_only:
+            for plan in plans.values():
+                yield from plan.restore(self.turn)
+
+    def _unreferenced(
+        self, doomed: Collection[Address], gone: Collection[Address], kept: Sequence[Summary]
+    ) -> Iterator[Change]:
+        """Deletes the attachments and values that the kept checkpoints do not need."""
+        newest = {each.address.namespace: each for each in reversed(kept)}
         alive = {each.address for each in kept}
         for address, attached in self.attachments.items():
             if address in gone or (address not in alive and self._is_left_over(address, doomed, newest)):
@@ -63,32 +97,25 @@ class Inventory:
         for key, revision in self.values.items():
             if key not in used and self._is_settled(key, revision):
                 yield _deletion(key, revision)
-        yield from removals
 
-    def _heads(self, doomed: Collection[Address], newest: Mapping[str, Summary]) -> tuple[list[Change], list[Change]]:
-        """The changes that turn heads from doomed checkpoints to the newest that stay, and those that finally remove
-        the heads of empty namespaces."""
+    def _plans(self, doomed: Collection[Address], kept: Sequence[Summary]) -> dict[str, HeadPlan]:
+        """By namespace, the root first."""
         heads = {head.address.namespace: head for head in self.heads}
         tips = {each.address.namespace: each.address for each in reversed(self.settled)}
-        moves, removals = [], []
+        remaining: dict[str, list[Summary]] = defaultdict(list)
+        for each in kept:
+            remaining[each.address.namespace].append(each)
+        plans = {}
         for namespace in sorted(heads.keys() | tips.keys()):
-            head, successor = heads.get(namespace), newest.get(namespace)
+            head = heads.get(namespace)
             if head and head.revision > self.turn.revision:
-                if tips.get(namespace) in doomed:
+                if self.turn.is_delete_only or tips.get(namespace) in doomed:
                     raise Overtaken
                 continue
-            named = head.address if head else tips[namespace]
-            if named.checkpoint and named not in doomed:
-                continue
-            key = keys.head_key(named)
-            if named.checkpoint and (head or not successor):
-                target = Head(successor.address if successor else named.at(""))
-                moves.append(
-                    Change([Put(key, bytes(target))], [RevisionIs(key, head.revision) if head else Missing(key)])
-                )
-            if not successor:
-                removals.append(Change([Delete(key)]))
-        return moves, removals
+            current = head.address if head else tips[namespace]
+            is_affected = not current.checkpoint or current in doomed
+            plans[namespace] = HeadPlan(current, head, is_affected, remaining[namespace])
+        return plans
 
     def _is_left_over(self, address: Address, doomed: Collection[Address], newest: Mapping[str, Summary]) -> bool:
         """Whether attachments without a checkpoint wait for none. A run stores writes ahead of their checkpoint: these

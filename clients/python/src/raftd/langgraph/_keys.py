@@ -73,6 +73,11 @@ def checkpoint_key(address: Address) -> str:
     return _key("checkpoints", *_segments(address))
 
 
+def before_checkpoint_key(address: Address) -> str:
+    """The `start_after` of a listing that begins at this checkpoint."""
+    return checkpoint_key(address).removesuffix("~") + "}"
+
+
 def head_key(address: Address) -> str:
     return checkpoint_key(address.at(HEAD))
 
@@ -85,6 +90,10 @@ def checkpoints_prefix(thread: str | None = None, namespace: str | None = None) 
 
 def attachments_prefix(address: Address) -> str:
     return _key("attachments", *_segments(address), "")
+
+
+def namespace_attachments_prefix(address: Address) -> str:
+    return _key("attachments", _encoded(address.thread), _encoded(address.namespace), "")
 
 
 def thread_attachments_prefix(thread: str) -> str:

@@ -1,31 +1,35 @@
 """Which checkpoints a pruned thread keeps."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from ._keys import Address
+from ._prefetch import Prefetch
 from ._reading import read_stored
-from ._records import SavedCheckpoint, Summary
+from ._records import SavedCheckpoint
 from ._steps import Steps
 
 
-def needed(serde: SerializerProtocol, summaries: Sequence[Summary]) -> Steps[set[Address]]:
-    """The newest checkpoint of each namespace, and what it is rebuilt from. `summaries` begins with the newest.
+def needed(serde: SerializerProtocol, tips: Iterable[Address]) -> Steps[set[Address]]:
+    """These checkpoints, and what they are rebuilt from.
 
     A DeltaChannel stores its value only now and then. In between it is rebuilt from the writes to the checkpoints
     before, so these are kept back to the last one with the value."""
     kept: set[Address] = set()
-    for address in {each.address.namespace: each.address for each in reversed(summaries)}.values():
+    for address in tips:
+        chain: set[Address] = set()
         channels: set[str] | None = None
-        while address not in kept and (stored := (yield from read_stored(address))):
-            kept.add(address)
+        prefetch = Prefetch()
+        while address not in chain and (stored := (yield from read_stored(address, prefetch if chain else None))):
+            chain.add(address)
             saved = yield from stored.saved(serde)
             channels = rebuilt_channels(saved) if channels is None else channels
             channels -= {*saved["checkpoint"]["channel_values"], *stored.summary.values}
             if not channels or not saved["parent"]:
                 break
             address = address.at(saved["parent"])
+        kept |= chain
     return kept
 
 

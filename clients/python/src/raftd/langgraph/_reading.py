@@ -11,6 +11,7 @@ from .. import KeyValue, NotFound
 from . import _heaps as heaps
 from . import _keys as keys
 from ._keys import Address
+from ._prefetch import Prefetch
 from ._records import Head, Record, SavedCheckpoint, SharedValue, Summary, head_or_summary
 from ._steps import Overtaken, Steps, read, read_all, read_first, repeated, scan
 from ._versions import convert_numbers
@@ -54,10 +55,13 @@ class Stored:
         return [entry for key, entry in self.attachments.items() if key.startswith(prefix)]
 
 
-def read_stored(address: Address) -> Steps[Stored | None]:
+def read_stored(address: Address, prefetch: Prefetch | None = None) -> Steps[Stored | None]:
     """Reads the summary last. It is deleted first: so if it is there, the attachments were complete."""
-    attachments = yield from read_all(keys.attachments_prefix(address))
-    entry = yield from read(keys.checkpoint_key(address))
+    if prefetch:
+        entry, attachments = yield from prefetch.read(address)
+    else:
+        attachments = yield from read_all(keys.attachments_prefix(address))
+        entry = yield from read(keys.checkpoint_key(address))
     if entry is None:
         return None
     summary = Summary.read(entry)
@@ -115,7 +119,7 @@ class Reader:
         return repeated(lambda: self._history(address, channels), _incomplete(address))
 
     def _newest(self, place: Address) -> Steps[CheckpointTuple | None]:
-        address = yield from _newest_address(place)
+        address = yield from newest_address(place)
         if address is None:
             return None
         found = yield from self._checkpoint(address)
@@ -149,13 +153,17 @@ class Reader:
 
     def _history(self, place: Address, channels: Sequence[str]) -> Steps[dict[str, "DeltaChannelHistory"]]:
         histories: dict[str, DeltaChannelHistory] = {channel: {"writes": []} for channel in channels}
-        address = (yield from _newest_address(place)) if place.checkpoint == keys.HEAD else place
+        address = (yield from newest_address(place)) if place.checkpoint == keys.HEAD else place
         if address is None or not channels:
             return histories
-        stored = yield from read_stored(address)
+        prefetch = Prefetch()
+        stored = yield from read_stored(address, prefetch)
         parent = (yield from stored.saved(self._serde))["parent"] if stored else None
         wanted, visited = set(channels), {address.checkpoint}
-        while wanted and parent and parent not in visited and (stored := (yield from read_stored(address.at(parent)))):
+        while wanted and parent and parent not in visited:
+            stored = yield from read_stored(address.at(parent), prefetch)
+            if stored is None:
+                break
             visited.add(parent)
             saved = yield from stored.saved(self._serde)
             writes = yield from stored.writes(self._serde)
@@ -173,8 +181,8 @@ class Reader:
         return histories
 
 
-def _newest_address(place: Address) -> Steps[Address | None]:
-    """A namespace of release 0.3 has no head, and begins with its newest checkpoint."""
+def newest_address(place: Address) -> Steps[Address | None]:
+    """A namespace without a head begins with its newest checkpoint: release 0.3 and full clusters leave such."""
     first = yield from read_first(keys.checkpoints_prefix(place.thread, place.namespace))
     address = head_or_summary(first).address if first else None
     return address if address and address.checkpoint else None
@@ -182,6 +190,6 @@ def _newest_address(place: Address) -> Steps[Address | None]:
 
 def _incomplete(address: Address) -> NotFound:
     return NotFound(
-        f"thread {address.thread} is incomplete: a copy into it is under way or was cut, or keys of it were deleted. "
-        "Read it later, repeat the copy, or delete the thread."
+        f"thread {address.thread} is incomplete: a copy into it or a deletion is in progress or was interrupted, "
+        "or keys of it were deleted. Read it later, retry the copy or the deletion, or delete the thread."
     )

@@ -29,7 +29,7 @@ from ._runner import Runner
 from ._search import Search
 from ._steps import PART_SIZE, Steps
 from ._sweeper import Sweeper, seconds
-from ._turns import Turn, in_turn
+from ._turns import Turn, in_deletion_turn, in_turn
 from ._versions import next_version
 from ._writing import Writer
 
@@ -159,18 +159,18 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         await self._runner.arun(writer.put_writes(writes, task_id, task_path), lease)
 
     def copy_thread(self, source_thread_id: str, target_thread_id: str) -> None:
-        self._change(target_thread_id, partial(copy_thread, str(source_thread_id), self._expiry))
+        self._runner.run(self._copy(source_thread_id, target_thread_id), self._lease_of(str(target_thread_id)))
 
     async def acopy_thread(self, source_thread_id: str, target_thread_id: str) -> None:
-        await self._achange(target_thread_id, partial(copy_thread, str(source_thread_id), self._expiry))
+        await self._runner.arun(self._copy(source_thread_id, target_thread_id), self._lease_of(str(target_thread_id)))
 
     # Delete
 
     def delete_thread(self, thread_id: str) -> None:
-        self._change(thread_id, delete_thread)
+        self._delete(thread_id, delete_thread)
 
     async def adelete_thread(self, thread_id: str) -> None:
-        await self._achange(thread_id, delete_thread)
+        await self._adelete(thread_id, delete_thread)
 
     def delete_for_runs(self, run_ids: Sequence[str]) -> None:
         for run in _names(run_ids):
@@ -184,11 +184,11 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def prune(self, thread_ids: Sequence[str], *, strategy: str = "keep_latest") -> None:
         for thread in _names(thread_ids):
-            self._change(thread, self._pruning(strategy))
+            self._delete(thread, self._pruning(strategy))
 
     async def aprune(self, thread_ids: Sequence[str], *, strategy: str = "keep_latest") -> None:
         for thread in _names(thread_ids):
-            await self._achange(thread, self._pruning(strategy))
+            await self._adelete(thread, self._pruning(strategy))
 
     def sweep_ttl(self) -> int:
         """Deletes the threads that have expired by this machine's clock, and returns how many."""
@@ -216,11 +216,14 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         writer = Writer(place, self.serde, self._part_size, self._is_exclusive, run, self._expiry, self._recent)
         return writer, self._lease_of(place.thread)
 
-    def _change(self, thread: object, operation: Callable[[Turn], Steps[None]]) -> None:
-        self._runner.run(in_turn(str(thread), self._part_size, operation), self._lease_of(str(thread)))
+    def _copy(self, source: object, target: object) -> Steps[None]:
+        return in_turn(str(target), self._part_size, partial(copy_thread, str(source), self._expiry))
 
-    async def _achange(self, thread: object, operation: Callable[[Turn], Steps[None]]) -> None:
-        await self._runner.arun(in_turn(str(thread), self._part_size, operation), self._lease_of(str(thread)))
+    def _delete(self, thread: object, operation: Callable[[Turn], Steps[None]]) -> None:
+        self._runner.run(in_deletion_turn(str(thread), self._part_size, operation), self._lease_of(str(thread)))
+
+    async def _adelete(self, thread: object, operation: Callable[[Turn], Steps[None]]) -> None:
+        await self._runner.arun(in_deletion_turn(str(thread), self._part_size, operation), self._lease_of(str(thread)))
 
     def _pruning(self, strategy: str) -> Callable[[Turn], Steps[None]]:
         if strategy not in ("keep_latest", "delete"):

@@ -20,6 +20,8 @@ Steps = Generator[Call[Any] | Wait, Any, T]
 
 LARGEST_TRANSACTION = 128
 """The operations that raftd allows, and the conditions."""
+TURN_CONDITIONS = 2
+"""The most conditions that a turn adds to a transaction."""
 LARGEST_PAGE = 1000
 PART_SIZE = 512 * 1024
 """The bytes in one write. Half of what raftd allows unless told otherwise."""
@@ -122,18 +124,20 @@ def apply(change: Change) -> Steps[int]:
 
 def batches(changes: Iterable[Change], size: int) -> Iterator[list[Change]]:
     """The changes in order, as many at a time as fit into a transaction of `size` bytes, and one at least.
-    A transaction changes a key only once. No change may have more conditions than operations."""
+    A transaction changes a key only once. Each batch leaves space for the conditions of a turn."""
     batch: list[Change] = []
     keys: set[str] = set()
-    taken = 0
+    taken = conditions = 0
     for change in changes:
         own = {operation.key for operation in change.operations}
-        if batch and (keys & own or len(keys) + len(own) >= LARGEST_TRANSACTION or taken + change.size > size):
+        count = max(len(keys) + len(own), conditions + len(change.conditions) + TURN_CONDITIONS)
+        if batch and (keys & own or count > LARGEST_TRANSACTION or taken + change.size > size):
             yield batch
-            batch, keys, taken = [], set(), 0
+            batch, keys, taken, conditions = [], set(), 0, 0
         batch.append(change)
         keys |= own
         taken += change.size
+        conditions += len(change.conditions)
     if batch:
         yield batch
 

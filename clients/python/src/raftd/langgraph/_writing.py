@@ -14,7 +14,7 @@ from ._exclusive import Run, conflict
 from ._expiry import written
 from ._keys import Address
 from ._pruning import rebuilt_channels
-from ._reading import unpacked
+from ._reading import newest_address, unpacked
 from ._records import Head, SavedCheckpoint, Summary
 from ._steps import Change, Overtaken, Steps, apply, read, read_all, repeated
 from ._uploads import Upload
@@ -141,7 +141,8 @@ class Writer:
             return Change()
         key = keys.head_key(self.place)
         head = yield from read(key)
-        if head and Head.read(head).address.checkpoint not in (saved["parent"], saved["checkpoint"]["id"]):
+        newest = Head.read(head).address if head else (yield from newest_address(self.place))
+        if newest and newest.checkpoint not in (saved["parent"], saved["checkpoint"]["id"]):
             raise conflict(self.place.thread)
         return Change(conditions=[RevisionIs(key, head.revision) if head else Missing(key)])
 

@@ -11,6 +11,7 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import GetOp, IndexConfig, Item, ListNamespacesOp, Op, PutOp, Result, SearchItem, SearchOp
 
 from ... import Conflict, Delete, Exists, KeyValue, Missing, Put, RevisionIs
+from .._capacity import refresh_unless_full
 from .._steps import Change, Steps, apply, attempt, batches, read, read_revisions, repeated, scan
 from .._sweeper import seconds
 from . import vectors
@@ -76,27 +77,23 @@ class Batch:
         return Item(**item.fields(self.serde)) if item else None
 
     def _search(self, search: SearchOp) -> Steps[list[SearchItem]]:
-        """The most similar first. Else namespace by namespace, and both in the order of creation."""
+        """The most similar first. Without a score, the most recently updated first."""
         query = self._queries.get(search.query or "")
-        oldest: dict[Namespace, tuple[int, int]] = {}
 
-        def scored(entry: KeyValue) -> tuple[float | None, Namespace, StoredItem] | None:
-            if (item := self._visible(entry)) is None:
+        def scored(entry: KeyValue) -> tuple[float | None, StoredItem] | None:
+            item = self._visible(entry)
+            if item is None or (search.filter and not has_fields(item.value(self.serde), search.filter)):
                 return None
-            namespace, _ = place_of(item.key)
-            oldest[namespace] = min(item.order, oldest.get(namespace, item.order))
-            if search.filter and not has_fields(item.value(self.serde), search.filter):
-                return None
-            return vectors.similarity(query, item.vectors, item.key) if query else None, namespace, item
+            return vectors.similarity(query, item.vectors, item.key) if query else None, item
 
-        def rank(score: float | None, namespace: Namespace, item: StoredItem) -> tuple[float, ...]:
-            return inf if score is None else -score, *oldest[namespace], *item.order
+        def rank(score: float | None, item: StoredItem) -> tuple[float, ...]:
+            return inf if score is None else -score, *item.rank
 
         found = yield from scan(namespace_prefix(search.namespace_prefix), scored)
         page = sorted(found, key=lambda match: rank(*match))[search.offset : search.offset + search.limit]
         if search.refresh_ttl:
-            yield from self._renew(item for _, _, item in page)
-        return [SearchItem(**item.fields(self.serde), score=score) for score, _, item in page]
+            yield from self._renew(item for _, item in page)
+        return [SearchItem(**item.fields(self.serde), score=score) for score, item in page]
 
     def _namespaces(self, listing: ListNamespacesOp) -> Steps[list[Namespace]]:
         """Reads the keys, and of each namespace items until one has not expired, the last written first."""
@@ -163,11 +160,14 @@ class Batch:
             for operation in change.operations:
                 del unwritten[operation.key]
 
-    def _renew(self, items: Iterable[StoredItem]) -> Steps[int]:
+    def _renew(self, items: Iterable[StoredItem]) -> Steps[None]:
         """Whoever has changed an item meanwhile has renewed it, or deleted it."""
         renewed = filter(None, (item.renewed(self.now) for item in items))
         changes = [Change([Put(item.key, bytes(item))], [RevisionIs(item.key, item.revision)]) for item in renewed]
-        return _attempt_each(changes, self.part_size)
+        if changes:
+            others = f" and {len(changes) - 1} more" if len(changes) > 1 else ""
+            subject = f"item {changes[0].operations[0].key}{others}"
+            yield from refresh_unless_full(subject, _attempt_each(changes, self.part_size))
 
 
 def sweep(part_size: int, now: float) -> Steps[int]:

@@ -87,9 +87,10 @@ class StoredItem:
         return b"".join([line, b"\n", *self.vectors, self.content])
 
     @property
-    def order(self) -> tuple[int, int]:
-        """Greater for an item that was created later."""
-        return self.header.first_revision, self.header.position
+    def rank(self) -> tuple[float, int, int]:
+        """Smaller for a more recent update. Ties have a fixed order, so that pages do not overlap: the items of one
+        batch as they were given, else the newest first. A TTL refresh changes the revision, but not the rank."""
+        return -self.header.updated, self.header.position, -self.header.first_revision
 
     def has_expired(self, now: float) -> bool:
         return self.header.expiry is not None and self.header.expiry <= now
@@ -103,8 +104,10 @@ class StoredItem:
 
     def succeeding(self, old: "StoredItem") -> "StoredItem":
         """The item as an update of another: it keeps the time and the order of that one's creation."""
-        revision, position = old.order
-        header = replace(self.header, created=old.header.created, first_revision=revision, position=position)
+        first = old.header
+        header = replace(
+            self.header, created=first.created, first_revision=first.first_revision, position=first.position
+        )
         return replace(self, header=header)
 
     def value(self, serde: SerializerProtocol) -> Any:

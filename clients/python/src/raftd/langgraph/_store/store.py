@@ -19,8 +19,9 @@ from .batch import Batch, sweep
 class RaftdStore(BaseStore):
     """Long-term memory in raftd, blocking and awaited alike.
 
-    With `index`, `search` ranks items by the cosine of their vectors and the query's. Filters and vectors are compared
-    here: a search reads all items below its prefix, so keep those to a few thousand.
+    With `index`, `search` ranks items by the cosine of their vectors and the query's. Without a query it returns the
+    most recently updated first. Filters and vectors are compared here: a search reads all items below its prefix, so
+    keep those to a few thousand.
 
     A ttl has any number of minutes, by the clients' clocks. Reads renew it unless told otherwise, and omit what has
     expired unless `omit_expired` is False. `sweep_ttl` deletes that, and runs by itself every `sweep_interval_minutes`.

@@ -1,0 +1,53 @@
+"""Steps that have an alternative when the cluster is full.
+
+A full cluster rejects each transaction that contains a put, even one that would free space, and accepts all others.
+"""
+
+import logging
+from dataclasses import replace
+from typing import Any, TypeVar
+
+from .._messages import Answer, Call
+from ._steps import Steps
+
+T = TypeVar("T")
+
+INSUFFICIENT_STORAGE = 507
+
+_log = logging.getLogger("raftd.langgraph")
+
+
+class Full(Exception):
+    """The cluster has rejected a write for lack of space. The message is the server's."""
+
+
+def detect_full(steps: Steps[T]) -> Steps[T]:
+    """Runs the steps, but abandons them and raises Full where they would fail for lack of space."""
+    result: object = None
+    while True:
+        try:
+            step = steps.send(result)
+        except StopIteration as end:
+            value: T = end.value
+            return value
+        result = yield _returning_full(step) if isinstance(step, Call) else step
+        if isinstance(result, Full):
+            raise result
+
+
+def refresh_unless_full(subject: str, refresh: Steps[object]) -> Steps[None]:
+    """Runs the TTL refresh that accompanies a read. In a full cluster it logs a warning, so that the read succeeds."""
+    try:
+        yield from detect_full(refresh)
+    except Full as error:
+        _log.warning("the TTL of %s was not refreshed: %s. Free space before it expires.", subject, str(error))
+
+
+def _returning_full(call: Call[Any]) -> Call[Any]:
+    def read(response: Answer) -> object:
+        return Full(response.error["error"]) if response.status == INSUFFICIENT_STORAGE else call.read(response)
+
+    def accepts(response: Answer) -> bool:
+        return response.status == INSUFFICIENT_STORAGE or call.accepts(response)
+
+    return replace(call, read=read, accepts=accepts)
