@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack
 from dataclasses import replace
 
 import pytest
@@ -43,7 +42,7 @@ FOREIGN = {
     "look-alike": Response(200, {"etag": '"1"'}, json.dumps(EMPTY).encode()),
     "redirect": Response(301, {"location": "https://raftd.example"}),
 }
-PATHS = ["/mcp", "/v1", "/ui/", "/v1/kv/x", "/api"]
+PATHS = ["/mcp", "/v1", "/ui/", "/v1/kv/x", "/v3", "/api"]
 
 
 @pytest.fixture(scope="module")
@@ -157,10 +156,9 @@ def test_the_absence_of_something_else_does_not_count(node: Node, instead: str) 
 @pytest.mark.parametrize("name", ["not found", "page", "redirect"])
 def test_an_address_may_change_hands(node: Node, name: str) -> None:
     foreign: list[Response] = []
-    with serving(lambda request: foreign[0] if foreign else forward(request, node.url)) as url, ExitStack() as stack:
-        client = stack.enter_context(Client(url))
+    with serving(lambda request: foreign[0] if foreign else forward(request, node.url)) as url, Client(url) as client:
         client.put("addresses/written", "")
         foreign.append(FOREIGN[name])
-        for call in ("list", "get", "put"):
+        for call in ("heap info", "list", "get", "put"):
             with pytest.raises(WrongAddress):
                 CALLS[call](client)

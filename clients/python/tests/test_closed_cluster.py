@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 from langgraph_saver.threads import config, put
-from raftd import Client, Forbidden, RaftdError, Unauthorized, Unavailable
+from raftd import Client, Forbidden, RaftdError, Unauthorized, Unavailable, WrongAddress
+from raftd._nodes import Identity
 from raftd.langgraph import RaftdSaver, RaftdStore
 from testbed.cluster import Cluster
 from testbed.operator import Operator
@@ -63,6 +64,19 @@ def test_a_token_is_rotated_under_a_running_client(closed: Closed, tmp_path: Pat
     for error in (forbidden, unauthorized):
         assert old not in str(error.value)
         assert file.read_text() not in str(error.value)
+
+
+def test_a_narrow_token_can_verify_addresses(closed: Closed) -> None:
+    token = closed.token("create", "reader", "--read=kv/narrow/*")
+    with Client(closed.urls[0], token=token, authority=closed.authority) as client:
+        assert (list(client.list("narrow/")), client.get("narrow/missing")) == ([], None)
+        assert client._transport.cluster._nodes.next().identity is Identity.RAFTD
+    cluster_port = f"https://{closed._cluster.nodes[0].cluster_address}"
+    with (
+        Client(cluster_port, token=token, authority=closed.authority) as client,
+        pytest.raises(WrongAddress, match="cluster port"),
+    ):
+        client.get("narrow/missing")
 
 
 def test_langgraph_needs_only_its_own_keys(closed: Closed) -> None:

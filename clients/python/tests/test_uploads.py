@@ -207,6 +207,18 @@ def test_a_file_that_changes_is_never_stored(heap: Heap, tmp_path: Path, change:
     assert (heap.read(), caught.value.outcome_unknown) == (b"before", False)
 
 
+@pytest.mark.parametrize(
+    ("read", "change"), [(1, lambda path: path.write_bytes(b"")), (7, lambda path: os.utime(path, (1, 1)))]
+)
+def test_size_and_time_reveal_what_the_bytes_do_not(
+    heap: Heap, tmp_path: Path, read: int, change: Callable[[Path], object]
+) -> None:
+    (path := tmp_path / "file").write_bytes(CONTENT)
+    with path.open("rb") as file, pytest.raises(SourceChanged):
+        heap.write(Meddled(file, read, lambda: change(path)))
+    assert heap.read() == b"before"
+
+
 def test_a_file_that_is_replaced_is_stored_as_it_was(heap: Heap, tmp_path: Path) -> None:
     (path := tmp_path / "file").write_bytes(CONTENT)
     (newer := tmp_path / "newer").write_bytes(b"newer")

@@ -1,7 +1,7 @@
 """Whether an address leads to the client port of a raftd node, and whether a 404 means that something is absent.
 
 Each address is probed once with `GET /v1/txn`. The client port of every release rejects that with a 405 of its own,
-which no other port or path of raftd does. The probe is under `/v1`, so it passes a proxy that forwards nothing else."""
+unlike the cluster port, `/mcp` or `/ui`. The probe is under `/v1`, so it passes a proxy that forwards nothing else."""
 
 import re
 from urllib.parse import unquote_to_bytes, urlsplit
@@ -39,7 +39,8 @@ def identify(node: Node, probe: Answer) -> str | None:
     elif is_cluster_port(probe):
         return f"it is a cluster port. {_ADVICE}"
     elif probe.status < 300 or (probe.status == 404 and code == "not_found"):
-        return _wrong_path(node.url, code) or f"it is not raftd: GET {PROBE.path} got status {probe.status}. {_ADVICE}"
+        foreign = f"it is not raftd: GET {PROBE.path} got status {probe.status}. {_ADVICE}"
+        return _wrong_path(node.url, is_raftd=bool(code)) or foreign
     elif probe.status != 401 and not code:
         node.identity = Identity.GATEWAY
     return None
@@ -58,10 +59,12 @@ def problem_with(node: Node, request: Request, answer: Answer) -> str | None:
             return f"the response is about `{absent}`, not about what was requested. Let no proxy rewrite the path"
         if not is_verified or is_cluster_port(answer):
             return f"HTTP status 404 did not come from raftd's client port. {_ADVICE}"
-    # The response to HEAD has no body that could show where it comes from.
-    is_foreign = answer.status >= 400 and request.method != "HEAD" and not answer.error["code"]
+    is_foreign = answer.status >= 400 and not _is_raftd_error(request, answer)
     if is_foreign and (answer.status == 404 or (answer.status in (405, 501) and not is_verified)):
-        return f"HTTP status {answer.status} did not come from raftd. {_ADVICE}"
+        return _wrong_path(node.url) or f"HTTP status {answer.status} did not come from raftd. {_ADVICE}"
+    # etcd's gateway under /v3 takes only POST, so it passes the probe. Its errors have a `message`.
+    if answer.status == 405 or (is_foreign and "message" in answer.error):
+        return _wrong_path(node.url)
     return None
 
 
@@ -88,16 +91,22 @@ def cluster_port_problem(url: str, members: Answer) -> str | None:
     return f"it is a cluster port. Use the client port of that node, {given.scheme}://{host}:{port}"
 
 
+def _is_raftd_error(request: Request, answer: Answer) -> bool:
+    if request.method == "HEAD":
+        return answer.headers.get("content-type", "").startswith("application/json")
+    return bool(answer.error["code"])
+
+
 def _is_marked_absent(request: Request, answer: Answer) -> bool:
     kind, _, name = answer.headers.get("raftd-absent", "").partition(" ")
     return answer.status == 404 and request.reads == (kind, unquote_to_bytes(name))
 
 
-def _wrong_path(url: str, code: str) -> str | None:
+def _wrong_path(url: str, is_raftd: bool = False) -> str | None:
     parts = urlsplit(url)
     if endpoint := _ENDPOINT.search(parts.path):
         base = parts.path[: endpoint.start()]
-    elif parts.path and code:
+    elif parts.path and is_raftd:
         base = ""
     else:
         return None

@@ -149,9 +149,8 @@ class _Revocable:
         self._lock = Lock()
         self._is_revoked = False
         self.start = file.tell()
-        # Pending writes would otherwise change the file during the upload. A spooled file starts one in `fileno`.
+        # Pending writes would otherwise change the file during the upload.
         with suppress(AttributeError, OSError):
-            file.fileno()
             file.flush()
 
     def revoke(self, rewinds: bool) -> bool:
