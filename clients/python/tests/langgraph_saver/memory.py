@@ -163,14 +163,10 @@ class DawdlingClient(AsyncClient):
     """A MemoryClient for tasks, whose calls overtake each other at random."""
 
     def __init__(self, memory, random):
-        self._begun, self.most_at_a_time = memory.calls, 0
-
         async def call(call, lease):
-            self._begun += 1
-            self.most_at_a_time = max(self.most_at_a_time, self._begun - memory.calls)
             for _ in range(random.choice([1, 1, 1, 2, 5, 40])):
                 await asyncio.sleep(0)
-            return memory._call(call)
+            return memory._transport.call(call)
 
         nowhere = SimpleNamespace(access=SimpleNamespace(certificates=None))
         self._transport = SimpleNamespace(call=call, cluster=nowhere)

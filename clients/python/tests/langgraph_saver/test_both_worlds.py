@@ -4,12 +4,12 @@ import asyncio
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from raftd import AsyncClient, Client
+from raftd import AsyncClient, Client, WrongAddress
+from raftd._pool import Pool
+from raftd._queues import LIMITS, Lane
 from raftd.langgraph import RaftdSaver, RaftdStore
-from raftd.langgraph._runner import MOST_REQUESTS
 
-from .memory import DawdlingClient, MemoryClient
-from .threads import chain, on
+from .threads import chain, config, on
 
 
 @pytest.mark.parametrize("kind", [Client, AsyncClient])
@@ -43,12 +43,51 @@ def test_invoke_works_inside_of_the_nodes_of_an_ainvoke(kind, exclusive, urls):
         graph.get_state(on(name))
 
 
-def test_many_tasks_send_few_requests_at_a_time_in_each_loop(random):
-    store = RaftdStore(client := DawdlingClient(MemoryClient(), random))
+@pytest.mark.parametrize("kind", [Client, AsyncClient])
+def test_many_tasks_share_the_bounded_pool_of_the_client(kind, urls, monkeypatch):
+    connections = set()
+    take = Pool.take
+    monkeypatch.setattr(Pool, "take", lambda *arguments: connections.add(taken := take(*arguments)) or taken)
 
     async def ask():
-        await asyncio.gather(*(store.aget(("notes",), "a") for _ in range(100)))
+        store = RaftdStore(client := kind(urls[0], timeout=50))
+        assert await asyncio.gather(*(store.aget(("absent",), "a") for _ in range(150))) == [None] * 150
+        if closing := client.close():
+            await closing
 
     asyncio.run(ask())
+    assert 0 < len(connections) <= LIMITS[Lane.CALL]
+
+
+@pytest.mark.parametrize("kind", [Client, AsyncClient])
+@pytest.mark.parametrize("address", ["http://{cluster_address}", "{url}/mcp", "{url}/v1"])
+def test_a_wrong_address_is_an_error_and_never_an_empty_result(kind, address, cluster):
+    node = cluster.nodes[0]
+
+    async def ask():
+        client = kind(address.format(cluster_address=node.cluster_address, url=node.url), timeout=50)
+        saver = RaftdSaver(client)
+        store = RaftdStore(client)
+        for target, method, *arguments in [
+            (saver, "get_tuple", config()),
+            (saver, "get_tuple", config(checkpoint="1")),
+            (saver, "delete_thread", "thread"),
+            (saver, "delete_for_runs", ["run"]),
+            (saver, "sweep_ttl"),
+            (store, "get", ("notes",), "a"),
+            (store, "search", ()),
+            (store, "list_namespaces"),
+            (store, "delete", ("notes",), "a"),
+        ]:
+            with pytest.raises(WrongAddress):
+                getattr(target, method)(*arguments)
+            with pytest.raises(WrongAddress):
+                await getattr(target, "a" + method)(*arguments)
+        with pytest.raises(WrongAddress):
+            list(saver.list(config()))
+        with pytest.raises(WrongAddress):
+            saver.get_delta_channel_history(config=config(checkpoint="1"), channels=["log"])
+        if closing := client.close():
+            await closing
+
     asyncio.run(ask())
-    assert client.most_at_a_time == MOST_REQUESTS

@@ -47,9 +47,11 @@ def load(marker: str) -> Steps[bytes]:
 
 def delete(marker: str, check: Change) -> Steps[None]:
     """Deletes the heap only as it was while `check` held: a later copy may need it again. Else raises Overtaken."""
-    if found := (yield from answer_to(contents.info(heap_of(marker)))):
+    # Not the whole HeapInfo, since a compressing proxy may hide the size.
+    lookup = Call(contents.info(heap_of(marker)).request, lambda response: response.revision)
+    if revision := (yield from _unless(lambda response: response.status == 404, lookup)):
         yield from apply(check)
-        yield from _unchanged(contents.delete(heap_of(marker), found.revision))
+        yield from _unchanged(contents.delete(heap_of(marker), revision))
 
 
 def _marked(marker: str, write: Steps[T]) -> Steps[T]:

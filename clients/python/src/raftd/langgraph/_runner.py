@@ -12,14 +12,14 @@ from typing import Any, TypeVar
 from .. import AsyncClient, Client, Lease
 from .._attempts import Wait
 from .._messages import Call
+from .._queues import LIMITS, Lane
 from .._sync.transport import Transport
 from ._steps import Steps
 
 T = TypeVar("T")
 
-MOST_REQUESTS = 16
-"""Those that are awaited at a time. A graph may end hundreds of tasks at once, and the work of httpcore's pool for each
-request grows with its connections."""
+THREADS = int(sum(LIMITS[lane] for lane in (Lane.CALL, Lane.SMALL_UPLOAD, Lane.UPLOAD, Lane.DOWNLOAD)))
+"""For awaited calls with a blocking client: as many as its pool has in flight."""
 
 
 class Runner:
@@ -27,7 +27,6 @@ class Runner:
 
     def __init__(self, client: Client | AsyncClient):
         self._client = client
-        self._gates: dict[asyncio.AbstractEventLoop, asyncio.Semaphore] = {}
         if isinstance(client, AsyncClient):
             self._blocking = Transport(client._transport.cluster)
             weakref.finalize(self, self._blocking.close)
@@ -72,23 +71,12 @@ class Runner:
 
     async def _call(self, call: Call[Any], lease: Lease | str | None) -> object:
         if isinstance(self._client, AsyncClient):
-            async with self._gate():
-                return await self._client._transport.call(call, lease)
+            return await self._client._transport.call(call, lease)
         sent = _threads(getpid()).submit(copy_context().run, self._blocking.call, call, lease)
         return await asyncio.wrap_future(sent)
-
-    def _gate(self) -> asyncio.Semaphore:
-        """What limits the requests of the running loop."""
-        loop = asyncio.get_running_loop()
-        if loop not in self._gates:
-            for other in list(self._gates):
-                if other.is_closed():
-                    self._gates.pop(other, None)
-            self._gates[loop] = asyncio.Semaphore(MOST_REQUESTS)
-        return self._gates[loop]
 
 
 @cache
 def _threads(process: int) -> ThreadPoolExecutor:
     """The threads of a process. Those of the event loop may all be busy with nodes that wait for a checkpoint."""
-    return ThreadPoolExecutor(MOST_REQUESTS, thread_name_prefix="raftd")
+    return ThreadPoolExecutor(THREADS, thread_name_prefix="raftd")
