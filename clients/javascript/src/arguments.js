@@ -84,7 +84,7 @@ const OPTIONS = {
   expectedRevision: INDEX,
   idempotencyKey: OPTIONAL_PREFIX,
   ttl: nullable(SECONDS),
-  wait: nullable(SECONDS),
+  wait: nullable([SECONDS[0], (value) => value === false || SECONDS[1](value)]),
   otherwise: OPERATIONS,
   limitPerPage: nullable(INDEX),
   fromRevision: nullable(INDEX),
@@ -106,7 +106,7 @@ const OPTIONS = {
   meta: nullable(record("a plain object", () => true)),
   tags: nullable(TAGS),
   startAfter: nullable(INDEX),
-  newestFirst: nullable(["a boolean", (value) => typeof value === "boolean" || typeof value === "number"]),
+  newestFirst: nullable(["a boolean", (value) => [true, false, 1, 0, "true", "1", ""].includes(value)]),
   contains: OPTIONAL_PREFIX,
 };
 
@@ -134,7 +134,8 @@ export function check(name, value, [accepted, test]) {
  * @param {any} options @param {...string} names
  */
 export function checkOptions(options, ...names) {
-  if (options === undefined) return;
+  // A falsy value comes from `ttl && { ttl }`.
+  if (!options && options !== null) return;
   const isSignal = typeof options?.addEventListener === "function" && "aborted" in options;
   if (isSignal || options?._guard) {
     throw new TypeError(`options must be an object: pass { ${isSignal ? "signal" : "lease"} } instead of its value`);

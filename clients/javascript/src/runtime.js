@@ -38,9 +38,13 @@ export async function uniqueId() {
 export async function nodeFetch(url, { signal, ...options }, body) {
   const http = await nodeModule(url.startsWith("https:") ? "https" : "http");
   const { Readable } = await nodeModule("stream");
+  // When a reused connection breaks, Bun resends the request by itself, with only the remainder of a streamed body.
+  const needsNewConnection = process.versions.bun && body !== undefined && !(body instanceof Uint8Array);
+  const agent = needsNewConnection ? new http.Agent({ keepAlive: false }) : undefined;
+  if (needsNewConnection) options.headers = { ...options.headers, Connection: "close" };
   signal.throwIfAborted();
   return new Promise((resolve, reject) => {
-    const request = http.request(url, options).on("error", reject);
+    const request = http.request(url, { ...options, agent }).on("error", reject);
     signal.addEventListener("abort", () => request.destroy());
     request.on("response", (/** @type {any} */ response) => {
       // A refusal may come before the body is sent.

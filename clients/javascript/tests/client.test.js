@@ -140,6 +140,7 @@ test("URLs, numbers in strings, and null for an option are accepted", async () =
   const lenient = new Client(new URL(urls[0]), { timeout: "20\r" });
   const revision = await lenient.put("2024/a", "", { ttl: "600\r", idempotencyKey: 7, signal: null });
   await new Client(new URL(urls[0])).put("2024/a", "", { expectedRevision: String(revision), ttl: null });
+  await lenient.put("2024/a", "", false);
   assert.equal((await take(lenient.list(2024, { limitPerPage: "1" }))).length, 1);
 });
 
