@@ -31,7 +31,7 @@ import { copyOf, ifRevision, keyValueOf, segment, valueMembers } from "./wire.js
 export class Client {
   #transport;
 
-  /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, and then the options. */
+  /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, then the options. */
   constructor(...nodes) {
     if (nodes.some(Array.isArray)) throw new TypeError("give the addresses one by one: new Client(...addresses)");
     const last = nodes.at(-1);

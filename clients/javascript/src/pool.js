@@ -4,6 +4,8 @@ import { onAbort } from "./time.js";
 
 /** A transfer whose source or consumer blocks for this long gives up its slot. */
 const IDLE_SECONDS = 0.5;
+/** A longer timer would fire at once. */
+const LONGEST_TIMER_SECONDS = 2 ** 31 / 1000 - 1;
 
 /** Each kind of request has its own lane, so that no kind can exhaust another's slots. Watches need no slot. */
 export class Pool {
@@ -53,7 +55,7 @@ export class Lane {
       };
       /** @type {Waiter} */
       const waiter = { admit: settle };
-      const timer = seconds === Infinity ? undefined : setTimeout(() => settle(), seconds * 1000);
+      const timer = seconds > LONGEST_TIMER_SECONDS ? undefined : setTimeout(() => settle(), seconds * 1000);
       const stopListening = onAbort(signal, () => settle());
       if (this.#last) this.#last.next = waiter;
       else this.#first = waiter;

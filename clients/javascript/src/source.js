@@ -21,15 +21,26 @@ export class Pass {
   digest;
   isComplete = false;
   #pieces;
+  /** @type {Promise<IteratorResult<Uint8Array, undefined>> | undefined} */
+  #first;
 
-  /** @param {() => unknown} open @param {NodeModules} [modules] */
+  /**
+   * Begins to read at once: Node.js discards the output of a child that exits before anybody listens.
+   * @param {() => unknown} open @param {NodeModules} [modules]
+   */
   constructor(open, modules) {
     this.#pieces = this.#read(open, modules);
+    this.#first = this.#pieces.next();
+    // `next` reports the error.
+    this.#first.catch(() => {});
   }
 
   /** The next piece, which the source can no longer modify. Undefined at the end. */
   async next() {
-    return (await this.#pieces.next()).value;
+    const first = this.#first;
+    this.#first = undefined;
+    const step = await first;
+    return step && step.value?.length !== 0 ? step.value : (await this.#pieces.next()).value;
   }
 
   /** Releases the source once its pending read has settled. */
@@ -44,6 +55,7 @@ export class Pass {
     const wasRead = opened.readableDidRead ?? (opened.getReader && modules?.stream.isDisturbed?.(opened));
     const checkFile = modules && guardFile(opened, modules.fs);
     const hash = modules?.crypto.createHash("sha256");
+    if (opened.getReader) yield* untilNeeded(opened);
     for await (const bytes of pieces) {
       this.size += bytes.length;
       if (opened instanceof Blob && this.size > opened.size) break;
@@ -59,6 +71,20 @@ export class Pass {
     this.digest = hash?.digest("hex");
     this.isComplete = true;
     return undefined;
+  }
+}
+
+/**
+ * Puts off the first read of a web stream, which loses nothing by waiting, and may need a connection of its own.
+ * @param {ReadableStream} source
+ */
+function* untilNeeded(source) {
+  let isNeeded = false;
+  try {
+    yield new Uint8Array();
+    isNeeded = true;
+  } finally {
+    if (!isNeeded) source.cancel().catch(() => {});
   }
 }
 

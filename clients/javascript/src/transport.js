@@ -130,7 +130,9 @@ export class Transport {
     const slot = lane ? await lane.enter(timeLimit, signal) : new Slot();
     const startedAt = performance.now();
     const outage = lane?.outageAfter(queuedAt);
-    const timeout = Math.min(this.timeout - (outage?.seconds ?? 0), limit.left);
+    const left = this.timeout - (outage?.seconds ?? 0);
+    // An attempt with so little time would only turn a certain failure into an unknown outcome.
+    const timeout = left < this.timeout / 4 ? 0 : Math.min(left, limit.left);
     let result;
     try {
       result = slot && timeout > 0 ? await this.#attempts(request, timeout, slot, signal) : NOT_STARTED;

@@ -30,7 +30,7 @@ export class Upload {
   #modules;
   /** @type {Pass | undefined} The first pass over a function's source. It defines what the caller meant. */
   #reference;
-  /** @type {Pass | undefined} */
+  /** @type {Pass | undefined} The pass of the latest attempt that got a connection. */
   #current;
   #isClosed = false;
 
@@ -55,6 +55,8 @@ export class Upload {
     if (hasNodeModules) {
       const [crypto, fs, stream] = await Promise.all(["crypto", "fs", "stream"].map(nodeModule));
       this.#modules = { crypto, fs, stream };
+      if (typeof this.#source !== "function" || signal?.aborted) return;
+      this.#reference = new Pass(this.#source, this.#modules);
     } else if (typeof this.#source === "function") {
       // Browsers send no streams over HTTP/1.1.
       const pass = this.#current = new Pass(this.#source);
@@ -89,7 +91,7 @@ export class Upload {
    * @param {Observer} observer
    */
   async finishReference(observer) {
-    const pass = this.#reference;
+    const pass = this.#current && this.#reference;
     for (let unbroken = 0; pass && !pass.isComplete && !this.#isClosed;) {
       if (pass.size > LARGEST_HEAP_BYTES) throw new RangeError("the source is larger than any heap: does it end?");
       const piece = await this.#next(pass, observer);
@@ -111,8 +113,9 @@ export class Upload {
   async *pieces(observer) {
     const source = this.#source;
     if (this.#current !== this.#reference) this.#current?.close();
-    const pass = this.#current = new Pass(typeof source === "function" ? source : () => source, this.#modules);
-    if (typeof source === "function") this.#reference ??= pass;
+    const unused = this.#current ? undefined : this.#reference;
+    const pass = this.#current = unused ??
+      new Pass(typeof source === "function" ? source : () => source, this.#modules);
     let count = 0;
     // With a Content-Length, the last byte completes the body. It is held back until the checks have passed.
     let last;

@@ -1,7 +1,9 @@
 // Concurrent calls queue behind a bounded number of connections.
 
 import assert from "node:assert/strict";
-import { getEventListeners } from "node:events";
+import { spawn } from "node:child_process";
+import { getEventListeners, once } from "node:events";
+import { PassThrough } from "node:stream";
 import { test } from "node:test";
 import { Client } from "raftd";
 import { serve, take, until } from "./cluster.js";
@@ -127,16 +129,38 @@ test("transfers that wait for the caller give up their slots", async (t) => {
   const client = new Client((await mockNode()).url);
   const readers = many(TRANSFERS + 1, () => client.heap("endless").stream().getReader());
   t.after(() => Promise.all(readers.map((reader) => reader.cancel())));
-  let opened = 0;
+  let started = 0;
   const sources = async function* () {
-    opened++;
-    await until(() => opened > TRANSFERS);
-    yield "12";
+    yield "1";
+    started++;
+    await until(() => started > TRANSFERS);
+    yield "2";
   };
   await Promise.all([
     ...readers.map((reader) => reader.read()),
     ...many(TRANSFERS + 1, () => client.heap("together").write(sources)),
   ]);
+});
+
+test("a queued upload listens to a Node.js stream at once, and leaves a web stream unread", async () => {
+  const node = await mockNode();
+  const client = new Client(node.url, { timeout: 50 });
+  const running = many(TRANSFERS, () => client.heap("held").write(() => "12"));
+  await until(() => node.held.length === TRANSFERS);
+  const child = spawn("printf", ["12"]);
+  const output = client.heap("output").write(() => child.stdout.pipe(new PassThrough()));
+  const [caller, events] = [new AbortController(), []];
+  const web = new ReadableStream({ pull: () => events.push("read"), cancel: () => events.push("cancelled") }, {
+    highWaterMark: 0,
+  });
+  const aborted = client.heap("web").write(() => web, { signal: caller.signal });
+  await once(child, "close");
+  caller.abort();
+  await assert.rejects(aborted, { name: "AbortError" });
+  node.release();
+  // The stand-in acknowledges two bytes, so a shorter upload fails.
+  await Promise.all([output, ...running]);
+  assert.deepEqual(events, ["cancelled"]);
 });
 
 test("closing a feed ends a loop that is still connecting", async () => {

@@ -9,7 +9,7 @@
 /** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
 /** A cluster, through any of its nodes. A call goes on at another node when one fails. All times are seconds. */
 export class Client {
-    /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, and then the options. */
+    /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, then the options. */
     constructor(...nodes: (string | URL | import("./transport.js").ClientOptions)[]);
     /**
      * Null if there is no such key.

@@ -1,6 +1,9 @@
 /** Reads a source to its end, and fails if it can tell that the bytes are not the whole, unchanged source. */
 export class Pass {
-    /** @param {() => unknown} open @param {NodeModules} [modules] */
+    /**
+     * Begins to read at once: Node.js discards the output of a child that exits before anybody listens.
+     * @param {() => unknown} open @param {NodeModules} [modules]
+     */
     constructor(open: () => unknown, modules?: NodeModules | undefined);
     /** The number of bytes read so far. */
     size: number;
