@@ -165,9 +165,11 @@ test("a queued upload listens to a Node.js stream at once, and leaves a web stre
 
 test("closing a feed ends a loop that is still connecting", async () => {
   const node = await mockNode();
-  const feed = new Client(node.url).watch("held");
-  const loop = take(feed);
+  const feed = new Client(node.url, { timeout: 50 }).watch("held");
+  let isOver = false;
+  const loop = take(feed).finally(() => isOver = true);
   await until(() => node.held.length === 1);
   feed.close();
+  await until(() => isOver);
   assert.deepEqual(await loop, []);
 });
