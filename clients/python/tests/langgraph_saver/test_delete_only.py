@@ -5,6 +5,7 @@ from itertools import product
 
 import pytest
 from raftd import Conflict, NotFound, RaftdError
+from raftd._messages import Answer
 from raftd.langgraph import RaftdSaver
 
 from .memory import Cut, FullClient, MemoryClient
@@ -14,6 +15,9 @@ from .test_released import ENTRIES
 from .threads import config, ids, latest, put
 
 pytestmark = pytest.mark.usefixtures("no_pauses")
+
+HEAD = "langgraph/checkpoints/thread//0b704040~"
+TURN = "langgraph/threads/thread/turn"
 
 
 def when_full(action):
@@ -58,7 +62,7 @@ def test_an_interrupted_deletion_leaves_the_old_or_the_new_state(removal, left):
         remove(saver)
         client = saver._runner._client
         assert consistent_ids(saver) == left and values(client).items() <= values(expected).items()
-        assert all(key.endswith("0b704040~") for key in expected.entries.keys() - client.entries.keys()), "a head"
+        assert expected.entries.keys() - client.entries.keys() <= {HEAD}
     assert seen == {("3", "2", "1"), tuple(left)}
 
 
@@ -101,19 +105,71 @@ def test_two_deletions_at_each_moment_end_as_if_one_ran_first(slow, fast):
             assert consistent_ids(saver) in serial
 
 
-def test_a_delete_only_turn_and_a_regular_one_end_each_other():
-    def interrupted_run(saver):
-        saver._runner._client.changes_left = 2
-        with suppress(Cut):
-            REMOVALS["run"](saver)
-        saver._runner._client.changes_left = None
+def test_a_copy_that_brings_checkpoints_back_stays_complete(monkeypatch):
+    monkeypatch.setattr(MemoryClient, "heap_refusal", Answer(403))
+    saver = saver_of(client := MemoryClient(thread()))
+    saver.copy_thread("thread", "backup")
+    for saver in overtaken(client.entries, when_full(REMOVALS["prune"]), lambda it: it.copy_thread("backup", "thread")):
+        assert consistent_ids(saver) in (["3"], ["3", "2", "1"])
 
-    entries = history("123").entries
-    pairs = [(REMOVALS["prune"], when_full(REMOVALS["run"])), (when_full(REMOVALS["prune"]), interrupted_run)]
-    for slow, fast in pairs:
-        for saver in overtaken(entries, slow, fast):
+
+def test_a_regular_turn_ends_a_delete_only_turn():
+    def take_turn(saver):
+        client = saver._runner._client
+        client.changes_left = 1
+        with pytest.raises(Cut):
             REMOVALS["run"](saver)
-            assert (latest(saver, config()), ids(saver.list(config()))) in [("2", ["2"]), (None, [])]
+        client.changes_left = None
+        client.before_change = lambda: seen.append((TURN in client.entries, len(client.entries)))
+
+    seen = []
+    client = history("123")
+    client.interpose(1, lambda: take_turn(saver_of(client)))
+    REMOVALS["prune"](saver_of(FullClient(client)))
+    assert len({size for is_taken, size in seen if is_taken}) == 1, "nothing is deleted during the other turn"
+    assert not seen[-1][0] and ids(saver_of(client).list(config())) == ["3"]
+
+
+def test_a_delete_only_turn_ends_a_regular_turn():
+    for saver in overtaken(history("123").entries, REMOVALS["prune"], when_full(REMOVALS["run"])):
+        assert (latest(saver, config()), ids(saver.list(config()))) in [("2", ["2"]), (None, [])]
+
+
+def test_pruning_keeps_the_checkpoint_that_an_interrupted_deletion_has_made_the_newest():
+    def move_head_only(saver):
+        client = saver._runner._client
+        client.changes_left = 2
+        with pytest.raises(Cut):
+            REMOVALS["run"](RaftdSaver(client, part_size=1))
+        client.changes_left = None
+        newest = latest(saver, config())
+        when_full(REMOVALS["prune"])(saver)
+        assert latest(saver, config()) == newest
+
+    for saver in overtaken(history("123").entries, when_full(REMOVALS["prune"]), move_head_only):
+        REMOVALS["run"](saver)
+        assert (latest(saver, config()), ids(saver.list(config()))) in [("2", ["2"]), (None, [])]
+
+
+def test_pruning_keeps_what_has_become_the_newest_checkpoint_of_a_thread_without_a_head():
+    def delete_run(saver):
+        when_full(REMOVALS["run"])(saver)
+        newest.append(latest(saver, config()))
+
+    newest = []
+    RaftdSaver(FullClient(client := history("1234"))).delete_for_runs(["4"])
+    for saver in overtaken(client.entries, when_full(REMOVALS["prune"]), delete_run):
+        assert latest(saver, config()) == newest[-1]
+
+
+def test_the_head_is_not_restored_to_a_checkpoint_that_was_deleted_meanwhile():
+    def delete_until_there_is_space(saver):
+        client = saver._runner._client
+        REMOVALS["run"](saver_of(FullClient(client, lambda: HEAD in client.entries)))
+
+    delete_earlier_run = when_full(lambda saver: saver.delete_for_runs(["2"]))
+    for saver in overtaken(history("123").entries, delete_until_there_is_space, delete_earlier_run):
+        assert latest(saver, config()) == "1"
 
 
 @pytest.mark.parametrize("names", ["123", "213"], ids=["ordered", "skewed"])
@@ -122,7 +178,7 @@ def test_the_head_moves_once_the_deletion_has_freed_space(names):
     limit = client.size
     REMOVALS["run"](RaftdSaver(FullClient(client, lambda: client.size >= limit)))
     assert latest(RaftdSaver(client), config()) == names[1]
-    assert any(key.endswith("0b704040~") for key in client.entries)
+    assert HEAD in client.entries
 
 
 def test_with_clock_skew_and_no_space_for_the_head_reads_fail_until_the_retry():
@@ -137,7 +193,7 @@ def test_with_clock_skew_and_no_space_for_the_head_reads_fail_until_the_retry():
 
 def test_space_for_the_turn_but_not_for_the_head_is_enough():
     client = history("123")
-    REMOVALS["thread"](RaftdSaver(FullClient(client, lambda: any(key.endswith("/turn") for key in client.entries))))
+    REMOVALS["thread"](RaftdSaver(FullClient(client, lambda: TURN in client.entries)))
     assert not client.entries
 
 

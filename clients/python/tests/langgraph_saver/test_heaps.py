@@ -60,6 +60,21 @@ def test_a_heap_without_room_becomes_parts(status):
     assert latest(saver, config()) == LARGE
 
 
+def test_a_heap_is_deleted_behind_a_proxy_that_hides_its_size(monkeypatch):
+    saver = saver_of(client := MemoryClient())
+    put(saver, config(), "1", LARGE)
+    respond = client._heap
+
+    def without_size(key, request):
+        response = respond(key, request)
+        response.headers.pop("content-length", None)
+        return response
+
+    monkeypatch.setattr(client, "_heap", without_size)
+    saver.delete_thread("thread")
+    assert not client.entries
+
+
 def test_a_deletion_leaves_no_heap_that_was_on_its_way(no_pauses):
     def delete(saver):
         saver.delete_thread("thread")

@@ -1,6 +1,6 @@
 """Which checkpoints a pruned thread keeps."""
 
-from collections.abc import Iterable
+from collections.abc import Collection
 
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
@@ -11,12 +11,13 @@ from ._records import SavedCheckpoint
 from ._steps import Steps
 
 
-def needed(serde: SerializerProtocol, tips: Iterable[Address]) -> Steps[set[Address]]:
+def needed(serde: SerializerProtocol, tips: Collection[Address]) -> Steps[set[Address]]:
     """These checkpoints, and what they are rebuilt from.
 
     A DeltaChannel stores its value only now and then. In between it is rebuilt from the writes to the checkpoints
     before, so these are kept back to the last one with the value."""
-    kept: set[Address] = set()
+    # Even a tip that has just been deleted counts as kept: the deletions depend on it, so pruning starts again.
+    kept = set(tips)
     for address in tips:
         chain: set[Address] = set()
         channels: set[str] | None = None
