@@ -8,6 +8,7 @@ extension StoreChecker {
         let end = seen.reduce(UInt64.max) { min($0, $1.end) }
         let candidates = unknown.writes(on: first.key).filter {
             operations[$0].start <= end && revisionTimes.revision(before: operations[$0].start) < revision
+                && !excluded.contains(UnknownWrites.Placement(write: $0, revision: revision))
         }
         var best: (write: Int, changes: [(key: Symbol, value: Symbol?)], doubts: Int)?
         for write in candidates {
@@ -28,6 +29,10 @@ extension StoreChecker {
             else { continue }
             return place(write, grantedChanges(seen), at: revision)
         }
+        suspect = order.last { _, write in
+            unknown.revision(of: write) != nil
+                && StoreChecker.produce(model.execute(operations[write].request, revision: revision).changes, seen)
+        }.map { UnknownWrites.Placement(write: $0.write, revision: $0.revision) }
         throw unexplained(seen, revision)
     }
 

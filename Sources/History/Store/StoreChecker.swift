@@ -17,6 +17,12 @@ struct StoreChecker {
     var unknown: UnknownWrites
     /// The writes that have a revision, ascending by it: where they stand among the operations.
     var order: [(revision: UInt64, write: Int)] = []
+    /// The placements of unknown writes that earlier attempts have ruled out.
+    var excluded: Set<UnknownWrites.Placement> = []
+    /// After a failed attempt: the placement of an unknown write that would have explained the violation.
+    var suspect: UnknownWrites.Placement?
+
+    private static let maximumAttempts: Int = 8
 
     init(_ symbols: SymbolTable, _ operations: [HistoryOperation], refused: [HistoryOperation]) {
         let operations = operations.filter(\.request.isOfKeys)
@@ -33,8 +39,24 @@ struct StoreChecker {
         unknown = UnknownWrites(operations, symbolCount: symbols.count)
     }
 
-    /// - Throws: the first contradiction.
+    /// Unknown writes are placed greedily. If one turns out to be needed later, the check starts again without that placement.
+    /// - Throws: the first contradiction of the first attempt, if no attempt explains the whole history.
     mutating func check() throws(HistoryViolation) {
+        var fresh = self
+        var first: HistoryViolation?
+        while true {
+            do {
+                return try attempt()
+            } catch {
+                guard let suspect, excluded.count + 1 < StoreChecker.maximumAttempts else { throw first ?? error }
+                first = first ?? error
+                fresh.excluded.insert(suspect)
+                self = fresh
+            }
+        }
+    }
+
+    private mutating func attempt() throws(HistoryViolation) {
         try replay()
         try checkWatches()
         var realTime = RealTimeChecker(self)

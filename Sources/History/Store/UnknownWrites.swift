@@ -10,6 +10,11 @@ struct UnknownWrites {
         let value: Symbol?
     }
 
+    struct Placement: Hashable {
+        let write: Int
+        let revision: UInt64
+    }
+
     private struct Assumption: Hashable {
         let write: Int
         let key: Symbol
