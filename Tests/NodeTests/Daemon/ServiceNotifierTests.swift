@@ -24,6 +24,8 @@ import Testing
             try #require(bound == 0)
         }
 
+        var hasMessage: Bool { recv(descriptor, nil, 0, Int32(MSG_PEEK | MSG_DONTWAIT)) >= 0 }
+
         func next() -> String {
             var bytes = [UInt8](repeating: 0, count: 512)
             let count = recv(descriptor, &bytes, bytes.count, 0)
@@ -46,13 +48,18 @@ import Testing
         let loop = try EventLoop()
         notifier.ready(on: loop) { environment[$0] }
         #expect(manager.next() == "READY=1\nSTATUS=Serving")
-        let end = Timer(on: loop) { notifier.close() }
-        end.start(afterMilliseconds: 15)
+        var heard: [String] = []
+        let listener = Timer(on: loop) {
+            if manager.hasMessage { heard.append(manager.next()) }
+            if heard.count == 2 { loop.stop() }
+        }
+        listener.start(afterMilliseconds: 1, repeatingMilliseconds: 1)
         loop.run()
-        end.close()
+        listener.close()
+        notifier.close()
         loop.run()
         try loop.close()
-        #expect(manager.next() == "WATCHDOG=1" && manager.next() == "WATCHDOG=1")
+        #expect(heard == ["WATCHDOG=1", "WATCHDOG=1"])
         notifier.stopping()
         var last = manager.next()
         while last == "WATCHDOG=1" { last = manager.next() }
