@@ -14,7 +14,7 @@ struct ClusterJoin {
     let asLearner: Bool
     /// True if the operator gave `--join`. Otherwise the node takes the place that is kept for its id, and no other.
     let isNewcomer: Bool
-    /// The address in `--join` and the listed peers: each is asked when the one before it was silent.
+    /// The address in `--join` and the listed peers: each is asked when the one before it was silent or unavailable.
     private var targets: [String]
     private var random: SeededRandom
     private var failures: UInt64 = 0
@@ -200,6 +200,8 @@ extension Replica {
             note("\(target) has let it in; the leader's entries are awaited", .info, isSlow: true, now: now)
         case .refused(let message, let isFinal):
             note("\(target) does not let it in: \(message)", isFinal ? .error : .warning, isSlow: isFinal, now: now)
+            // The refusal may be that node's alone: it may have been removed, or be cut off from the leader.
+            if !isFinal { clusterJoin?.askAnother() }
         case .unreachable(let reason):
             note("\(target), which is to let it in, cannot be reached: \(reason)", .warning, isSlow: false, now: now)
             clusterJoin?.askAnother()

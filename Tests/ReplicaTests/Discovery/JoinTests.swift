@@ -37,6 +37,21 @@ import Testing
         try simulation.converge()
     }
 
+    @Test func aJoinThroughARemovedNodeFailsOverToTheListedPeers() throws {
+        let simulation = try Simulation.founded(by: 3, of: 4)
+        let (leader, followers) = try simulation.roles()
+        let removed = simulation.nodes[followers[0]]
+        try simulation.change(.leave(nodeID: removed.nodeID), at: leader)
+        simulation.run(forMilliseconds: 1000)
+        simulation.nodes[3].joinSettings = JoinSettings(target: removed.address, asLearner: false)
+        simulation.nodes[3].peers = [followers[0], leader].map {
+            PeerSpecification(nodeID: nil, address: simulation.nodes[$0].address)
+        }
+        simulation.start(3)
+        try simulation.awaitVoters([leader, followers[1], 3].map { simulation.nodes[$0].nodeID }.sorted())
+        #expect(simulation.reports.contains { $0.contains("does not let it in") })
+    }
+
     @Test func aNodeThatIsNotLetInAsksLessAndLessOftenAndNeverElectsItself() throws {
         var settings = SimulationSettings()
         settings.nodes = 2
