@@ -92,9 +92,11 @@ let package = Package(
             swiftSettings: strict
         ),
         .executableTarget(name: "raftd", dependencies: ["Node"], swiftSettings: strict),
+        .target(name: "Load", dependencies: ["Bytes", "HTTP", "Reactor", "Transport"], swiftSettings: strict),
         .executableTarget(
             name: "raftctl",
             dependencies: [
+                "Load",
                 "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "Console", "Etcd",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
@@ -165,10 +167,11 @@ let package = Package(
 )
 
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
-    // `scripts/build` passes -Onone for the dependencies. These flags override it; a module that is emitted separately
-    // has no cross-module optimization (docs/decisions/0032-build-time.md).
+    // `scripts/build` passes -Onone, for the dependencies and raftctl. These flags override it; a module that is emitted
+    // separately has no cross-module optimization (docs/decisions/0032-build-time.md).
+    let optimized = target.name == "raftctl" ? [] : ["-Xfrontend", "-O"]
     target.swiftSettings?.append(
-        .unsafeFlags(["-Xfrontend", "-O", "-no-emit-module-separately-wmo"], .when(configuration: .release)))
+        .unsafeFlags(optimized + ["-no-emit-module-separately-wmo"], .when(configuration: .release)))
     guard target.name != "Invariants" else { continue }
     target.dependencies.append("Invariants")
     target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-import-module", "-Xfrontend", "Invariants"]))

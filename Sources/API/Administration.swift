@@ -58,7 +58,7 @@ private struct Fields {
     private var rest: JSONObject
 
     init(_ body: [UInt8]) throws(APIError) {
-        let value = try APIError.unlessRead("invalid_json", "the body is not JSON: ") { try JSONParser.parse(body) }
+        let value = try APIError.unlessRead("invalid_json", "the body is not JSON: ") { try SavedText.json(body) }
         guard let object = value.object else { throw .badRequest("invalid_json", "the body is not a JSON object") }
         rest = object
     }

@@ -10,12 +10,15 @@ enum KeyValue {
     // MARK: Requests
 
     static func get(_ request: APIRequest) throws(APIError) -> APICall {
-        let question = ClientRequest.Body.read(.get(key: try key(request)), try request.consistency())
+        let key = try key(request)
+        let question = ClientRequest.Body.read(.get(key: key), try request.consistency())
         guard let tags = try EntityTags(request.http.headers.all("if-none-match"), header: "If-None-Match") else {
-            return APICall(question, value)
+            return APICall(question) { value($0, of: key) }
         }
         return APICall(question) { answer in
-            guard case .value(let found?) = answer, tags.matchesWeakly(found.revision) else { return value(answer) }
+            guard case .value(let found?) = answer, tags.matchesWeakly(found.revision) else {
+                return value(answer, of: key)
+            }
             return HTTPResponse(.notModified, headers: [.entityTag(found.revision)])
         }
     }
@@ -90,9 +93,9 @@ enum KeyValue {
 
     private static let noSniffing = HTTPHeader("X-Content-Type-Options", "nosniff")
 
-    @Sendable private static func value(_ answer: Answer) -> HTTPResponse {
+    private static func value(_ answer: Answer, of key: [UInt8]) -> HTTPResponse {
         guard case .value(let value) = answer else { return answer.refusal }
-        guard let value else { return .error(.notFound, code: "not_found", message: "the key does not exist") }
+        guard let value else { return Absence(.key, key).response("the key does not exist") }
         return HTTPResponse(
             .ok, contentType: "application/octet-stream",
             headers: [.entityTag(value.revision), noSniffing], body: value.value)

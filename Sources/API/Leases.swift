@@ -13,7 +13,7 @@ enum Leases {
             .read(.lease(.get(name: name)), try request.consistency()), wait: try successor(of: name, request)
         ) { answer in
             guard case .lease(.lease(let lease)) = answer else { return answer.refusal }
-            guard let lease else { return .error(.notFound, code: "not_found", message: "nobody holds this lease") }
+            guard let lease else { return Absence(.lease, name).response("nobody holds this lease") }
             return .object(reserving: 256) { $0.pairs(of: lease) }
         }
     }

@@ -51,7 +51,8 @@ public struct OriginValidator: Sendable {
         HTTPHeader("Vary", "Origin"),
         HTTPHeader(
             "Access-Control-Expose-Headers",
-            "Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Repr-Digest, Retry-After"),
+            "Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Raftd-Absent, Repr-Digest, Retry-After"
+        ),
     ]
 
     /// - Parameter methods: the methods of the path, in the format of the `Allow` header.

@@ -80,22 +80,22 @@ enum Sessions {
     }
 
     static func summary(_ request: APIRequest) throws(APIError) -> APICall {
-        let question = Query.session(.summary(session: try request.name()))
+        let name = try request.name()
+        let question = Query.session(.summary(session: name))
         return APICall(.read(question, try request.consistency())) { answer in
             guard case .session(.summary(let summary)) = answer else { return answer.refusal }
-            guard let summary else { return .error(.notFound, code: "not_found", message: "there is no such session") }
+            guard let summary else { return Absence(.session, name).response("there is no such session") }
             return .object { write(summary, to: &$0) }
         }
     }
 
     static func latest(_ request: APIRequest) throws(APIError) -> APICall {
         let fields = try fields(request)
-        let question = Query.session(.latest(session: try request.name()))
+        let name = try request.name()
+        let question = Query.session(.latest(session: name))
         return APICall(.read(question, try request.consistency())) { answer in
             guard case .session(.latest(let entry)) = answer else { return answer.refusal }
-            guard let entry else {
-                return .error(.notFound, code: "not_found", message: "the session has no entries")
-            }
+            guard let entry else { return Absence(.session, name).response("the session has no entries") }
             return .object(reserving: entry.entry.byteCount + 160) { fields.write(entry, to: &$0) }
         }
     }

@@ -125,7 +125,7 @@ enum Tokens {
             return .error(
                 .conflict, code: "token_exists",
                 message: "there is such a token with another secret: rotate it, or revoke it first")
-        case .unknown: return .error(.notFound, code: "not_found", message: "there is no such token")
+        case .unknown: return Absence(.token, name).response("there is no such token")
         case .full:
             return .error(
                 .conflict, code: "too_many_tokens", message: "there are too many tokens, or rules: revoke some")

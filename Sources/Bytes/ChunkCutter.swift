@@ -21,8 +21,14 @@ public struct ChunkCutter {
 
     public var isEmpty: Bool { pending.isEmpty }
 
-    /// The number of bytes to add next, so that few are left over behind a cut.
-    public var wantedCount: Int { max(0, ChunkCutter.sizes.lowerBound - pending.count) + 128 << 10 }
+    /// The bytes that were added and not cut yet.
+    public var count: Int { pending.count }
+
+    /// Removes and returns those bytes. Adding them again gives the same cuts.
+    public mutating func takePending() -> [UInt8] {
+        defer { self = ChunkCutter() }
+        return pending
+    }
 
     public mutating func add(_ bytes: [UInt8]) {
         if pending.count + bytes.count > ChunkCutter.sizes.lowerBound {

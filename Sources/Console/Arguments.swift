@@ -25,6 +25,15 @@ public enum Arguments {
         return text(of: bytes(value), behind: "\(name)=")
     }
 
+    /// The names of all environment variables.
+    public static var variableNames: [String] {
+        var names: [String] = []
+        while let entry = environ[names.count] {
+            names.append(String(decoding: bytes(entry).prefix { $0 != UInt8(ascii: "=") }, as: UTF8.self))
+        }
+        return names
+    }
+
     private static func text(of word: [UInt8], behind name: String = "") -> String {
         if let text = UTF8Text.string(word[...]) { return text }
         Console.complain("\(NotText(word: Array(name.utf8) + word))")

@@ -10,7 +10,11 @@ public struct DiskFailure: Error, Sendable, Equatable, CustomStringConvertible {
     /// The `errno`, positive.
     public let code: Int32
 
+    /// True if the file system has run out of inodes, which `errno` does not tell from a lack of bytes.
+    private let lacksInodes: Bool
+
     public init(operation: String, path: String, code: Int32) {
+        lacksInodes = code == ENOSPC && FreeSpace(of: PrivateFolder.parent(of: path))?.hasInodes(1) == false
         self.operation = operation
         self.path = path
         self.code = code
@@ -20,7 +24,9 @@ public struct DiskFailure: Error, Sendable, Equatable, CustomStringConvertible {
     public var isOutOfSpace: Bool { code == ENOSPC || code == EDQUOT }
 
     /// "sync /data/raft_log/00000001.segment: input/output error (EIO)"
-    public var description: String { "\(operation) \(path): \(SystemError.text(code))" }
+    public var description: String {
+        "\(operation) \(path): \(SystemError.text(code))\(lacksInodes ? ", no free inodes" : "")"
+    }
 
     /// The same for who reads through a `DirectoryImage`.
     public var readFailure: DiskReadFailure {

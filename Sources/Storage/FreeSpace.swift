@@ -1,18 +1,27 @@
 import Glibc
 
-/// The free space of file systems.
-public enum FreeSpace {
-    /// The bytes that a file below `directory` may still take; 0 if that cannot be found out, and nil if there is no such directory.
-    public static func bytes(of directory: String) -> UInt64? {
+/// The size and the free space of a file system. All figures are 0 if it does not report them.
+public struct FreeSpace: Sendable, Equatable {
+    public var bytes: UInt64 = 0
+    /// In bytes.
+    public var capacity: UInt64 = 0
+    public var inodes: UInt64 = 0
+    /// 0 if there is no fixed number, as on Btrfs.
+    public var inodeCapacity: UInt64 = 0
+
+    public init() {}
+
+    /// - Returns: nil if there is no such directory.
+    public init?(of directory: String) {
         var status = statvfs()
-        guard statvfs(directory, &status) == 0 else { return errno == ENOENT ? nil : 0 }
-        return UInt64(status.f_bavail) * UInt64(status.f_frsize)
+        guard statvfs(directory, &status) == 0 else {
+            if errno == ENOENT { return nil }
+            return
+        }
+        bytes = UInt64(status.f_bavail) * UInt64(status.f_frsize)
+        capacity = UInt64(status.f_blocks) * UInt64(status.f_frsize)
+        (inodes, inodeCapacity) = (UInt64(status.f_favail), UInt64(status.f_files))
     }
 
-    /// The size of the file system that has `directory`, in bytes; nil if it does not tell.
-    public static func capacity(of directory: String) -> UInt64? {
-        var status = statvfs()
-        guard statvfs(directory, &status) == 0, status.f_blocks > 0 else { return nil }
-        return UInt64(status.f_blocks) * UInt64(status.f_frsize)
-    }
+    public func hasInodes(_ count: UInt64) -> Bool { inodeCapacity == 0 || inodes >= count }
 }

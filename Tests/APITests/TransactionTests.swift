@@ -86,7 +86,7 @@ import Testing
         #expect(try response.errorCode() == "unsupported_media_type")
     }
 
-    @Test(arguments: ["", "{", "{}{}", "nonsense", "{\"then\":[],\"then\":[]}", "\u{FEFF}{}"])
+    @Test(arguments: ["", "{", "{}{}", "nonsense", "{\"then\":[],\"then\":[]}", "\u{FEFF}\u{FEFF}{}"])
     func whatIsNoJSONIsRefused(body: String) throws {
         let response = try refused(body)
         #expect(response.status == .badRequest)

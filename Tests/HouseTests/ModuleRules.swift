@@ -34,9 +34,10 @@ import Testing
             "TLS", "Etcd", "EtcdAPI", "HTTP2",
         ],
         "raftd": ["Node"],
+        "Load": ["Bytes", "HTTP", "Reactor", "Transport"],
         "raftctl": [
             "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",
-            "Glibc", "Console", "Etcd",
+            "Glibc", "Console", "Etcd", "Load",
         ],
         "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd", "HTTP", "API", "EtcdAPI"],
         "raftsim": ["Simulation", "Console", "Glibc"],

@@ -166,6 +166,11 @@ tests:
       - {series: 'raftd_check_ok{job="raftd", instance="node1", check="compaction"}', values: '1x9 0x20'}
       # 100 MiB less a minute, from 700 MiB on.
       - {series: 'raftd_disk_free_bytes{job="raftd", instance="node1"}', values: '734003200-104857600x7 0x23'}
+      # node2 has a file system without a fixed number of inodes.
+      - {series: 'raftd_disk_free_inodes{job="raftd", instance="node1"}', values: '10000-1000x9 1000x20'}
+      - {series: 'raftd_disk_inodes{job="raftd", instance="node1"}', values: '65536x30'}
+      - {series: 'raftd_disk_free_inodes{job="raftd", instance="node2"}', values: '0x30'}
+      - {series: 'raftd_disk_inodes{job="raftd", instance="node2"}', values: '0x30'}
       # Of 100 syncs a minute, two take between 100 and 250 ms from the beginning.
       - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node2", le="0.1"}', values: '0+98x30'}
       - {series: 'raftd_log_sync_seconds_bucket{job="raftd", instance="node2", le="0.25"}', values: '0+100x30'}
@@ -191,6 +196,14 @@ tests:
             exp_annotations:
               summary: 'The disk of node1 has only 100MiB left'
               cure: 'Free some space there, before it takes no more writes'
+      - {eval_time: 4m, alertname: RaftdInodesLow, exp_alerts: []}
+      - eval_time: 5m
+        alertname: RaftdInodesLow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: node1}
+            exp_annotations:
+              summary: 'The disk of node1 has only 5000 inodes left'
+              cure: 'Delete heaps or other files there, or grow the file system: each small heap takes one inode'
       - {eval_time: 10m, alertname: RaftdDiskSlow, exp_alerts: []}
       - eval_time: 11m
         alertname: RaftdDiskSlow

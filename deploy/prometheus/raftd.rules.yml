@@ -119,6 +119,14 @@ groups:
           summary: 'The disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B left'
           cure: 'Free some space there, before it takes no more writes'
 
+      - alert: RaftdInodesLow
+        expr: raftd_disk_free_inodes < 10000 and raftd_disk_free_inodes < raftd_disk_inodes / 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} has only {{ $value }} inodes left'
+          cure: 'Delete heaps or other files there, or grow the file system: each small heap takes one inode'
+
       - alert: RaftdDiskSlow
         expr: histogram_quantile(0.99, rate(raftd_log_sync_seconds_bucket[5m])) > 0.1
         for: 10m

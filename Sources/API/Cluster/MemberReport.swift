@@ -27,6 +27,7 @@ public struct MemberReport {
         document["request_p99"] = figures.recentRequests.quantile(0.99).map { .number($0) } ?? .null
         document["requests"] = JSONValue(figures.requestCount)
         document["disk_free"] = JSONValue(figures.freeBytes)
+        document["disk_free_inodes"] = figures.freeInodes.map { JSONValue($0) } ?? .null
         document["state_size"] = JSONValue(UInt64(status.contentBytes))
         document["state_limit"] = JSONValue(status.contentLimit)
         document["contents_size"] = JSONValue(status.heapContents.size)
@@ -76,7 +77,8 @@ public struct MemberReport {
     /// The fields that `/v1/cluster` shows of each member.
     static let shown = [
         "client_address", "version", "started", "last_applied", "sync_p99", "request_p99", "requests", "disk_free",
-        "state_size", "state_limit", "contents_size", "contents_limit", "contents_missing", "contents_garbage",
+        "disk_free_inodes", "state_size", "state_limit", "contents_size", "contents_limit", "contents_missing",
+        "contents_garbage",
     ]
 
     var role: String { document["role"]?.string ?? "?" }

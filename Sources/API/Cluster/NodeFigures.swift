@@ -11,6 +11,8 @@ public struct NodeFigures: Sendable {
     public var requestCount: UInt64 = 0
     /// The free space on the disk of the data directory, in bytes.
     public var freeBytes: UInt64 = 0
+    /// `nil` if the file system has no fixed number of inodes.
+    public var freeInodes: UInt64?
     /// The troubles that this node can tell alone.
     public var troubles: [Trouble] = []
     /// The newest last.

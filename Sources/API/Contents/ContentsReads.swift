@@ -22,13 +22,15 @@ public struct DownloadCall {
     ]
 
     public let question: ClientRequest.Body
+    private let name: [UInt8]
     private let request: HTTPRequest
     private let condition: Condition
     private let known: EntityTags?
 
     public init(_ request: APIRequest) throws(APIError) {
         self.request = request.http
-        question = .read(.heap(.heap(try request.name())), try request.consistency())
+        name = try request.name()
+        question = .read(.heap(.heap(name)), try request.consistency())
         condition = try request.ifMatch()
         known = try EntityTags(request.http.headers.all("if-none-match"), header: "If-None-Match")
     }
@@ -38,9 +40,10 @@ public struct DownloadCall {
     public func plan(_ answer: Answer) throws(APIError) -> Plan {
         guard case .heap(.heap(let heap)) = answer else { throw APIError(answer) }
         guard let stored = heap.contents else {
+            let headers = [Absence(.heap, name).header]
             throw heap.tags.isEmpty
-                ? APIError(.notFound, "not_found", "the heap does not exist")
-                : APIError(.notFound, "no_contents", "the heap has tags, but no contents")
+                ? APIError(.notFound, "not_found", "the heap does not exist", headers)
+                : APIError(.notFound, "no_contents", "the heap has tags, but no contents", headers)
         }
         let (manifest, tag) = (stored.manifest, HTTPHeader.entityTag(stored.revision))
         guard condition.holds(for: stored.revision) else { throw .heapCondition(stored.revision) }
@@ -70,12 +73,13 @@ public struct DownloadCall {
 /// `GET /v1/chunks/DIGEST`, for backups.
 enum ChunkReads {
     static func get(_ request: APIRequest) throws(APIError) -> APICall {
-        guard let id = Chunk.ID(hex: String(decoding: try request.name(), as: UTF8.self)) else {
+        let name = try request.name()
+        guard let id = Chunk.ID(hex: String(decoding: name, as: UTF8.self)) else {
             throw .badRequest("invalid_name", "a chunk is named by 64 hexadecimal digits")
         }
         return APICall(.contents(.read(id))) { answer in
             if case .failed(.chunkMissing) = answer {
-                return .error(.notFound, code: "not_found", message: "no member that answers has this chunk")
+                return Absence(.chunk, name).response("no member that answers has this chunk")
             }
             guard case .bytes(let bytes) = answer else { return answer.refusal }
             return HTTPResponse(.ok, contentType: "application/octet-stream", body: bytes)

@@ -107,7 +107,7 @@ public struct APIRequest {
     /// - Throws: 415 or 400.
     func json() throws(APIError) -> JSONValue {
         try http.requireJSON()
-        return try APIError.unlessRead("invalid_json") { try JSONParser.parse(http.body) }
+        return try APIError.unlessRead("invalid_json") { try SavedText.json(http.body) }
     }
 }
 

@@ -10,11 +10,8 @@ enum ConfigurationFile {
     /// Parses the contents of a file.
     /// - Throws: the first error; exit 78.
     static func parse(_ bytes: [UInt8], path: String) throws(StartFailure) -> [FlagName: String] {
-        let document = try Result { () throws(JSONParser.Failure) in try JSONParser.parse(bytes) }
-            .mapError { failure in
-                let line = 1 + bytes.prefix(failure.offset).count { $0 == UInt8(ascii: "\n") }
-                return refusal(path, "is not JSON: \(failure.reason) in line \(line)")
-            }.get()
+        let document = try Result { () throws(SavedText.Failure) in try SavedText.json(bytes) }
+            .mapError { refusal(path, "is not JSON: \($0)") }.get()
         guard let object = document.object else {
             throw refusal(path, "holds no JSON object: write {\"http-port\": 8080}, with the names of flags as keys")
         }

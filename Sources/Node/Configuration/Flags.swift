@@ -108,7 +108,10 @@ struct DaemonFlags: SettingsCommand {
     /// A list in one text; nil if the flag is not given.
     private static func text(of list: [String]) -> String? { list.isEmpty ? nil : list.joined(separator: ",") }
 
-    func launch(_ settings: Settings) throws(StartFailure) -> Launch { .run(try Options(settings)) }
+    func launch(_ settings: Settings) throws(StartFailure) -> Launch {
+        let options = try Options(settings)
+        return logging.checkConfig ? .check(options) : .run(options)
+    }
 }
 
 extension Option<String?> {
@@ -270,4 +273,7 @@ struct LoggingFlags: ParsableArguments {
 
     @Option(help: "A JSON file with flags, by name.", value: "file")
     var config: String?
+
+    @Flag(help: "Validate the settings and certificate files, then exit. Changes nothing; the node may be running.")
+    var checkConfig = false
 }

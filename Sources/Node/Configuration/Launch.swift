@@ -4,6 +4,8 @@ import Console
 /// The task that the command line gives the process.
 enum Launch: Sendable, Equatable {
     case run(Options)
+    /// `--check-config`
+    case check(Options)
     case recover(RecoverOptions)
     /// Print this text (help or version) to stdout, then exit 0.
     case print(String)
@@ -22,15 +24,8 @@ protocol SettingsCommand: ParsableCommand {
 
 extension Options {
     /// Reads the command line, the environment and the configuration file.
-    /// - Parameters:
-    ///   - arguments: without the program's name.
-    ///   - environment: returns the value of a variable.
-    ///   - readFile: returns the contents of the `--config` file.
-    static func parse(
-        arguments: [String],
-        environment: (String) -> String?,
-        readFile: (String) throws(StartFailure) -> [UInt8]
-    ) -> Launch {
+    /// - Parameter arguments: without the program's name.
+    static func parse(arguments: [String], _ surroundings: Surroundings) -> Launch {
         let words = arguments.flatMap(separated)
         let isRecovery = words.first == RecoverFlags.name
         let command: any SettingsCommand.Type = isRecovery ? RecoverFlags.self : DaemonFlags.self
@@ -47,7 +42,7 @@ extension Options {
         }
         do throws(StartFailure) {
             let given = flags.given.compactMapValues { $0 }
-            return try flags.launch(Settings(commandLine: given, environment: environment, readFile: readFile))
+            return try flags.launch(Settings(commandLine: given, surroundings))
         } catch {
             return .refuse(error)
         }
@@ -55,9 +50,9 @@ extension Options {
 
     /// Reads the arguments and the environment of this process.
     static func launch(
-        readFile: (String) throws(StartFailure) -> [UInt8] = ConfigurationFile.read
+        readFile: @escaping (String) throws(StartFailure) -> [UInt8] = ConfigurationFile.read
     ) -> Launch {
-        parse(arguments: Arguments.texts, environment: Arguments.variable, readFile: readFile)
+        parse(arguments: Arguments.texts, .ofThisProcess(readFile: readFile))
     }
 
     /// Splits `--peers=` into two arguments, since the parser would report an empty value as missing.

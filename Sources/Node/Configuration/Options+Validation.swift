@@ -49,7 +49,10 @@ extension Options {
         security = try SecurityOptions(settings)
         logLevel = try settings.choice(.logLevel, synonyms: ["warn": .warning]) ?? .info
         logFormat = try settings.choice(.logFormat) ?? .text
-        sessionDBPath = try Self.sessionDBPath(settings)
+        let data = try settings.dataPath(nodeID: nodeID)
+        sessionDBPath = data.path
+        literalWarnings = [data.warning, Self.sessionLogWarning(settings)].compactMap(\.self)
+        unknownVariables = settings.unknownVariables
 
         cluster = try ClusterOptions(settings, nodeID: nodeID)
         stdioSessionLog = try Self.sessionLog(settings)
@@ -69,14 +72,6 @@ extension Options {
         guard let setting = settings[.nodeID] else { return Default.nodeID }
         guard NodeName.isValid(setting.text) else {
             throw setting.refusal("is not a node id: give \(NodeName.rule)")
-        }
-        return setting.text
-    }
-
-    static func sessionDBPath(_ settings: Settings) throws(StartFailure) -> String {
-        guard let setting = settings[.sessionDBPath] else { return Default.sessionDBPath }
-        guard !setting.text.isEmpty, !setting.text.utf8.contains(0) else {
-            throw setting.refusal("is not a path: give a directory")
         }
         return setting.text
     }
@@ -111,13 +106,19 @@ extension Options {
 
     private static func sessionLog(_ settings: Settings) throws(StartFailure) -> [UInt8]? {
         guard let setting = settings[.sessionID] else { return nil }
-        let name = Array(setting.text.utf8)
+        let name = Array(setting.literal.utf8)
         do throws(Name.Failure) {
             try Name.validate(name)
         } catch {
             throw setting.refusal("is not a session name: it \(error)")
         }
         return name
+    }
+
+    /// The name is taken literally, since a log of that name may exist.
+    private static func sessionLogWarning(_ settings: Settings) -> String? {
+        guard let setting = settings[.sessionID], setting.literal != setting.text else { return nil }
+        return "the session name \(Printable.text(setting.literal)) includes the white space or quotes around it"
     }
 
     // MARK: - Values together

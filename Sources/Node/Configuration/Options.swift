@@ -46,6 +46,10 @@ struct Options: Sendable, Equatable {
 
     let security: SecurityOptions
 
+    /// About values that are taken literally, though they look mistyped.
+    let literalWarnings: [String]
+    let unknownVariables: [UnknownVariable]
+
     /// The only option that can change while the node runs.
     var logLevel: Logger.Level
     let logFormat: LogFormat
@@ -63,7 +67,7 @@ struct Options: Sendable, Equatable {
             ("cluster", cluster?.listenAddress, security.clusterAuthority != nil, "--cluster-ca"),
         ]
         let raised = isStateSizeRaised ? ["--max-state-size is less than 1MiB, so 1MiB counts"] : []
-        return raised
+        return unknownVariables.map(\.description) + literalWarnings + raised
             + ports.compactMap { port, address, hasTLS, flag in
                 guard let address, !address.isLoopback, !hasTLS else { return nil }
                 return

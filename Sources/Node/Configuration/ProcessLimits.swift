@@ -13,6 +13,9 @@ struct ConnectionLimit: Sendable, Equatable {
     /// The maximum number of further connections of each port that are closing.
     let lingering: Int
 
+    /// For a client that is rejected: the setting that limits `clients`.
+    let advice: String
+
     /// The descriptors kept for the log, outgoing connections and the event loop.
     private static let reserve = 64
 
@@ -32,6 +35,8 @@ struct ConnectionLimit: Sendable, Equatable {
             )
         }
         clients = requested ?? available
+        let limit = clients < available ? "--max-connections" : "the limit of file descriptors (ulimit -n)"
+        advice = ": close some, or raise \(limit)"
         guard clients <= available else {
             throw StartFailure(
                 "--max-connections \(clients) is more than the \(available) that the descriptor limit allows: lower it, or raise the limit (ulimit -n)",

@@ -12,8 +12,8 @@ struct RecoverOptions: Sendable, Equatable {
 
     /// - Throws: for an invalid value, or without `--force-single`.
     init(_ settings: Settings, _ flags: RecoverFlags) throws(StartFailure) {
-        sessionDBPath = try Options.sessionDBPath(settings)
         nodeID = try Options.nodeID(settings)
+        sessionDBPath = try settings.dataPath(nodeID: nodeID).path
         advertiseAddress = try settings.address(.advertiseAddress)
         isConfirmed = flags.yes
         guard flags.forceSingle else {

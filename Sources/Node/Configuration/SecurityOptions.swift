@@ -25,9 +25,9 @@ struct SecurityOptions: Sendable, Equatable {
     /// - Throws: for a certificate without an authority.
     init(_ settings: Settings) throws(StartFailure) {
         clusterAuthority = try settings.path(.clusterCA)
-        clusterCertificate = try settings.list(.clusterCert)
+        clusterCertificate = try settings.paths(.clusterCert)
         isInsecure = try settings.isOn(.insecure)
-        let files = try settings.list(.httpCert)
+        let files = try settings.paths(.httpCert)
         clientCertificate = files.isEmpty ? nil : files == ["auto"] ? .issued : .files(files)
         clientAuthority = try settings.path(.clientCA)
         if clientCertificate == nil, let setting = settings[.clientCA] {

@@ -5,31 +5,31 @@ import Reactor
 
 /// The value of each flag. The command line takes precedence over the environment, and that over the file.
 struct Settings {
+    let surroundings: Surroundings
     private var values: [FlagName: Setting] = [:]
 
-    /// - Parameters:
-    ///   - environment: returns the value of a variable. An empty value counts as absent.
-    ///   - readFile: returns the contents of the `--config` file, if there is one.
+    /// An empty variable counts as absent.
     /// - Throws: if the file is unreadable or invalid; exit 78.
-    init(
-        commandLine: [FlagName: String],
-        environment: (String) -> String?,
-        readFile: (String) throws(StartFailure) -> [UInt8]
-    ) throws(StartFailure) {
+    init(commandLine: [FlagName: String], _ surroundings: Surroundings) throws(StartFailure) {
+        self.surroundings = surroundings
         for flag in FlagName.allCases {
             if let text = commandLine[flag] {
-                values[flag] = Setting(flag: flag, text: text, source: .commandLine)
-            } else if let text = environment(flag.environmentName), !text.isEmpty {
-                values[flag] = Setting(flag: flag, text: text, source: .environment)
+                values[flag] = Setting(flag, text, from: .commandLine)
+            } else if let text = surroundings.variable(flag.environmentName), !text.allSatisfy(\.isNewline) {
+                values[flag] = Setting(flag, text, from: .environment)
             }
         }
-        guard let path = values[.config] else { return }
-        guard !path.text.isEmpty else { throw path.refusal("names no file: give the path of a JSON file") }
-        for (flag, text) in try ConfigurationFile.parse(try readFile(path.text), path: path.text)
+        if let setting = values[.config], setting.text.isEmpty {
+            throw setting.refusal("names no file: give the path of a JSON file")
+        }
+        guard let path = try path(.config) else { return }
+        for (flag, text) in try ConfigurationFile.parse(try surroundings.readFile(path), path: path)
         where values[flag] == nil {
-            values[flag] = Setting(flag: flag, text: text, source: .file(path: path.text))
+            values[flag] = Setting(flag, text, from: .file(path: path))
         }
     }
+
+    var unknownVariables: [UnknownVariable] { UnknownVariable.all(in: surroundings) { values[$0] != nil } }
 
     /// The setting of a flag; nil if the default applies.
     subscript(flag: FlagName) -> Setting? { values[flag] }
@@ -58,8 +58,20 @@ struct Setting: Sendable, Equatable {
     }
 
     let flag: FlagName
+    /// The value without what a script or an env file has left around it.
     let text: String
+    let literal: String
     let source: Source
+
+    init(_ flag: FlagName, _ literal: String, from source: Source) {
+        (self.flag, self.literal, self.source) = (flag, literal, source)
+        text =
+            switch source {
+            case .commandLine: String(literal.reversed().drop(while: \.isNewline).reversed())
+            case .environment: SavedText.variable(literal)
+            case .file: SavedText.trimmed(literal)
+            }
+    }
 
     /// The setting in error messages: `--http-port abc`, `RAFTD_HTTP_PORT=abc` or `raftd.json: http-port abc`.
     var description: String {
@@ -81,7 +93,7 @@ struct Setting: Sendable, Equatable {
 extension Settings {
     func isOn(_ flag: FlagName) throws(StartFailure) -> Bool {
         guard let setting = self[flag] else { return false }
-        switch setting.text {
+        switch setting.text.lowercased() {
         case "true", "1": return true
         case "false", "0": return false
         default: throw setting.refusal("is neither true nor false")
@@ -124,15 +136,6 @@ extension Settings {
         return size
     }
 
-    /// The path of a file.
-    func path(_ flag: FlagName) throws(StartFailure) -> String? {
-        guard let setting = self[flag] else { return nil }
-        guard !setting.text.isEmpty, !setting.text.utf8.contains(0) else {
-            throw setting.refusal("is not a path: give a file")
-        }
-        return setting.text
-    }
-
     func address(_ flag: FlagName) throws(StartFailure) -> HostPort? {
         guard let setting = self[flag] else { return nil }
         guard let address = HostPort(setting.text) else {
@@ -157,8 +160,8 @@ extension Settings {
     /// The trimmed elements of a comma-separated list; an empty text is an empty list.
     func list(_ flag: FlagName) throws(StartFailure) -> [String] {
         guard let setting = self[flag], !setting.text.allSatisfy({ $0 == " " }) else { return [] }
-        let elements = setting.text.split(separator: ",", omittingEmptySubsequences: false).map { element in
-            String(element.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
+        let elements = setting.text.split(separator: ",", omittingEmptySubsequences: false).map {
+            SavedText.trimmed(String($0))
         }
         guard elements.allSatisfy({ !$0.isEmpty }) else {
             throw setting.refusal("has an empty element: separate elements by single commas")

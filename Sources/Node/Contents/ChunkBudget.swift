@@ -1,92 +1,160 @@
+import API
 import Reactor
 
-/// The chunks that uploads, or downloads, may have in memory together. A few transfers get several each, and so their speed; many take turns.
+/// The chunks that uploads, or downloads, may have in memory together. A few transfers get several each; many take turns.
+///
+/// While others wait, a transfer that waits for its client is evicted: it gives up its chunks, and asks again once its
+/// client has made progress. So the wait for a turn does not depend on the speed of other clients.
 final class ChunkBudget {
     /// The part of one transfer.
     final class Share {
-        fileprivate var count = 0
-        fileprivate var isWaiting = false
-        /// The time at which it last got or returned a chunk, or began to wait, in monotonic nanoseconds.
-        fileprivate var activeAt: UInt64 = 0
+        fileprivate var count: Int = 0
+        /// Times are monotonic nanoseconds.
+        fileprivate var queuedAt: UInt64?
+        fileprivate var hasTurn: Bool = false
+        fileprivate var wasEvicted: Bool = false
+        /// The start of the present wait for the client.
+        fileprivate var blockedAt: UInt64?
+        /// The earlier waits for the client, since a chunk was last released.
+        fileprivate var blockedTime: UInt64 = 0
         /// Called when its turn has come: it may ask again.
         var onTurn: (() -> Void)?
-        /// Called when it has not moved a chunk for long, and others wait; or has itself waited twice as long. It must end.
-        var onOverdue: (() -> Void)?
+        /// Called to make it release its chunks. Returns false if it cannot do that now.
+        var onEviction: (() -> Bool)?
+        /// Called when it must end.
+        var onRejection: ((Rejection) -> Void)?
     }
 
-    private static let maximumShare = 8
+    enum Rejection {
+        /// Its turn has not come in time.
+        case overdue
+        /// Too many transfers are evicted, and this one has waited longest for its client.
+        case tooSlow
+    }
+
+    struct Limits {
+        var chunks: Int = 64
+        /// Each evicted transfer still has up to 256 KiB in the buffers of its connection.
+        var evictedTransfers: Int = 1024
+        /// The time that a transfer may wait for its client per chunk while others are queued.
+        var graceMilliseconds: UInt64 = 50
+        var queueMilliseconds: UInt64 = 60_000
+    }
+
+    private static let maximumShare: Int = 8
 
     private let loop: EventLoop
-    private let capacity: Int
-    private let patienceMilliseconds: UInt64
-    private var used = 0
-    private var holders: [Share] = []
-    private var waiting: [Share] = []
-    /// Runs while somebody waits.
+    private let limits: Limits
+    private var used: Int = 0
+    private var holders = IdentitySet<Share>()
+    /// Those that were evicted and have not had a turn since.
+    private var evicted = IdentitySet<Share>()
+    /// Transfers that were never evicted, and the others. The queues alternate, so that neither starves the other.
+    private var queues: [[Share]] = [[], []]
+    private var nextQueue: Int = 0
+    /// Runs while a transfer is queued.
     private var timer: Timer?
 
-    init(on loop: EventLoop, capacity: Int = 64, patienceMilliseconds: UInt64 = 30_000) {
+    init(on loop: EventLoop, _ limits: Limits = Limits()) {
         self.loop = loop
-        self.capacity = capacity
-        self.patienceMilliseconds = patienceMilliseconds
+        self.limits = limits
     }
 
-    /// Takes room for one more chunk. A share that gets none and has none waits for its turn.
+    private var queuedCount: Int { queues[0].count + queues[1].count }
+
+    /// Takes room for one more chunk. A share that gets none and has none is queued.
     func take(for share: Share) -> Bool {
         if share.count > 0 {
-            guard share.count < ChunkBudget.maximumShare, used < capacity / 2, waiting.isEmpty else { return false }
-        } else {
-            guard used < capacity, waiting.isEmpty || waiting[0] === share else {
-                wait(share)
+            guard share.count < ChunkBudget.maximumShare, used < limits.chunks / 2, queuedCount == 0 else {
                 return false
             }
-            stopWaiting(share)
-            holders.append(share)
+        } else if !share.hasTurn, used >= limits.chunks || queuedCount > 0 {
+            enqueue(share)
+            return false
         }
-        (share.count, share.activeAt, used) = (share.count + 1, loop.nowNanoseconds, used + 1)
+        split(share)
         return true
     }
 
+    /// Counts one more chunk, whatever the limit, for bytes that are in memory already.
+    func split(_ share: Share) {
+        holders.insert(share)
+        evicted.remove(share)
+        (share.count, share.hasTurn, used) = (share.count + 1, false, used + 1)
+    }
+
     func release(_ count: Int = 1, of share: Share) {
-        (share.count, share.activeAt, used) = (share.count - count, loop.nowNanoseconds, used - count)
-        if share.count == 0 { holders.removeAll { $0 === share } }
-        if !waiting.isEmpty { loop.defer(giveTurns) }
+        (share.count, share.blockedTime, used) = (share.count - count, 0, used - count)
+        if share.count == 0 { holders.remove(share) }
+        if queuedCount > 0 { loop.defer(giveTurns) }
+    }
+
+    /// Notes whether a transfer waits for its client.
+    func setBlocked(_ isBlocked: Bool, _ share: Share) {
+        let now = loop.nowNanoseconds
+        if isBlocked {
+            share.blockedAt = share.blockedAt ?? now
+        } else if let start = share.blockedAt.take(), share.count > 0 {
+            share.blockedTime += now - start
+        }
     }
 
     /// Takes back all of a transfer that has ended.
     func close(_ share: Share) {
-        (share.onTurn, share.onOverdue) = (nil, nil)
-        stopWaiting(share)
+        (share.onTurn, share.onEviction, share.onRejection) = (nil, nil, nil)
+        evicted.remove(share)
+        dequeue(share)
         release(share.count, of: share)
     }
 
-    private func wait(_ share: Share) {
-        guard !share.isWaiting else { return }
-        (share.isWaiting, share.activeAt) = (true, loop.nowNanoseconds)
-        waiting.append(share)
+    private func enqueue(_ share: Share) {
+        guard share.queuedAt == nil else { return }
+        share.queuedAt = loop.nowNanoseconds
+        queues[share.wasEvicted ? 1 : 0].append(share)
         guard timer == nil else { return }
-        timer = Timer(on: loop) { [weak self] in self?.endOverdue() }
-        timer?.start(afterMilliseconds: patienceMilliseconds / 10, repeatingMilliseconds: patienceMilliseconds / 10)
+        timer = Timer(on: loop) { [weak self] in self?.makeRoom() }
+        timer?.start(afterMilliseconds: 0, repeatingMilliseconds: max(1, limits.graceMilliseconds / 5))
     }
 
-    private func stopWaiting(_ share: Share) {
-        guard share.isWaiting else { return }
-        share.isWaiting = false
-        waiting.removeAll { $0 === share }
-        if waiting.isEmpty { timer.take()?.close() }
+    private func dequeue(_ share: Share) {
+        guard share.queuedAt.take() != nil else { return }
+        for place in queues.indices { queues[place].removeAll { $0 === share } }
+        if queuedCount == 0 { timer.take()?.close() }
     }
 
     private func giveTurns() {
-        while used < capacity, let first = waiting.first {
-            first.onTurn?()
-            stopWaiting(first)
+        while used < limits.chunks, let share = queues[nextQueue].first ?? queues[1 - nextQueue].first {
+            nextQueue = 1 - nextQueue
+            dequeue(share)
+            share.hasTurn = true
+            share.onTurn?()
+            share.hasTurn = false
         }
     }
 
-    private func endOverdue() {
-        let (now, patience) = (loop.nowNanoseconds, patienceMilliseconds * 1_000_000)
-        for share in waiting where now - share.activeAt >= 2 * patience { share.onOverdue?() }
-        let overdue = holders.filter { now - $0.activeAt >= patience }
-        for share in overdue.prefix(waiting.count) { share.onOverdue?() }
+    private func makeRoom() {
+        let now = loop.nowNanoseconds
+        let blocked: [(share: Share, time: UInt64)] = holders.elements.compactMap { share in
+            share.blockedAt.map { (share, share.blockedTime + now - $0) }
+        }
+        var needed = queuedCount
+        for (share, time) in blocked.sorted(by: { $0.time > $1.time }) {
+            guard needed > 0, time >= limits.graceMilliseconds * 1_000_000 else { break }
+            if evict(share) { needed -= 1 }
+        }
+        for queue in queues {
+            let overdue = queue.prefix { now - ($0.queuedAt ?? now) >= limits.queueMilliseconds * 1_000_000 }
+            for share in overdue { share.onRejection?(.overdue) }
+        }
+    }
+
+    private func evict(_ share: Share) -> Bool {
+        guard share.onEviction?() == true else { return false }
+        share.wasEvicted = true
+        evicted.insert(share)
+        if evicted.count > limits.evictedTransfers {
+            evicted.elements.min { $0.blockedAt ?? .max < $1.blockedAt ?? .max }?.onRejection?(.tooSlow)
+        }
+        return true
     }
 }

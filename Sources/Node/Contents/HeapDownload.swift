@@ -6,10 +6,12 @@ import StateMachine
 import Transport
 
 /// One download. Chunks are read ahead as far as the budget allows. The head waits for the first, so that contents out of reach get an
-/// error; a later failure resets the connection.
+/// error; a later failure resets the connection. An evicted download drops its chunks, and reads them again when its client is ready.
 final class HeapDownload {
     /// The size of a chunk up to which it is answered like the value of a key, without a turn in the budget.
     private static let smallBytes = 64 << 10
+    /// The unit in which chunks go to the connection, whose buffer is outside the budget.
+    private static let sliceBytes: Int = 128 << 10
 
     private let transfer: ContentsRequest.Transfer
     private let plan: DownloadCall.Plan
@@ -20,9 +22,12 @@ final class HeapDownload {
     private var registration: OpenCalls.Call?
     private var stream: ResponseStream?
     private var isOver = false
-    /// The numbers of extents that were asked for, given to the stream, and taken by the socket.
-    private var (asked, written, taken) = (0, 0, 0)
-    /// The bytes of those that were read and not written, by their places.
+    private var isEvicted: Bool = false
+    /// The numbers of extents that were asked for, and that were given to the stream completely.
+    private var (asked, written) = (0, 0)
+    /// The bytes of the next extent that the stream has got.
+    private var offset: Int = 0
+    /// The chunks that were read and not written, by their places.
     private var ready: [Int: [UInt8]] = [:]
 
     init(
@@ -45,29 +50,30 @@ final class HeapDownload {
         } catch {
             return handle.respond(APIError(error).response)
         }
-        if plan.extents.count > 1 {
+        if !isSmall {
             transfers.replica.ask(.contents(.keep(plan.extents.map(\.chunk), for: transfer)), by: .nodeOperator) { _ in
             }
         }
         share.onTurn = advance
-        share.onOverdue = { [self] in fail(.overloaded("too many downloads run at this node; retry later")) }
+        share.onEviction = evict
+        share.onRejection = { [self] _ in fail(.overloaded("too many downloads run at this node; retry later")) }
         handle.onClose(end)
         advance()
     }
 
     private func advance() {
         while !isOver, let stream, stream.isWritable {
-            if !isSmall, taken < written { transfers.downloadBudget.release(written - taken, of: share) }
-            taken = written
-            guard taken < plan.extents.count else {
+            transfers.downloadBudget.setBlocked(false, share)
+            isEvicted = false
+            guard written < plan.extents.count else {
                 end()
                 return stream.end()
             }
-            guard let bytes = ready.removeValue(forKey: written) else { break }
-            written += 1
-            stream.write(bytes)
+            guard let chunk = ready[written] else { break }
+            writeSlice(of: chunk, to: stream)
         }
-        while !isOver, asked < plan.extents.count, isSmall || transfers.downloadBudget.take(for: share) {
+        if stream?.isWritable == false { transfers.downloadBudget.setBlocked(true, share) }
+        while !isOver, !isEvicted, asked < plan.extents.count, isSmall || transfers.downloadBudget.take(for: share) {
             let place = asked
             asked += 1
             transfers.replica.ask(.contents(.read(plan.extents[place].chunk.id)), by: .nodeOperator) { [self] in
@@ -76,12 +82,33 @@ final class HeapDownload {
         }
     }
 
+    private func writeSlice(of chunk: [UInt8], to stream: ResponseStream) {
+        let rest = chunk[plan.extents[written].range].dropFirst(offset)
+        let slice = rest.prefix(HeapDownload.sliceBytes)
+        offset += slice.count
+        if slice.count == rest.count {
+            ready[written] = nil
+            (written, offset) = (written + 1, 0)
+            if !isSmall { transfers.downloadBudget.release(of: share) }
+        }
+        stream.write(slice.count == chunk.count ? chunk : Array(slice))
+    }
+
+    private func evict() -> Bool {
+        // A chunk that is being read would arrive outside the budget.
+        guard ready.count == asked - written else { return false }
+        transfers.downloadBudget.release(ready.count, of: share)
+        (isEvicted, ready, asked) = (true, [:], written)
+        return true
+    }
+
     private func received(_ answer: Answer, at place: Int) {
         guard !isOver else { return }
-        let extent = plan.extents[place]
-        guard case .bytes(let bytes) = answer, bytes.count == extent.chunk.size else { return fail(APIError(answer)) }
-        ready[place] = extent.range.count == bytes.count ? bytes : Array(bytes[extent.range])
-        if place == 0 { stream = handle.stream(plan.head, length: plan.length, onEvent: take) }
+        guard case .bytes(let bytes) = answer, bytes.count == plan.extents[place].chunk.size else {
+            return fail(APIError(answer))
+        }
+        ready[place] = bytes
+        if place == 0, stream == nil { stream = handle.stream(plan.head, length: plan.length, onEvent: take) }
         advance()
     }
 
@@ -105,6 +132,6 @@ final class HeapDownload {
         (isOver, ready) = (true, [:])
         transfers.openCalls.close(registration.take())
         transfers.downloadBudget.close(share)
-        if plan.extents.count > 1 { transfers.replica.ask(.contents(.end(transfer)), by: .nodeOperator) { _ in } }
+        if !isSmall { transfers.replica.ask(.contents(.end(transfer)), by: .nodeOperator) { _ in } }
     }
 }

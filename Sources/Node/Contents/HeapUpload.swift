@@ -8,7 +8,12 @@ import TLS
 import Transport
 
 /// One upload whose body comes in parts. The socket is read only while the budget has room for another chunk.
+///
+/// An evicted upload collects its next chunk in a spool file instead, and then asks for room again.
 final class HeapUpload {
+    /// The unit in which the body is read. The connection buffers one part outside the budget.
+    private static let partBytes: Int = 128 << 10
+
     private enum Stage {
         case idle
         /// The next chunk is being read.
@@ -31,6 +36,8 @@ final class HeapUpload {
     private var size: UInt64 = 0
     /// The chunks that no majority holds yet.
     private var unheld = 0
+    /// The size of the spool file; `nil` unless the upload is evicted.
+    private var spooled: Int?
 
     init(
         _ transfer: ContentsRequest.Transfer, _ call: UploadCall, by caller: Caller, _ handle: ResponseHandle,
@@ -50,12 +57,13 @@ final class HeapUpload {
             return handle.respond(APIError(error).response)
         }
         share.onTurn = advance
-        share.onOverdue = { [self] in
-            guard unheld == 0 else { return }
-            guard stage == .reading else {
+        share.onEviction = evict
+        share.onRejection = { [self] rejection in
+            guard rejection == .tooSlow else {
                 return end(APIError.overloaded("too many uploads run at this node; retry later").response)
             }
-            let message = "the body comes too slowly while other uploads wait; nothing was changed"
+            let message =
+                "too many slow uploads run at this node, and this one has stalled longest; nothing was changed"
             end(.error(.requestTimeout, code: "too_slow", message: message))
         }
         handle.onClose { [self] in end(nil) }
@@ -64,20 +72,20 @@ final class HeapUpload {
 
     private func advance() {
         guard stage == .idle else { return }
-        if isRead, cutter.isEmpty {
+        if isRead, cutter.isEmpty, spooled == nil {
             if unheld == 0 { finish() }
-        } else if transfers.uploadBudget.take(for: share) {
-            stage = .reading
+        } else if cutter.count > HeapUpload.partBytes {
+            // A spool file may hold more than one chunk.
+            transfers.uploadBudget.split(share)
             readChunk()
+        } else if transfers.uploadBudget.take(for: share) {
+            if spooled == nil { readChunk() } else { unspool() }
         }
     }
 
     private func readChunk() {
-        guard let chunk = cutter.next(isEnd: isRead) ?? (isRead ? [] : nil) else {
-            return transfers.uploadPacer.schedule(byteCount: cutter.wantedCount) { [self] in
-                if stage == .reading { handle.readPart(cutter.wantedCount, received) }
-            }
-        }
+        stage = .reading
+        guard let chunk = cutter.next(isEnd: isRead) ?? (isRead ? [] : nil) else { return readPart() }
         (stage, unheld) = (.idle, unheld + 1)
         transfers.worker.submit(.digests, { [hasher] in hasher.add(chunk) }) { [self] in
             guard stage != .over else { return }
@@ -86,9 +94,18 @@ final class HeapUpload {
         advance()
     }
 
+    private func readPart() {
+        transfers.uploadPacer.schedule(byteCount: HeapUpload.partBytes) { [self] in
+            guard stage == .reading else { return }
+            transfers.uploadBudget.setBlocked(true, share)
+            handle.readPart(HeapUpload.partBytes, received)
+        }
+    }
+
     private func received(_ bytes: [UInt8], isLast: Bool) {
         guard stage == .reading else { return }
-        transfers.uploadPacer.refund(byteCount: cutter.wantedCount - bytes.count)
+        transfers.uploadBudget.setBlocked(false, share)
+        transfers.uploadPacer.refund(byteCount: HeapUpload.partBytes - bytes.count)
         size += UInt64(bytes.count)
         do throws(APIError) {
             try call.checkSize(size)
@@ -96,9 +113,57 @@ final class HeapUpload {
             return end(error.response)
         }
         isRead = isLast
-        cutter.add(bytes)
-        readChunk()
+        guard spooled != nil else {
+            cutter.add(bytes)
+            return readChunk()
+        }
+        spool(bytes) { [self] in
+            guard isRead || spooled ?? 0 >= ChunkCutter.sizes.upperBound else { return readPart() }
+            stage = .idle
+            advance()
+        }
     }
+
+    // MARK: Eviction
+
+    private func evict() -> Bool {
+        guard spooled == nil else { return false }
+        spooled = 0
+        spool(cutter.takePending()) { [self] in transfers.uploadBudget.release(of: share) }
+        return true
+    }
+
+    private func spool(_ bytes: [UInt8], then next: @escaping () -> Void) {
+        guard let offset = spooled, !bytes.isEmpty else { return next() }
+        spooled = offset + bytes.count
+        perform(.write(bytes, offset: offset)) { _ in next() }
+    }
+
+    private func unspool() {
+        stage = .reading
+        guard let count = spooled, count > 0 else {
+            spooled = nil
+            return readChunk()
+        }
+        perform(.take(count: count)) { [self] bytes in
+            spooled = nil
+            cutter.add(bytes)
+            readChunk()
+        }
+    }
+
+    private func perform(_ action: SpoolJob.Action, then next: @escaping ([UInt8]) -> Void) {
+        transfers.replica.spool(SpoolJob(transfer: transfer, action: action)) { [self] result in
+            guard stage != .over else { return }
+            switch result {
+            case .done(let bytes): next(bytes)
+            case .failed(let reason):
+                end(APIError.overloaded("this node cannot buffer a slow upload (\(reason)); ask another one").response)
+            }
+        }
+    }
+
+    // MARK: Completion
 
     private func held(_ answer: Answer) {
         guard stage != .over else { return }
@@ -130,6 +195,7 @@ final class HeapUpload {
         stage = .over
         transfers.openCalls.close(registration.take())
         transfers.uploadBudget.close(share)
+        if spooled ?? 0 > 0 { perform(.remove) { _ in } }
         transfers.replica.ask(.contents(.end(transfer)), by: .nodeOperator) { _ in }
         if let response { handle.respond(response) }
     }

@@ -35,7 +35,7 @@ final class ConfigurationReload {
         case .run(let read): use(read)
         case .refuse(let failure): log.logger.error("the configuration stays as it was: \(failure)")
         // Impossible, since the arguments are those that have started a node.
-        case .recover, .print: break
+        case .check, .recover, .print: break
         }
     }
 

@@ -22,6 +22,7 @@ public enum Daemon {
             case .print(let text): Console.say(text)
             case .refuse(let failure): throw failure
             case .run(let options): try serve(options)
+            case .check(let options): for line in try ConfigurationCheck.report(on: options) { Console.say(line) }
             case .recover(let options): try ForcedRecovery(options: options, say: Console.say).run()
             }
         } catch {
@@ -54,7 +55,7 @@ public enum Daemon {
         var random = SystemRandomNumberGenerator()
         var settings = options.replicaSettings
         if options.maxContentsSize == nil,
-            let capacity = FreeSpace.capacity(of: "\(directory.path)/\(ChunkFile.directory)")
+            let capacity = FreeSpace(of: "\(directory.path)/\(ChunkFile.directory)")?.capacity, capacity > 0
         {
             settings.contents.maxSize = capacity / 2
         }

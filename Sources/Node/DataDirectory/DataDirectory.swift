@@ -35,6 +35,10 @@ final class DataDirectory {
     init(for options: Options, lockWaitMilliseconds: UInt64? = nil) throws(StartFailure) {
         path = Self.path(for: options)
         try Self.checkRecovery(of: path)
+        // A node that has run with the misspelling before keeps running, with a warning.
+        if let variable = options.unknownVariables.first(where: \.isCritical), try !Self.hasData(at: path) {
+            throw StartFailure("\(variable) Correct or unset it; \(path) was not created", status: .usage)
+        }
         let folder = try DataFolder(making: path)
         let isMember = options.cluster != nil
         // Another process may briefly test a member's lock; the last standalone node may still be stopping.
@@ -55,6 +59,10 @@ final class DataDirectory {
         warnings =
             folder.ownerWarnings + place + neighbours + (servesAnybody ? [OpenDirectory.warning(path)] : [])
         self.format = format
+    }
+
+    static func hasData(at path: String) throws(StartFailure) -> Bool {
+        try DiskFailure.atStart { () throws(DiskFailure) in try PrivateFolder.exists("\(path)/\(FormatFile.path)") }
     }
 
     /// Refuses to create a directory while a recovery is unfinished: the node would start empty under a known id.

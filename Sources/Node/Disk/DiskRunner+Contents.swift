@@ -1,4 +1,3 @@
-import Glibc
 import Raft
 import Reactor
 import Replica
@@ -15,23 +14,35 @@ extension DiskRunner {
 
     /// Changes `contents/`, and makes it anew if it is gone. Only a failed sync is a failure: the log does not depend on this folder.
     func changeContents(_ operations: [DiskOperation], completion: @escaping (DiskOutcome) -> Void) {
+        let work = change(operations, isGentle: contention.isLogInUse(now: loop.nowNanoseconds))
+        throttle.schedule { [self] in
+            run(.contents, work) { [self] outcome in
+                measureSpace(isUrgent: true)
+                completion(outcome)
+            }
+        }
+    }
+
+    /// Spool files are never synced, and most are removed before the kernel writes them back. So their jobs are not throttled.
+    func perform(_ job: SpoolJob, completion: @escaping (SpoolJob.Result) -> Void) {
+        let change = change(job.operations, isGentle: false)
+        worker.submit(.contents, { [image] in job.perform(in: image, change) }, completion: completion)
+    }
+
+    private func change(_ operations: [DiskOperation], isGentle: Bool) -> @Sendable () -> DiskOutcome {
         let (executor, folder) = (executor(for: .contents), "\(image.directory)/\(ChunkFile.directory)")
         let bytes = operations.reduce(0) { if case .write(_, _, let bytes) = $1 { $0 + bytes.count } else { $0 } }
-        let reserve = reservedBytes?() ?? 0
-        let isGentle = contention.isLogInUse(now: loop.nowNanoseconds)
-        let work = { @Sendable () -> DiskOutcome in
+        let files = operations.count { if case .create = $0 { true } else { false } }
+        let reserve = logReserve()
+        return {
             do throws(DiskFailure) {
                 try PrivateFolder.make(folder)
-                guard bytes == 0 || FreeSpace.bytes(of: folder) ?? 0 >= reserve + UInt64(bytes) else {
-                    throw DiskFailure(
-                        operation: "keep \(reserve >> 20) MiB free for the log beside", path: folder, code: ENOSPC)
-                }
+                try reserve.check(files: files, bytes: bytes, in: folder)
             } catch {
                 return .stalled(error, completed: 0)
             }
             return executor.perform(operations, stallsAtAnyError: true, isGentle: isGentle)
         }
-        throttle.schedule { [self] in run(.contents, work, completion) }
     }
 
     /// Runs work that uploads cause, here or at another node.

@@ -24,15 +24,14 @@ final class DiskRunner {
     /// Called with the duration of each slow log sync, in milliseconds.
     var onSlowSync: ((UInt64) -> Void)?
 
-    /// Tells the space that contents must leave to the log and its snapshots, in bytes.
-    var reservedBytes: (() -> UInt64)?
+    var logReserve: () -> LogReserve = { LogReserve() }
     /// Called when the free space was measured.
     var onSpaceMeasured: (() -> Void)?
     /// Called when the data directory has been removed: the log is written to a file without a name.
     var onDirectoryGone: (() -> Void)?
 
-    /// The free space on the disk in bytes, measured every few seconds while the log is written.
-    private(set) var freeBytes: UInt64
+    /// Measured every few seconds while the node writes or is asked for its health, and after each change of contents.
+    private(set) var space: FreeSpace
     private var nextMeasurement: UInt64 = 0
 
     /// - Throws: if the directory cannot be opened.
@@ -42,7 +41,7 @@ final class DiskRunner {
         worker.startThreads()
         throttle = DiskThrottle(now: { loop.nowNanoseconds })
         image = directory.image
-        freeBytes = FreeSpace.bytes(of: directory.path) ?? 0
+        space = FreeSpace(of: directory.path) ?? FreeSpace()
         executors = try DiskFailure.atStart { () throws(DiskFailure) in
             var executors: [DiskWorker.JobClass: DiskExecutor] = [:]
             for jobClass in [DiskWorker.JobClass.log, .preparation, .side, .bulk, .contents] {
@@ -110,16 +109,16 @@ final class DiskRunner {
     /// The duration of the last slow sync, while the disk is slow; else `nil`.
     var slowSyncMilliseconds: UInt64? { slowSyncs.slowness(now: loop.nowNanoseconds) }
 
-    private func measureSpace() {
-        guard loop.nowNanoseconds >= nextMeasurement else { return }
+    func measureSpace(isUrgent: Bool = false) {
+        guard isUrgent || loop.nowNanoseconds >= nextMeasurement else { return }
         nextMeasurement = loop.nowNanoseconds + DiskRunner.measurementInterval
         let directory = image.directory
-        worker.submit(.side, { FreeSpace.bytes(of: directory) }) { [self] bytes in
-            guard let bytes else {
+        worker.submit(.side, { FreeSpace(of: directory) }) { [self] measured in
+            guard let measured else {
                 onDirectoryGone?()
                 return
             }
-            freeBytes = bytes
+            space = measured
             onSpaceMeasured?()
         }
     }

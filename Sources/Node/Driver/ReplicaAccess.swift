@@ -12,6 +12,8 @@ protocol ReplicaAccess: ReplicaClient {
     func submit(_ request: AdmittedRequest, for pending: PendingRequest)
     /// The time for which the node's uploads rest after so many bytes, in milliseconds; see ``LogContention``.
     func takeUploadPause(byteCount: Int) -> UInt64
+    /// Jobs complete in the order of their submission.
+    func spool(_ job: SpoolJob, completion: @escaping (SpoolJob.Result) -> Void)
     /// Passes on another node's message.
     func submit(_ message: PeerRequest, for handle: ResponseHandle)
     /// Reports that an instance has closed its connection to the cluster port.

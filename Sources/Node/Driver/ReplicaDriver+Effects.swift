@@ -124,7 +124,7 @@ extension ReplicaDriver {
 
     /// Logs once that the disk fills up.
     func reportFillingDisk() {
-        let trouble = fillingDisk
+        let trouble = fillingDisk ?? lowInodes
         if let trouble, !hasReportedFillingDisk { note(.warning, "\(trouble)") }
         hasReportedFillingDisk = trouble != nil
     }

@@ -3,6 +3,7 @@ import Logging
 import Raft
 import Reactor
 import Replica
+import Storage
 import Transport
 
 /// The report of this node about itself.
@@ -11,7 +12,8 @@ extension ReplicaDriver {
     private static let maximumEvents = 50
 
     func nodeState(clientAddress: String?) -> NodeState {
-        NodeState(
+        disk.measureSpace()
+        return NodeState(
             status: replica.status(now: now), clientAddress: clientAddress, isStopping: isStopping,
             diskTrouble: replica.storageTrouble, compactionTrouble: replica.snapshotTrouble,
             comparison: replica.comparisonStatus, figures: figures)
@@ -23,19 +25,26 @@ extension ReplicaDriver {
         figures.recentSyncs = disk.syncs.recent(now: loop.nowNanoseconds)
         figures.recentRequests = requests.recent(now: loop.nowNanoseconds)
         figures.requestCount = requests.all.count
-        figures.freeBytes = disk.freeBytes
+        figures.freeBytes = disk.space.bytes
+        figures.freeInodes = disk.space.inodeCapacity > 0 ? disk.space.inodes : nil
         figures.troubles =
-            replica.troubles + [replica.contentsTrouble(now: now), fillingDisk, slowDisk].compactMap(\.self)
+            replica.troubles + [replica.contentsTrouble(now: now), fillingDisk, lowInodes, slowDisk].compactMap(\.self)
         figures.events = events
         return figures
     }
 
     /// Not nil while the disk takes writes, but has no room for four more segments. It needs that for the next snapshot and the log behind it.
     var fillingDisk: Trouble? {
-        guard replica.storageTrouble == nil, disk.freeBytes < 4 * UInt64(replica.settings.log.segmentSize) else {
+        guard replica.storageTrouble == nil, disk.space.bytes < 4 * UInt64(replica.settings.log.segmentSize) else {
             return nil
         }
-        return .diskFills(replica.identity.nodeID, mebibytes: disk.freeBytes >> 20)
+        return .diskFills(replica.identity.nodeID, mebibytes: disk.space.bytes >> 20)
+    }
+
+    var lowInodes: Trouble? {
+        let reserve = disk.logReserve()
+        guard reserve.areInodesLow(in: disk.space) else { return nil }
+        return .inodesLow(replica.identity.nodeID, free: disk.space.inodes, reserved: reserve.inodes)
     }
 
     private var slowDisk: Trouble? {

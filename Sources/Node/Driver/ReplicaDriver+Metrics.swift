@@ -1,6 +1,7 @@
 import API
 import Raft
 import Replica
+import Storage
 import StateMachine
 
 /// The metrics of the replica. Their names are `raftd_`, a part of the node, what is measured, and its unit.
@@ -53,6 +54,9 @@ extension ReplicaDriver {
         document.add("raftd_log_size_bytes", "Size of the log on disk.", replica.log.bytesOnDisk)
         document.add("raftd_log_files", "Segment files of the log.", replica.log.segmentCount)
         document.add("raftd_disk_free_bytes", "Free space on the disk of the data directory.", figures.freeBytes)
+        document.add("raftd_disk_free_inodes", "Free inodes on that disk.", disk.space.inodes)
+        document.add(
+            "raftd_disk_inodes", "Inodes of that disk; 0 if their number is not fixed.", disk.space.inodeCapacity)
         document.add("raftd_disk_stalls_total", "Jobs that met a disk without space and were tried again.", disk.stalls)
         document.add("raftd_snapshot_index", "Last index of the newest snapshot.", replica.snapshotPosition.index)
         document.add(

@@ -70,7 +70,9 @@ final class ReplicaDriver: ReplicaAccess {
         loop.onTurnEnd = { [unowned self] in turnEnded() }
         disk.onSlowSync = { [unowned self] in reportSlowSync(milliseconds: $0) }
         disk.onSpaceMeasured = { [unowned self] in reportFillingDisk() }
-        disk.reservedBytes = { 5 * replica.settings.log.segmentSize + UInt64(replica.stateMachine.approximateBytes) }
+        disk.logReserve = {
+            LogReserve(segmentSize: replica.settings.log.segmentSize, stateBytes: replica.stateMachine.approximateBytes)
+        }
         disk.onDirectoryGone = { [unowned self] in
             stopAtOnce(
                 "\(disk.image.directory) was removed, and with it all that this node had. The node stops: run raftctl replace \(replica.identity.nodeID), and start it again"
@@ -124,6 +126,10 @@ final class ReplicaDriver: ReplicaAccess {
 
     func takeUploadPause(byteCount: Int) -> UInt64 {
         disk.contention.takePause(byteCount: byteCount, now: loop.nowNanoseconds) / 1_000_000
+    }
+
+    func spool(_ job: SpoolJob, completion: @escaping (SpoolJob.Result) -> Void) {
+        disk.perform(job, completion: completion)
     }
 
     func audit(_ event: AuditEvent) {

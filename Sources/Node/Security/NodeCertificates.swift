@@ -1,4 +1,5 @@
 import API
+import Bytes
 import HTTP
 import Raft
 import Reactor
@@ -199,12 +200,13 @@ struct NodeCertificates: Sendable {
         }
 
         private static func read(_ path: String) throws(StartFailure) -> File {
-            do throws(DiskReadFailure) {
-                return File(
-                    path: path,
-                    contents: try FileReader.contents(of: path, maximumSize: NodeCertificates.maximumFileSize))
+            let bytes = try Result { () throws(DiskReadFailure) in
+                try FileReader.contents(of: path, maximumSize: NodeCertificates.maximumFileSize)
+            }.mapError { StartFailure("\(path) cannot be read: \($0.reason)") }.get()
+            do {
+                return File(path: path, contents: try SavedText.pem(bytes))
             } catch {
-                throw StartFailure("\(path) cannot be read: \(error.reason)")
+                throw StartFailure("\(path) cannot be read: \(error)")
             }
         }
     }

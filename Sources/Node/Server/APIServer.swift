@@ -85,6 +85,7 @@ final class APIServer {
         }
         var server = HTTPServerOptions()
         server.maxConnections = connections.clients
+        server.connectionLimitAdvice = connections.advice
         server.maxLingering = connections.lingering
         if !servesAnybody {
             server.admission = PortProtection.admission(

@@ -14,6 +14,9 @@ public enum ChunkFile {
     /// True for the name of a file that was being written.
     public static func isUnfinished(_ name: String) -> Bool { name.hasPrefix(unfinishedPrefix) }
 
+    /// The buffer of a slow upload. It counts as unfinished, so the next start removes it.
+    public static func spoolPath(number: UInt64) -> String { "\(directory)/\(unfinishedPrefix)spool-\(number)" }
+
     /// Writes a chunk. Its name is durable after the next sync of ``directory``.
     /// - Parameter number: tells the unfinished file from all others.
     public static func operations(writing bytes: [UInt8], as id: Chunk.ID, number: UInt64) -> [DiskOperation] {

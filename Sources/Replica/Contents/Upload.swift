@@ -129,7 +129,7 @@ struct Uploads {
     }
 
     /// No further upload is begun while there are so many, or their parts have so many bytes.
-    static let maximumCount = 1024
+    static let maximumCount = 2048
     static let maximumBytes = 192 << 20
 
     /// Ascending by number.

@@ -186,6 +186,14 @@ extension Trouble {
             cure: "Free some space there, before it takes no more writes")
     }
 
+    /// - Parameter reserved: the inodes that heap contents leave to the log.
+    public static func inodesLow(_ name: String, free: UInt64, reserved: UInt64) -> Trouble {
+        Trouble(
+            .degraded,
+            "the disk of \(name) has only \(free) inodes left. It stores no heap contents below \(reserved).",
+            cure: "Delete heaps or other files there, or grow the file system: each small heap takes one inode")
+    }
+
     /// - Parameter names: of the voters whose disks are full, so many that no majority is left.
     public static func noSpace(_ names: [String]) -> Trouble {
         Trouble(

@@ -177,7 +177,8 @@ public final class HTTPServer {
                 "\(ip) has \(options.maxConnectionsPerAddress) connections, which is the limit")
         }
         guard sessions.count - lingering >= options.maxConnections, !dismissStranger() else { return nil }
-        return HTTPServer.overloaded("\(options.maxConnections) connections are open, which is the limit")
+        return HTTPServer.overloaded(
+            "\(options.maxConnections) connections are open, which is the limit\(options.connectionLimitAdvice)")
     }
 
     static func overloaded(_ reason: String) -> HTTPResponse {

@@ -7,6 +7,8 @@ public struct HTTPServerOptions {
     public var timeouts = ServerTimeouts()
     /// The maximum number of connections; further ones get 503 `overloaded` and are closed.
     public var maxConnections = 4096
+    /// Appended to the message for a connection beyond the limit.
+    public var connectionLimitAdvice: String = ""
     /// The maximum number of further connections that are closing, after a 503 or their last response. Beyond both limits connections are
     /// closed without a response, to save descriptors.
     public var maxLingering = 256

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Console
 import HTTP
+import Load
 import Reactor
+import Transport
 
 /// `raftctl bench`: sends puts and reads, then checks that no acknowledged write is missing.
 struct BenchCommand: ClusterCommand {
@@ -76,11 +78,16 @@ struct BenchCommand: ClusterCommand {
             connections: connections, rate: rate, readPercent: reads, count: count ?? Int.max,
             durationSeconds: count == nil ? duration : 86_400,
             keys: keys, valueSize: valueSize)
-        let generator = LoadGenerator(
-            nodes, targets: targets, monitors: members.filter { $0.status != nil }.map(\.endpoint), plan: plan)
+        let clients = (0..<connections).map { nodes.client(at: targets[$0 % targets.count]) { $0.maxInFlight = 1 } }
+        let generator = LoadGenerator(on: nodes.loop, connections: clients, plan: plan, onProgress: StandardIO.progress)
+        let monitor = LeaderMonitor(nodes, addresses: members.filter { $0.status != nil }.map(\.endpoint))
+        monitor.start()
         generator.run()
+        StandardIO.endProgress()
+        var result = generator.result
+        result.leaderChanges = monitor.stop()
         let check = skipCheck ? nil : WriteCheck(nodes, addresses: members.map(\.endpoint)).run(generator.ledger)
-        let report = BenchReport(plan: plan, result: generator.result, check: check)
+        let report = BenchReport(plan: plan, result: result, check: check)
         Console.say(cluster.output == .json ? report.json : report.text)
         if let check, !check.isClean { throw ExitCode(1) }
     }
@@ -100,37 +107,5 @@ enum LoadTarget: String, ExpressibleByArgument, CaseIterable {
             case .followers: status.role == "Follower"
             }
         }.compactMap(\.clientAddress)
-    }
-}
-
-/// The parameters of the load.
-struct LoadPlan {
-    let connections: Int
-    /// Requests per second; 0 for as many as the connections allow.
-    let rate: Int
-    /// The share of reads among the requests, spread evenly.
-    let readPercent: Int
-    let count: Int
-    let durationSeconds: Int
-    let keys: Int
-    let valueSize: Int
-
-    static let prefix = "bench/"
-
-    func key(_ number: Int) -> String {
-        let digits = String(number)
-        return LoadPlan.prefix + String(repeating: "0", count: max(0, 8 - digits.count)) + digits
-    }
-
-    /// True if the request of this number is a read.
-    func isRead(_ sequence: Int) -> Bool {
-        sequence * readPercent / 100 != (sequence + 1) * readPercent / 100
-    }
-
-    /// The value of a write: its number, then padding. The check reads the number back.
-    func value(_ sequence: Int) -> [UInt8] {
-        let digits = Array(String(sequence).utf8)
-        let padded = [UInt8](repeating: UInt8(ascii: "0"), count: 20 - digits.count) + digits
-        return padded + [UInt8](repeating: UInt8(ascii: "."), count: valueSize - 20)
     }
 }

@@ -1,5 +1,6 @@
 import Bytes
 import HTTP
+import Load
 
 /// Reads all keys from every node and compares them with the acknowledged writes.
 struct WriteCheck {
@@ -89,25 +90,4 @@ struct WriteCheck {
         else { return nil }
         return JSONObject(reading: response.body)
     }
-}
-
-/// The acknowledged write with the highest revision, for each key.
-struct Ledger {
-    struct Promise {
-        var revision: UInt64
-        var sequence: Int
-    }
-
-    private(set) var promises: [Promise?]
-    private(set) var acknowledged = 0
-
-    init(keys: Int) { promises = Array(repeating: nil, count: keys) }
-
-    mutating func acknowledge(key: Int, sequence: Int, revision: UInt64) {
-        acknowledged += 1
-        guard revision > promises[key]?.revision ?? 0 else { return }
-        promises[key] = Promise(revision: revision, sequence: sequence)
-    }
-
-    var highestRevision: UInt64 { promises.reduce(0) { max($0, $1?.revision ?? 0) } }
 }

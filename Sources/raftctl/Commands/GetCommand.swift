@@ -19,10 +19,10 @@ struct GetCommand: ClusterCommand {
     func run(on client: ClusterClient) throws {
         let target = APIPath.key(key) + (stale ? "?consistency=stale" : "")
         let response = try client.send(HTTPClientRequest(.get, target), effect: .none)
-        guard response.status == .ok else {
-            if response.status == .notFound { throw ToolFailure("\(key) does not exist", ToolExit.keyAbsent) }
-            throw ServerError(response).failure
+        if try response.confirms(Absence(.key, Array(key.utf8))) {
+            throw ToolFailure("\(key) does not exist", ToolExit.keyAbsent)
         }
+        guard response.status == .ok else { throw ServerError(response).failure }
         switch cluster.output {
         case .table: StandardIO.emit(response.body)
         case .json:

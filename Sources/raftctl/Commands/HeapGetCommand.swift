@@ -48,7 +48,8 @@ struct HeapGetCommand: ClusterCommand {
             switch response.status {
             case .partialContent where !response.body.isEmpty: break
             case .rangeNotSatisfiable where offset == 0: return
-            case .notFound: throw ToolFailure("\(heap) has no contents", ToolExit.keyAbsent)
+            case .notFound where try response.confirms(Absence(.heap, Array(heap.utf8))):
+                throw ToolFailure("\(heap) has no contents", ToolExit.keyAbsent)
             case .preconditionFailed:
                 throw ToolFailure("\(heap) was written meanwhile: read it again", ToolExit.compareFailed)
             default: throw ServerError(response).failure

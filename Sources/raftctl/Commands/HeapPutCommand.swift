@@ -10,8 +10,8 @@ struct HeapPutCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "put", abstract: "Writes a file as the contents of a heap.",
         discussion: """
-            If a node fails, the file is sent to the next one; a pipe cannot be. Exit status 3 when --if-revision or --create does not \
-            hold, 75 when it may or may not have happened.
+            If a node fails, the file is sent to the next one; a pipe cannot be. A file that changes meanwhile is not stored. Exit \
+            status 3 when --if-revision or --create does not hold, 75 when it may or may not have happened.
             """)
 
     /// The time without progress after which a node counts as failed. It gives up on the others earlier.
@@ -63,7 +63,8 @@ struct HeapPutCommand: ClusterCommand {
             let addresses = try client.findClientAddresses()
             for address in addresses where !attempts.isDenied(by: address) {
                 guard source.rewind() else { throw attempts.failure(client.endpoints) }
-                let result = try upload(request, source, to: address, client.nodes)
+                let result = upload(request, source, to: address, client.nodes)
+                if let failure = source.failure { throw attempts.failure(because: failure) }
                 if let response = try attempts.judge(result, of: address) { return response }
             }
             if !addresses.isEmpty, addresses.allSatisfy({ attempts.isDenied(by: $0) }) { break }
@@ -76,7 +77,7 @@ struct HeapPutCommand: ClusterCommand {
 
     private func upload(
         _ request: HTTPClientRequest, _ source: UploadSource, to address: Endpoint, _ nodes: NodeClients
-    ) throws(ToolFailure) -> Result<HTTPClientResponse, HTTPClientError> {
+    ) -> Result<HTTPClientResponse, HTTPClientError> {
         let connection = nodes.client(at: address)
         defer { connection.close() }
         var result: Result<HTTPClientResponse, HTTPClientError>?
@@ -85,7 +86,6 @@ struct HeapPutCommand: ClusterCommand {
             nodes.loop.stop()
         }
         nodes.loop.run()
-        if let failure = source.failure { throw failure }
         return result ?? .failure(.lost("it was interrupted"))
     }
 }

@@ -12,7 +12,7 @@ struct InspectCommand: ParsableCommand {
             of the log may look torn. A damaged directory is shown as far as it verifies. Exit status 1 when something does not.
             """)
 
-    @Argument(help: "The directory.")
+    @Argument(help: "The directory.", transform: StandardIO.resolved)
     var dir: String
 
     @Option(help: ArgumentHelp("Also show these entries of the log.", valueName: "from..to"))

@@ -21,7 +21,9 @@ struct RestoreCommand: ParsableCommand {
     @Argument(help: "The backup; `-` is standard input.")
     var file: String
 
-    @Argument(help: "The --session-db-path of the new node; it must not hold data of this node id.")
+    @Argument(
+        help: "The --session-db-path of the new node; it must not hold data of this node id.",
+        transform: StandardIO.resolved)
     var dir: String
 
     @Option(help: ArgumentHelp("The folder that `raftctl backup --contents` has filled.", valueName: "dir"))

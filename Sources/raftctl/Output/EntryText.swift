@@ -46,8 +46,3 @@ extension JSONValue {
     /// On one line.
     var text: String { String(decoding: encoded, as: UTF8.self) }
 }
-
-extension HTTPClientResponse {
-    /// The revision in the header `ETag`.
-    var revision: UInt64? { headers.first("etag").flatMap { UInt64($0.filter { $0 != "\"" }) } }
-}

@@ -1,3 +1,4 @@
+import Bytes
 import Console
 import Glibc
 
@@ -16,17 +17,36 @@ enum StandardIO {
 
     /// Reads a file.
     static func read(file path: String) throws(ToolFailure) -> [UInt8] {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+        let descriptor = open(resolved(path), O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw ToolFailure("cannot open \(path): \(String(cString: strerror(errno)))") }
         defer { close(descriptor) }
         return try readAll(descriptor, name: path)
+    }
+
+    static func readPEM(file path: String) throws(ToolFailure) -> [UInt8] {
+        let bytes = try read(file: path)
+        do {
+            return try SavedText.pem(bytes)
+        } catch {
+            throw ToolFailure("cannot read \(path): \(error)")
+        }
+    }
+
+    /// The path itself if it exists; otherwise with `~` expanded and without a line end.
+    static func resolved(_ path: String) -> String {
+        exists(path) ? path : SavedText.path(path) { Arguments.variable("HOME") }
+    }
+
+    /// A variable without what env files leave around its value; `nil` if it is empty.
+    static func variable(_ name: String) -> String? {
+        Arguments.variable(name).map(SavedText.variable).flatMap { $0.isEmpty ? nil : $0 }
     }
 
     /// Reads a file that only its owner can read, or one of root that only a group of this process can read, too: Kubernetes mounts secrets so.
     /// - Returns: nil for a device without content, such as `/dev/null`.
     /// - Throws: if others can read it, too.
     static func readSecret(file path: String) throws(ToolFailure) -> [UInt8]? {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+        let descriptor = open(resolved(path), O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             throw ToolFailure(
                 "cannot open \(path): \(String(cString: strerror(errno))); a token may also be in the variable RAFTCTL_TOKEN"

@@ -120,9 +120,9 @@ extension ClusterClient {
     private func clientPorts(_ told: [Endpoint], in status: NodeStatus) throws(ToolFailure) -> [Endpoint] {
         do throws(ToolFailure) {
             let found = try verified(told, in: status)
-            return found.isEmpty ? nodes.clientPorts(among: endpoints) : found
+            return found.isEmpty ? nodes.clientPorts(among: endpoints, in: status) : found
         } catch {
-            let own = nodes.clientPorts(among: endpoints)
+            let own = nodes.clientPorts(among: endpoints, in: status)
             if own.isEmpty { throw error }
             return own
         }

@@ -1,6 +1,7 @@
-import HTTP
 import ArgumentParser
+import Bytes
 import Console
+import HTTP
 
 /// A command that sends requests to a cluster.
 protocol ClusterCommand: ParsableCommand {
@@ -37,7 +38,9 @@ struct ClusterOptions: ParsableArguments {
 
     /// The addresses as text: of the command line, or else of the environment.
     var endpoints: String {
-        given.isEmpty ? Arguments.variable("RAFTCTL_ENDPOINTS") ?? "127.0.0.1:7001" : given.joined(separator: ",")
+        given.isEmpty
+            ? Arguments.variable("RAFTCTL_ENDPOINTS").map(SavedText.variable) ?? "127.0.0.1:7001"
+            : given.joined(separator: ",")
     }
 
     @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
@@ -57,7 +60,7 @@ struct ClusterOptions: ParsableArguments {
     func addresses() throws -> [Endpoint] {
         let usesTLS = security.authorityPath != nil
         return try endpoints.split(separator: ",", omittingEmptySubsequences: false).map { part in
-            let address = String(part.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
+            let address = SavedText.trimmed(String(part))
             guard let endpoint = Endpoint(address, usesTLS: usesTLS) else {
                 throw ValidationError(
                     "--endpoints: `\(part)` is not host:port, such as 10.0.0.1:7001 or https://10.0.0.1:7001")

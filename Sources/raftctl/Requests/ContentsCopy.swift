@@ -64,7 +64,7 @@ extension ClusterClient {
     /// The bytes of a chunk; `nil` if the cluster is there and no member that answers has them.
     func bytes(of chunk: Chunk) throws(ToolFailure) -> [UInt8]? {
         let response = try send(HTTPClientRequest(.get, "/v1/chunks/\(chunk.id)"), effect: .none)
-        if response.status == .notFound { return nil }
+        if try response.confirms(Absence(.chunk, Array("\(chunk.id)".utf8))) { return nil }
         guard response.status == .ok else { throw ServerError(response).failure }
         return response.body
     }

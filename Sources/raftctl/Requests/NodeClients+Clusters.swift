@@ -37,6 +37,13 @@ extension NodeClients {
                 return .silent(ToolFailure(access.reason(error, at: endpoint), ToolExit.unavailable))
             case .success(let response) where response.status.hundreds == 5:
                 return .silent(access.failure(ServerError(response), from: endpoint))
+            case .success(let response) where !Self.isFromRaftd(response):
+                return .stranger(
+                    ToolFailure(
+                        """
+                        \(endpoint), which \(status.nodeID) announced, does not respond as raftd does. Nothing was sent there: give a \
+                        client port with --endpoints
+                        """))
             case .success(let response):
                 let cluster = response.headers.first(Self.clusterHeader) ?? NodeStatus(answer)?.cluster
                 guard let cluster, let own = status.cluster, cluster != own else { return .member }
@@ -50,8 +57,17 @@ extension NodeClients {
         }
     }
 
-    /// The endpoints that are client ports.
-    func clientPorts(among endpoints: [Endpoint]) -> [Endpoint] {
+    /// - Parameter response: to `/livez` if that has the cluster header, else to `/raft/status`.
+    private static func isFromRaftd(_ response: HTTPClientResponse) -> Bool {
+        response.headers.contains(clusterHeader) || NodeStatus(.success(response)) != nil
+            || response.status != .notFound && response.status.hundreds == 4
+    }
+
+    /// The endpoints that are client ports of the cluster.
+    func clientPorts(among given: [Endpoint], in status: NodeStatus) -> [Endpoint] {
+        let endpoints = zip(given, neighbours(at: given, in: status)).compactMap { endpoint, neighbour in
+            if case .member = neighbour { endpoint } else { nil }
+        }
         let answers = askAll(endpoints, HTTPClientRequest(.head, "/openapi.json"))
         return zip(endpoints, answers).compactMap { endpoint, answer in
             if case .success(let response) = answer, response.status == .ok { endpoint } else { nil }

@@ -55,7 +55,7 @@ extension NodeStatus {
     /// - Parameter usesTLS: true if it came from a port with TLS.
     init?(_ answer: Result<HTTPClientResponse, HTTPClientError>, usesTLS: Bool = false) {
         guard case .success(let response) = answer, response.status == .ok,
-            let document = JSONObject(reading: response.body)
+            let document = JSONObject(reading: response.body), document["node_id"]?.string != nil
         else { return nil }
         self.document = document
         self.usesTLS = usesTLS

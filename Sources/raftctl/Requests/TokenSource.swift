@@ -1,3 +1,4 @@
+import Bytes
 import HTTP
 
 /// A token, and where it was found.
@@ -24,7 +25,9 @@ struct FoundToken: Equatable {
     /// Reads the token in a file; nil for a device without content, such as `/dev/null`.
     private static func read(_ path: String) throws(ToolFailure) -> FoundToken? {
         guard let bytes = try StandardIO.readSecret(file: path) else { return nil }
-        return try parse(String(decoding: bytes, as: UTF8.self), source: path)
+        let text = try Result { () throws(SavedText.Failure) in try SavedText.utf8(bytes) }
+            .mapError { ToolFailure("cannot read \(path): \($0)") }.get()
+        return try parse(String(decoding: text, as: UTF8.self), source: path)
     }
 
     private static func parse(_ text: String, source: String) throws(ToolFailure) -> FoundToken {

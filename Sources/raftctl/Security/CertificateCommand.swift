@@ -96,7 +96,7 @@ struct ShowCertificateCommand: ParsableCommand {
 
     func run() throws {
         try ToolFailure.reported {
-            let text = try StandardIO.read(file: file)
+            let text = try StandardIO.readPEM(file: file)
             let certificates = try TLSError.told(file) { () throws(TLSError) in try Certificate.all(inPEM: text) }
             guard !certificates.isEmpty else { throw ToolFailure("\(file) has no certificate") }
             let reports = certificates.map { CertificateReport($0, now: CertificateCommand.now) }

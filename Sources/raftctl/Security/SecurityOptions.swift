@@ -1,5 +1,4 @@
 import ArgumentParser
-import Console
 import TLS
 
 /// The options that say whom to trust, and who asks.
@@ -20,12 +19,12 @@ struct SecurityOptions: ParsableArguments {
     var insecure = false
 
     /// The file of `--ca`.
-    var authorityPath: String? { ca ?? Arguments.variable("RAFTCTL_CA").flatMap { $0.isEmpty ? nil : $0 } }
+    var authorityPath: String? { ca ?? StandardIO.variable("RAFTCTL_CA") }
 
     func access() throws(ToolFailure) -> Access {
         var authority: CertificateAuthority?
         if let authorityPath { authority = try CertificateAuthority(file: authorityPath) }
-        let token = try FoundToken.find(file: tokenFile, variable: Arguments.variable)
+        let token = try FoundToken.find(file: tokenFile, variable: StandardIO.variable)
         return try Access(trusting: authority, token: token, sendsTokenInPlainText: insecure)
     }
 }
@@ -33,7 +32,7 @@ struct SecurityOptions: ParsableArguments {
 extension CertificateAuthority {
     /// Reads an authority's certificate, and its key if the file has it.
     init(file path: String) throws(ToolFailure) {
-        let text = try StandardIO.read(file: path)
+        let text = try StandardIO.readPEM(file: path)
         do {
             try self.init(pem: text)
         } catch {

@@ -10,13 +10,14 @@ func parse(
 ) -> Launch {
     Options.parse(
         arguments: line.split(separator: " ").map { String($0).replacing("''", with: "") },
-        environment: { environment[$0] },
-        readFile: { path throws(StartFailure) in
-            guard let text = files[path] else {
-                throw StartFailure("\(path) cannot be read: it is not there", status: .configuration)
-            }
-            return Array(text.utf8)
-        }
+        Surroundings(
+            variableNames: Array(environment.keys), variable: { environment[$0] },
+            readFile: { path throws(StartFailure) in
+                guard let text = files[path] else {
+                    throw StartFailure("\(path) cannot be read: it is not there", status: .configuration)
+                }
+                return Array(text.utf8)
+            }, exists: { files[$0] != nil })
     )
 }
 

@@ -168,9 +168,7 @@ import Testing
 
     /// A value cannot write lines of its own into the log of who starts the daemon.
     @Test func controlCharactersAreEscaped() {
-        let launch = Options.parse(
-            arguments: ["--http-port", "1\n2\u{1B}[31m"], environment: { _ in nil },
-            readFile: { path throws(StartFailure) in throw StartFailure(path, status: .failure) })
+        let launch = parse("--http-port 1\n2\u{1B}[31m")
         let message = "--http-port '1\\n2\\u{1B}[31m' is not a port: give a number from 0 to 65535"
         #expect(launch == .refuse(StartFailure(message, status: .usage)))
     }

@@ -4,19 +4,74 @@ import Testing
 @testable import Node
 
 @Suite struct ChunkBudgetTests {
-    @Test func oneTransferGetsHalfAndWhoStandsStillMakesRoomForWhoWaits() throws {
-        let loop = try EventLoop()
-        let budget = ChunkBudget(on: loop, capacity: 4, patienceMilliseconds: 20)
-        let shares = (0..<4).map { _ in ChunkBudget.Share() }
-        #expect([0, 0, 0, 1, 2, 3].map { budget.take(for: shares[$0]) } == [true, true, false, true, true, false])
+    /// Shares that hold one chunk at a time, and record what the budget tells them.
+    private final class World {
+        let loop: EventLoop
+        let budget: ChunkBudget
+        let shares = (0..<6).map { _ in ChunkBudget.Share() }
         var events: [String] = []
-        shares[0].onOverdue = {
-            events.append("overdue")
-            budget.close(shares[0])
+
+        init(_ limits: ChunkBudget.Limits) throws {
+            loop = try EventLoop()
+            budget = ChunkBudget(on: loop, limits)
+            for (number, share) in shares.enumerated() {
+                share.onTurn = { [unowned self] in events.append("turn \(number) \(take(number))") }
+                share.onEviction = { [unowned self] in
+                    events.append("evicted \(number)")
+                    budget.release(of: share)
+                    return true
+                }
+                share.onRejection = { [unowned self] in
+                    events.append("\($0) \(number)")
+                    budget.close(share)
+                }
+            }
         }
-        shares[3].onTurn = { events.append("turn \(budget.take(for: shares[3]))") }
-        loop.run()
-        #expect(events == ["overdue", "turn true"])
-        try loop.close()
+
+        func take(_ number: Int) -> Bool { budget.take(for: shares[number]) }
+
+        /// Runs until nobody is queued.
+        func run() -> [String] {
+            events = []
+            loop.run()
+            return events
+        }
+    }
+
+    @Test func oneTransferGetsHalfAndOnlyABlockedOneIsEvicted() throws {
+        let world = try World(ChunkBudget.Limits(chunks: 4, graceMilliseconds: 5))
+        #expect([0, 0, 0, 1, 2, 3].map(world.take) == [true, true, false, true, true, false])
+        world.budget.setBlocked(true, world.shares[2])
+        #expect(world.run() == ["evicted 2", "turn 3 true"])
+        try world.loop.close()
+    }
+
+    @Test func aTransferWhoseTurnDoesNotComeIsRejected() throws {
+        let world = try World(ChunkBudget.Limits(chunks: 1, graceMilliseconds: 5, queueMilliseconds: 10))
+        #expect([0, 1].map(world.take) == [true, false])
+        #expect(world.run() == ["overdue 1"])
+        try world.loop.close()
+    }
+
+    @Test func beyondTheLimitTheLongestStalledTransferEnds() throws {
+        let world = try World(ChunkBudget.Limits(chunks: 1, evictedTransfers: 1, graceMilliseconds: 5))
+        #expect([0, 1].map(world.take) == [true, false])
+        world.budget.setBlocked(true, world.shares[0])
+        #expect(world.run() == ["evicted 0", "turn 1 true"])
+        world.budget.setBlocked(true, world.shares[1])
+        #expect(!world.take(2))
+        #expect(world.run() == ["evicted 1", "tooSlow 0", "turn 2 true"])
+        try world.loop.close()
+    }
+
+    @Test func aNewTransferOvertakesEvictedOnes() throws {
+        let world = try World(ChunkBudget.Limits(chunks: 1, graceMilliseconds: 5))
+        #expect([0, 1, 2, 3].map(world.take) == [true, false, false, false])
+        for number in 0..<3 { world.budget.setBlocked(true, world.shares[number]) }
+        #expect(world.run().last == "turn 3 true")
+        #expect([0, 1, 2, 4].map(world.take) == [false, false, false, false])
+        for number in 3..<5 { world.budget.setBlocked(true, world.shares[number]) }
+        #expect(world.run().filter { $0.hasPrefix("turn") }.prefix(2).contains("turn 4 true"))
+        try world.loop.close()
     }
 }

@@ -167,6 +167,10 @@ final class StubReplica: ReplicaAccess {
 
     func takeUploadPause(byteCount: Int) -> UInt64 { 0 }
 
+    func spool(_ job: SpoolJob, completion: @escaping (SpoolJob.Result) -> Void) {
+        Issue.record("an upload was evicted")
+    }
+
     func audit(_ event: AuditEvent) { events.append(event) }
 
     /// Gives the answers that were kept.

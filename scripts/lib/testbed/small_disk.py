@@ -14,17 +14,18 @@ class SmallDisk:
     """A file system of its own, mounted on entry to a `with`: in memory, or in the file `image`, which is made
     unless it is there. Needs root."""
 
-    def __init__(self, path: Path, mebibytes: int, image: Path | None = None):
+    def __init__(self, path: Path, mebibytes: int, image: Path | None = None, inodes: int | None = None):
         self.path = path
         self.mebibytes = mebibytes
         self.image = image
+        self.inodes = inodes
         self._filler: threading.Thread | None = None
         self._stopping = threading.Event()
 
     def __enter__(self) -> "SmallDisk":
         self.path.mkdir(parents=True, exist_ok=True)
         if self.image is None:
-            options = f"size={self.mebibytes}m,mode=700"
+            options = f"size={self.mebibytes}m,mode=700" + (f",nr_inodes={self.inodes}" if self.inodes else "")
             subprocess.run(["mount", "-t", "tmpfs", "-o", options, "tmpfs", self.path], check=True)
         else:
             if not self.image.exists():

@@ -1,28 +1,28 @@
 import Bytes
 import HTTP
-import Reactor
-import Transport
+public import Reactor
+public import Transport
 
 /// The measurements of a benchmark.
-struct LoadResult {
+public struct LoadResult {
     /// Of acknowledged puts, and of answered reads.
-    var puts = LatencyHistogram()
-    var reads = LatencyHistogram()
-    var seconds = 0.0
+    public var puts = LatencyHistogram()
+    public var reads = LatencyHistogram()
+    public var seconds = 0.0
     /// The number of failures by kind: an HTTP status with its code, or a connection error.
-    var errors: [String: Int] = [:]
-    var leaderChanges = 0
-    var sent = 0
+    public var errors: [String: Int] = [:]
+    public var leaderChanges = 0
+    public var sent = 0
 }
 
 /// Sends puts and reads over kept-alive connections, one at a time on each, distributed evenly over the nodes.
-final class LoadGenerator {
-    private let nodes: NodeClients
+public final class LoadGenerator {
+    private let loop: EventLoop
     private let plan: LoadPlan
     private let connections: [HTTPClient]
-    private let monitor: LeaderMonitor
-    private(set) var ledger: Ledger
-    private(set) var result = LoadResult()
+    private let onProgress: (String) -> Void
+    public private(set) var ledger: Ledger
+    public private(set) var result = LoadResult()
 
     private var idle: [Int]
     private var nextSequence = 0
@@ -34,40 +34,39 @@ final class LoadGenerator {
     private var progress: Timer?
     private var lastCount = 0
 
-    init(_ nodes: NodeClients, targets: [Endpoint], monitors: [Endpoint], plan: LoadPlan) {
-        self.nodes = nodes
+    /// - Parameters:
+    ///   - connections: each must allow one request at a time. They are closed after the run.
+    ///   - onProgress: called with one line every second.
+    public init(on loop: EventLoop, connections: [HTTPClient], plan: LoadPlan, onProgress: @escaping (String) -> Void) {
+        self.loop = loop
         self.plan = plan
-        connections = (0..<plan.connections).map { number in
-            nodes.client(at: targets[number % targets.count]) { $0.maxInFlight = 1 }
-        }
+        self.connections = connections
+        self.onProgress = onProgress
         ledger = Ledger(keys: plan.keys)
-        idle = Array((0..<plan.connections).reversed())
-        monitor = LeaderMonitor(nodes, addresses: monitors)
+        idle = Array(connections.indices.reversed())
     }
 
     /// Runs the load until all requests are answered.
-    func run() {
-        startedAt = nodes.loop.nowNanoseconds
+    public func run() {
+        startedAt = loop.nowNanoseconds
         endsAt = startedAt + UInt64(plan.durationSeconds) * 1_000_000_000
-        monitor.start()
-        let pacer = Timer(on: nodes.loop) { [unowned self] in sendDue() }
+        let pacer = Timer(on: loop) { [unowned self] in sendDue() }
         pacer.start(afterMilliseconds: 0, repeatingMilliseconds: 1)
         self.pacer = pacer
-        let progress = Timer(on: nodes.loop) { [unowned self] in showProgress() }
+        let progress = Timer(on: loop) { [unowned self] in showProgress() }
         progress.start(afterMilliseconds: 1_000, repeatingMilliseconds: 1_000)
         self.progress = progress
-        nodes.loop.run()
-        StandardIO.endProgress()
+        loop.run()
         for connection in connections { connection.close() }
     }
 
-    private var isOver: Bool { nextSequence >= plan.count || nodes.loop.nowNanoseconds >= endsAt }
+    private var isOver: Bool { nextSequence >= plan.count || loop.nowNanoseconds >= endsAt }
 
     /// Sends the requests that are due on idle connections. If there is none, the waiting time counts as latency.
     private func sendDue() {
         while !isOver, let connection = idle.last {
             let due = dueTime(of: nextSequence)
-            guard due <= nodes.loop.nowNanoseconds else { return }
+            guard due <= loop.nowNanoseconds else { return }
             idle.removeLast()
             send(nextSequence, dueAt: due, on: connection)
             nextSequence += 1
@@ -76,7 +75,7 @@ final class LoadGenerator {
     }
 
     private func dueTime(of sequence: Int) -> UInt64 {
-        guard plan.rate > 0 else { return nodes.loop.nowNanoseconds }
+        guard plan.rate > 0 else { return loop.nowNanoseconds }
         return startedAt + UInt64(Double(sequence) * 1_000_000_000 / Double(plan.rate))
     }
 
@@ -103,7 +102,7 @@ final class LoadGenerator {
     private func record(
         _ answer: Result<HTTPClientResponse, HTTPClientError>, _ put: (key: Int, sequence: Int)?, dueAt due: UInt64
     ) {
-        let latency = nodes.loop.nowNanoseconds - due
+        let latency = loop.nowNanoseconds - due
         switch answer {
         // A key may be read before its first put is done.
         case .success(let response) where put == nil && (response.status == .ok || response.status == .notFound):
@@ -129,61 +128,17 @@ final class LoadGenerator {
     }
 
     private func showProgress() {
-        let elapsed = (nodes.loop.nowNanoseconds - startedAt) / 1_000_000_000
+        let elapsed = (loop.nowNanoseconds - startedAt) / 1_000_000_000
         let errors = result.errors.values.reduce(0, +)
         let answered = Int(result.puts.count + result.reads.count)
-        StandardIO.progress("\(elapsed) s  \(answered - lastCount) requests/s  \(answered) answered  \(errors) errors")
+        onProgress("\(elapsed) s  \(answered - lastCount) requests/s  \(answered) answered  \(errors) errors")
         lastCount = answered
     }
 
     private func finish() {
-        result.seconds = Double(nodes.loop.nowNanoseconds - startedAt) / 1_000_000_000
-        result.leaderChanges = monitor.stop()
+        result.seconds = Double(loop.nowNanoseconds - startedAt) / 1_000_000_000
         pacer?.close()
         progress?.close()
-        nodes.loop.stop()
-    }
-}
-
-/// Counts leader changes, by asking the nodes every half second.
-private final class LeaderMonitor {
-    private let nodes: NodeClients
-    private let clients: [HTTPClient]
-    private var timer: Timer?
-    private var leader: (term: UInt64, id: String)?
-    private var changes = 0
-
-    init(_ nodes: NodeClients, addresses: [Endpoint]) {
-        self.nodes = nodes
-        clients = addresses.map { nodes.client(at: $0) }
-    }
-
-    func start() {
-        let timer = Timer(on: nodes.loop) { [unowned self] in ask() }
-        timer.start(afterMilliseconds: 0, repeatingMilliseconds: 500)
-        self.timer = timer
-    }
-
-    /// Stops, and returns the number of leader changes.
-    func stop() -> Int {
-        timer?.close()
-        for client in clients { client.close() }
-        return changes
-    }
-
-    private func ask() {
-        for client in clients where client.outstanding == 0 {
-            client.send(HTTPClientRequest(.get, "/raft/status"), timeoutMilliseconds: 2_000) { [weak self] answer in
-                self?.note(answer)
-            }
-        }
-    }
-
-    private func note(_ answer: Result<HTTPClientResponse, HTTPClientError>) {
-        guard let status = NodeStatus(answer), let id = status.leaderID else { return }
-        let term = status.number("term")
-        guard term > leader?.term ?? 0 else { return }
-        if let leader, leader.id != id { changes += 1 }
-        leader = (term, id)
+        loop.stop()
     }
 }

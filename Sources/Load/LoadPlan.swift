@@ -1,0 +1,38 @@
+/// The parameters of the load.
+public struct LoadPlan {
+    public let connections: Int
+    /// Requests per second; 0 for as many as the connections allow.
+    public let rate: Int
+    /// The share of reads among the requests, spread evenly.
+    public let readPercent: Int
+    public let count: Int
+    public let durationSeconds: Int
+    public let keys: Int
+    public let valueSize: Int
+
+    public static let prefix = "bench/"
+
+    public init(
+        connections: Int, rate: Int, readPercent: Int, count: Int, durationSeconds: Int, keys: Int, valueSize: Int
+    ) {
+        (self.connections, self.rate, self.readPercent) = (connections, rate, readPercent)
+        (self.count, self.durationSeconds, self.keys, self.valueSize) = (count, durationSeconds, keys, valueSize)
+    }
+
+    func key(_ number: Int) -> String {
+        let digits = String(number)
+        return LoadPlan.prefix + String(repeating: "0", count: max(0, 8 - digits.count)) + digits
+    }
+
+    /// True if the request of this number is a read.
+    func isRead(_ sequence: Int) -> Bool {
+        sequence * readPercent / 100 != (sequence + 1) * readPercent / 100
+    }
+
+    /// The value of a write: its number, then padding. The check reads the number back.
+    func value(_ sequence: Int) -> [UInt8] {
+        let digits = Array(String(sequence).utf8)
+        let padded = [UInt8](repeating: UInt8(ascii: "0"), count: 20 - digits.count) + digits
+        return padded + [UInt8](repeating: UInt8(ascii: "."), count: valueSize - 20)
+    }
+}

@@ -1,0 +1,74 @@
+import Bytes
+
+/// An environment variable that looks like a setting of raftd, but is none.
+struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
+    /// Used by raftd's clients, build and tests.
+    private static let foreign: Set<String> = [
+        "TOKEN", "URL", "BIN_DIR", "TARGETS", "REWRITE", "TEST_SEED", "SEEDS", "FUZZ", "FUZZ_BIN", "TORTURE_SECLUDED",
+    ]
+    /// The names that other servers have for these flags.
+    private static let synonyms: [String: FlagName] = [
+        "DATA": .sessionDBPath, "DATA_DIR": .sessionDBPath, "DATA_PATH": .sessionDBPath, "DB_PATH": .sessionDBPath,
+        "CONFIG_FILE": .config, "TLS_CERT": .httpCert, "HTTPS_CERT": .httpCert,
+    ]
+    /// Without these a node uses another data directory, or has no TLS.
+    private static let critical: Set<FlagName> = [
+        .sessionDBPath, .nodeID, .clusterPort, .peers, .join, .config, .clusterCA, .clusterCert, .httpCert, .clientCA,
+    ]
+    private static let prefix: String = "RAFTD_"
+
+    let name: String
+    /// The flag that was probably meant, if nothing else sets it.
+    let intended: FlagName?
+
+    /// True if ignoring it would put the data elsewhere, or leave a port without TLS.
+    var isCritical: Bool { intended.map(UnknownVariable.critical.contains) ?? false }
+
+    /// Never has the value, which may be a secret.
+    var description: String {
+        let advice = intended.map { "did you mean \($0.environmentName)?" } ?? "raftd --help lists the settings"
+        let shown = name.unicodeScalars.first == "\u{FEFF}" ? "\(name.dropFirst()) after a byte order mark" : nil
+        return "the variable \(shown ?? Printable.text(name)) is not a setting and is ignored: \(advice)"
+    }
+
+    /// - Parameter isSet: tells whether a flag has a value from any source.
+    static func all(in surroundings: Surroundings, isSet: (FlagName) -> Bool) -> [UnknownVariable] {
+        let known = Set(FlagName.allCases.map(\.environmentName))
+        return surroundings.variableNames.sorted().compactMap { name in
+            let plain = SavedText.trimmed(name).uppercased().replacing("-", with: "_")
+            guard plain.hasPrefix(prefix), !known.contains(name) else { return nil }
+            let suffix = String(plain.dropFirst(prefix.count))
+            guard !foreign.contains(suffix), !isServiceLink(name, surroundings) else { return nil }
+            let similar = FlagName.allCases.map { (flag: $0, distance: distance(plain, $0.environmentName)) }
+                .filter { $0.distance <= (suffix.count < 7 ? 1 : 2) }.min { $0.distance < $1.distance }
+            let flag = synonyms[suffix] ?? similar?.flag
+            return UnknownVariable(name: name, intended: flag.flatMap { isSet($0) ? nil : $0 })
+        }
+    }
+
+    /// True for the variables that Kubernetes injects for a Service named `raftd` or `raftd-…`.
+    private static func isServiceLink(_ name: String, _ surroundings: Surroundings) -> Bool {
+        let words = name.split(separator: "_")
+        let hasPortNumber = zip(words, words.dropFirst()).contains { $0 == "PORT" && $1.allSatisfy(\.isNumber) }
+        return hasPortNumber || name.hasSuffix("_SERVICE_HOST") || name.contains("_SERVICE_PORT")
+            || name.hasSuffix("_PORT") && surroundings.variable(name)?.contains("://") == true
+    }
+
+    /// The number of insertions, deletions, substitutions and swaps of neighbours that turn one text into the other.
+    private static func distance(_ first: String, _ second: String) -> Int {
+        let (left, right): ([UInt8], [UInt8]) = (Array(first.utf8), Array(second.utf8))
+        var rows: [[Int]] = [Array(0...right.count)]
+        for i in left.indices {
+            var row: [Int] = [i + 1]
+            for j in right.indices {
+                var cost = min(rows[i][j + 1] + 1, row[j] + 1, rows[i][j] + (left[i] == right[j] ? 0 : 1))
+                if i > 0, j > 0, left[i] == right[j - 1], left[i - 1] == right[j] {
+                    cost = min(cost, rows[i - 1][j - 1] + 1)
+                }
+                row.append(cost)
+            }
+            rows.append(row)
+        }
+        return rows[left.count][right.count]
+    }
+}

@@ -1,0 +1,24 @@
+import Bytes
+import Raft
+import Storage
+
+/// `raftd --check-config`: the checks of a start that need neither ports nor the lock of the data directory.
+enum ConfigurationCheck {
+    /// - Returns: the warnings, then the result.
+    /// - Throws: if the node would not start, or would ignore a misspelled variable.
+    static func report(on options: Options) throws(StartFailure) -> [String] {
+        if let variable = options.unknownVariables.first(where: { $0.intended != nil }) {
+            throw StartFailure(variable.description, status: .usage)
+        }
+        if options.security.usesTLS {
+            // discarded: only the validation counts
+            _ = try NodeCertificates(for: options, now: Int64(WallClock.milliseconds / 1000))
+        }
+        let path = DataDirectory.path(for: options)
+        let isNew = try !DataDirectory.hasData(at: path)
+        let warnings = options.warnings + (isNew ? NeighbouringData.warnings(beside: path) : [])
+        let data = isNew ? "would start empty in" : "has its data in"
+        return warnings.map { "warning: \($0)" }
+            + ["The configuration is valid. \(options.nodeID) \(data) \(Printable.text(path))."]
+    }
+}

@@ -1,0 +1,62 @@
+import Reactor
+import Testing
+
+@testable import Node
+
+/// Values as env files, scripts and editors leave them.
+@Suite struct TypedSettingsTests {
+    private func dataOptions(_ value: String, files: [String: String] = [:]) throws -> Options {
+        try options("--http-port 1", environment: ["RAFTD_SESSION_DB_PATH": value, "HOME": "/home/a"], files: files)
+    }
+
+    @Test(arguments: ["/home/a/d\r", "/home/a/d\r\n", " /home/a/d ", "\"/home/a/d\"\r", "~/d", "'~/d'"])
+    func aDataPathIsCleanedUnlessItHasData(_ value: String) throws {
+        let fresh = try dataOptions(value)
+        #expect(fresh.sessionDBPath == "/home/a/d" && fresh.warnings.isEmpty)
+        let old = try dataOptions(value, files: ["\(value)/sessions/FORMAT": ""])
+        #expect(old.sessionDBPath == value)
+        #expect(old.warnings.contains { $0.contains("move the directory to /home/a/d") })
+    }
+
+    @Test(arguments: ["$HOME/d", "~other/d", "C:\\data", "%APPDATA%/d"])
+    func anUnexpandedDataPathIsRejectedUnlessItHasData(_ value: String) throws {
+        let launch = parse("--http-port 1 --session-db-path \(value)")
+        #expect("\(launch)".contains("was not expanded"))
+        #expect(try dataOptions(value, files: ["\(value)/cluster-node1/FORMAT": ""]).sessionDBPath == value)
+    }
+
+    @Test func carriageReturnsAreDropped() throws {
+        let environment = ["RAFTD_HTTP_PORT": "8001\r", "RAFTD_INSECURE": "True\r", "RAFTD_JOIN": "\r"]
+        let read = try options("--node-id a\r", environment: environment)
+        #expect(read.nodeID == "a" && read.client?.listenAddress.port == 8001 && read.security.isInsecure)
+    }
+
+    @Test func aSessionNameStaysLiteral() throws {
+        let read = try options("", environment: ["RAFTD_SESSION_ID": "s\r"])
+        #expect(read.stdioSessionLog == Array("s\r".utf8) && read.warnings.count == 1)
+    }
+
+    @Test(arguments: [
+        ("RAFTD_HTTP_CRET", FlagName.httpCert), ("RAFTD_SESION_DB_PATH", .sessionDBPath), ("raftd_node_id", .nodeID),
+        ("RAFTD_DATA_DIR", .sessionDBPath), ("\u{FEFF}RAFTD_CONFIG", .config), ("RAFTD_CLUSTER-CA", .clusterCA),
+    ])
+    func aMisspelledVariableNamesItsFlag(_ name: String, _ flag: FlagName) throws {
+        let found = try options("--http-port 1", environment: [name: "x"]).unknownVariables
+        #expect(found.map(\.intended) == [flag] && found.allSatisfy(\.isCritical))
+    }
+
+    @Test func aVariableWhoseFlagIsSetOnlyWarns() throws {
+        let read = try options("--http-port 1 --session-db-path /d", environment: ["RAFTD_DATA_DIR": "/d"])
+        #expect(read.unknownVariables.map(\.isCritical) == [false] && read.warnings.count == 1)
+    }
+
+    @Test func serviceLinksOfKubernetesAreSilent() throws {
+        let environment = [
+            "RAFTD_SERVICE_HOST": "10.0.0.1", "RAFTD_SERVICE_PORT": "8001", "RAFTD_SERVICE_PORT_CLIENT": "8001",
+            "RAFTD_PORT": "tcp://10.0.0.1:8001", "RAFTD_PORT_8001_TCP": "tcp://10.0.0.1:8001",
+            "RAFTD_PORT_8001_TCP_ADDR": "10.0.0.1", "RAFTD_PEER_PORT": "tcp://10.0.0.2:7001", "RAFTD_TOKEN": "t",
+        ]
+        #expect(try options("--http-port 1", environment: environment).warnings.isEmpty)
+        #expect(try options("--http-port 1", environment: ["RAFTD_PORT": "8001"]).warnings.count == 1)
+    }
+}
