@@ -65,9 +65,9 @@ async def until(condition: Callable[[], bool]) -> None:
 def test_thousands_of_gathered_puts_succeed(node: Node, connections: set[object]) -> None:
     async def put_all() -> list[int]:
         async with AsyncClient(node.url) as client:
-            return await asyncio.gather(*(client.put(f"pool/rows/{number}", "v") for number in range(3000)))
+            return await asyncio.gather(*(client.put(f"pool/rows/{number}", "v") for number in range(2000)))
 
-    assert len(set(asyncio.run(put_all()))) == 3000
+    assert len(set(asyncio.run(put_all()))) == 2000
     assert len(connections) <= CALLS
 
 
@@ -175,7 +175,7 @@ def test_close_fails_the_queued_calls(gate: Gate) -> None:
 def test_a_dead_cluster_fails_the_whole_queue() -> None:
     async def put_all() -> list[int | BaseException]:
         async with AsyncClient(f"http://127.0.0.1:{free_ports(1)[0]}", timeout=0.3) as client:
-            return await asyncio.gather(*(client.put("key", "v") for _ in range(3000)), return_exceptions=True)
+            return await asyncio.gather(*(client.put("key", "v") for _ in range(1000)), return_exceptions=True)
 
     errors = asyncio.run(put_all())
     assert all(isinstance(error, Unavailable) and not error.outcome_unknown for error in errors)

@@ -101,6 +101,8 @@ class AsyncTransport:
                 result: T = end.value
                 return result
             if isinstance(step, Wait):
+                # Raises if the attempt has failed because the client was closed.
+                self.pools.get()
                 await asyncio.sleep(step.seconds)
                 reply = None
             else:

@@ -98,6 +98,8 @@ class Transport:
                 result: T = end.value
                 return result
             if isinstance(step, Wait):
+                # Raises if the attempt has failed because the client was closed.
+                self.pools.get()
                 time.sleep(step.seconds)
                 reply = None
             else:
