@@ -83,6 +83,8 @@ public enum SavedText {
     private static func mistake(in text: [UInt8], at offset: Int) -> String? {
         let previous = text.prefix(offset).last { $0 > UInt8(ascii: " ") }
         switch String(decoding: text.dropFirst(offset).prefix(4), as: UTF8.self).unicodeScalars.first {
+        case nil where previous == nil: return "it is empty: write the document"
+        case "`": return "it has a Markdown fence: remove the backticks"
         case "/", "#": return "JSON has no comments: remove the one"
         case "}" where previous == UInt8(ascii: ","), "]" where previous == UInt8(ascii: ","):
             return "JSON has no trailing commas: remove the one before the bracket"

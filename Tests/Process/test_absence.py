@@ -5,8 +5,9 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from support.callers import api, peer
+from support.callers import api, peer, refusal
 from support.commands import run
+from support.tokens import new_caller, require_tokens
 from testbed.ports import LOOPBACK
 
 
@@ -28,6 +29,14 @@ def test_only_real_absence_has_the_header(member):
             answer = port.ask(method, target)
             assert (answer.status, answer.headers.get("raftd-absent")) == (404, None), target
     assert caller.ask("GET", "/v1/v1/kv/a").code == "not_found"
+
+
+def test_the_responses_by_which_clients_verify_an_address(member):
+    """The Python and JavaScript clients depend on these."""
+    narrow = new_caller(require_tokens(member), "narrow", read=["kv/a"])
+    assert refusal(narrow.ask("GET", "/v1/txn")) == (405, "method_not_allowed")
+    unknown = peer(member, narrow.access.token).ask("GET", "/v1/txn").json()["error"]
+    assert unknown.startswith("there is nothing at this path") and "/raft/join" in unknown
 
 
 @pytest.fixture

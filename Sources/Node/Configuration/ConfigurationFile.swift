@@ -36,6 +36,9 @@ enum ConfigurationFile {
         case .array(let elements) where flag.isList:
             let texts = elements.compactMap(\.string)
             if texts.count == elements.count { return texts.joined(separator: ",") }
+        case .number(let number) where !flag.isSwitch:
+            // Some tools write 8001 as 8001.0.
+            if let whole = UInt64(exactly: number) { return String(whole) }
         default: break
         }
         let wanted =

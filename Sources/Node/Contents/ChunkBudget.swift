@@ -49,9 +49,9 @@ final class ChunkBudget {
     private var holders = IdentitySet<Share>()
     /// Those that were evicted and have not had a turn since.
     private var evicted = IdentitySet<Share>()
-    /// Transfers that were never evicted, and the others. The queues alternate, so that neither starves the other.
+    /// Transfers that were never evicted, and the others, each in the order of arrival.
     private var queues: [[Share]] = [[], []]
-    private var nextQueue: Int = 0
+    private var turns: Int = 0
     /// Runs while a transfer is queued.
     private var timer: Timer?
 
@@ -122,9 +122,15 @@ final class ChunkBudget {
         if queuedCount == 0 { timer.take()?.close() }
     }
 
+    /// Turns go to the oldest of each queue, so that nobody starves, and to the newest transfer, so that it does not wait
+    /// behind a burst of others that are not known to be slow yet.
+    private var nextInTurn: Share? {
+        [queues[0].first, queues[1].first, queues[0].last][turns % 3] ?? queues[0].first ?? queues[1].first
+    }
+
     private func giveTurns() {
-        while used < limits.chunks, let share = queues[nextQueue].first ?? queues[1 - nextQueue].first {
-            nextQueue = 1 - nextQueue
+        while used < limits.chunks, let share = nextInTurn {
+            turns += 1
             dequeue(share)
             share.hasTurn = true
             share.onTurn?()

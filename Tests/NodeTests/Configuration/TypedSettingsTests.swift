@@ -31,6 +31,10 @@ import Testing
         #expect(read.nodeID == "a" && read.client?.listenAddress.port == 8001 && read.security.isInsecure)
     }
 
+    @Test func aWholeNumberMayHaveADecimalPoint() throws {
+        #expect(try options("--config c", files: ["c": #"{"http-port": 8001.0}"#]).client?.listenAddress.port == 8001)
+    }
+
     @Test func aSessionNameStaysLiteral() throws {
         let read = try options("", environment: ["RAFTD_SESSION_ID": "s\r"])
         #expect(read.stdioSessionLog == Array("s\r".utf8) && read.warnings.count == 1)

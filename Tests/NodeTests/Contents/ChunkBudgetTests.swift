@@ -64,14 +64,21 @@ import Testing
         try world.loop.close()
     }
 
-    @Test func aNewTransferOvertakesEvictedOnes() throws {
+    @Test func theNewestTransferOvertakesABurst() throws {
         let world = try World(ChunkBudget.Limits(chunks: 1, graceMilliseconds: 5))
-        #expect([0, 1, 2, 3].map(world.take) == [true, false, false, false])
-        for number in 0..<3 { world.budget.setBlocked(true, world.shares[number]) }
+        #expect((0..<6).map(world.take) == [true, false, false, false, false, false])
+        for share in world.shares { world.budget.setBlocked(true, share) }
+        #expect(world.run().filter { $0.hasPrefix("turn") } == [1, 2, 5, 3, 4].map { "turn \($0) true" })
+        try world.loop.close()
+    }
+
+    @Test func newAndEvictedTransfersAlternate() throws {
+        let world = try World(ChunkBudget.Limits(chunks: 1, graceMilliseconds: 5))
+        for share in world.shares { world.budget.setBlocked(true, share) }
+        #expect((0..<4).map(world.take) == [true, false, false, false])
         #expect(world.run().last == "turn 3 true")
-        #expect([0, 1, 2, 4].map(world.take) == [false, false, false, false])
-        for number in 3..<5 { world.budget.setBlocked(true, world.shares[number]) }
-        #expect(world.run().filter { $0.hasPrefix("turn") }.prefix(2).contains("turn 4 true"))
+        #expect([0, 1, 2, 4, 5].map(world.take) == [false, false, false, false, false])
+        #expect(world.run().filter { $0.hasPrefix("turn") } == [4, 0, 5, 1, 2].map { "turn \($0) true" })
         try world.loop.close()
     }
 }

@@ -47,9 +47,12 @@ import Testing
         simulation.nodes[3].peers = [followers[0], leader].map {
             PeerSpecification(nodeID: nil, address: simulation.nodes[$0].address)
         }
+        simulation.network.cut(from: 3, to: leader)
         simulation.start(3)
+        let isRejected = { simulation.reports.contains { $0.contains("does not let it in") } }
+        try #require(simulation.run(withinMilliseconds: 5000, until: isRejected), "\(simulation.reports)")
+        simulation.network.heal()
         try simulation.awaitVoters([leader, followers[1], 3].map { simulation.nodes[$0].nodeID }.sorted())
-        #expect(simulation.reports.contains { $0.contains("does not let it in") })
     }
 
     @Test func aNodeThatIsNotLetInAsksLessAndLessOftenAndNeverElectsItself() throws {
