@@ -90,9 +90,11 @@ async function checkAbsence(client) {
 
 test("every call at a wrong address fails, and names the right one if it can be known", async () => {
   for (const [url, message] of WRONG) {
+    // The calls start together, so each is sent before another has found the address to be wrong.
+    const wrong = new Client(url);
     await Promise.all([...READS, ...WRITES].map((call) => {
       const expected = { name: "WrongAddress", message, outcomeUnknown: false };
-      return assert.rejects(call(new Client(url)), expected, `${url}: ${call}`);
+      return assert.rejects(call(wrong), expected, `${url}: ${call}`);
     }));
   }
   assert.deepEqual((await take(client.list())).map(({ key }) => key), ["there"]);

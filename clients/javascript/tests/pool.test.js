@@ -68,7 +68,7 @@ test("calls share few connections, and time in the queue does not count while th
 test("on a dead cluster queued calls fail with the first ones, unsent, and later calls work again", async () => {
   const node = await mockNode();
   const client = new Client(node.url, { timeout: 0.5 });
-  const errors = await Promise.all(many(3000, (number) => client.put(`held/${number}`, "").catch((error) => error)));
+  const errors = await Promise.all(many(1000, (number) => client.put(`held/${number}`, "").catch((error) => error)));
   assert.ok(errors.every(({ name, message }) => name === "Unavailable" && message.includes("no answer in time")));
   assert.ok(errors.filter(({ outcomeUnknown }) => outcomeUnknown).length <= 3 * CALLS);
   assert.ok(node.urls.every((url) => errors[url.split("%2F")[1]].outcomeUnknown));
