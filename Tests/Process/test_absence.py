@@ -35,6 +35,8 @@ def test_the_responses_by_which_clients_verify_an_address(member):
     """The Python and JavaScript clients depend on these."""
     narrow = new_caller(require_tokens(member), "narrow", read=["kv/a"])
     assert refusal(narrow.ask("GET", "/v1/txn")) == (405, "method_not_allowed")
+    assert refusal(narrow.ask("GET", "/v1/kv/")) == (400, "invalid_key")
+    assert narrow.ask("GET", "/openapi.json").json()["info"]["title"] == "raftd"
     unknown = peer(member, narrow.access.token).ask("GET", "/v1/txn").json()["error"]
     assert unknown.startswith("there is nothing at this path") and "/raft/join" in unknown
 
