@@ -39,11 +39,17 @@ struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
             guard plain.hasPrefix(prefix), !known.contains(name) else { return nil }
             let suffix = String(plain.dropFirst(prefix.count))
             guard !foreign.contains(suffix), !isServiceLink(name, surroundings) else { return nil }
-            let similar = FlagName.allCases.map { (flag: $0, distance: distance(plain, $0.environmentName)) }
-                .filter { $0.distance <= (suffix.count < 7 ? 1 : 2) }.min { $0.distance < $1.distance }
-            let flag = synonyms[suffix] ?? similar?.flag
+            let flag = synonyms[suffix] ?? similarFlag(to: plain)
             return UnknownVariable(name: name, intended: flag.flatMap { isSet($0) ? nil : $0 })
         }
+    }
+
+    /// Short names and words allow one edit only, so that a script's own `RAFTD_CLUSTER_ID` is not taken for `RAFTD_CLUSTER_CA`.
+    private static func similarFlag(to name: String) -> FlagName? {
+        guard !name.hasSuffix("_IP") else { return nil }
+        let isShort = name.count < prefix.count + 7 || name.dropLast(2).hasSuffix("_")
+        return FlagName.allCases.map { (flag: $0, distance: distance(name, $0.environmentName)) }
+            .filter { $0.distance <= (isShort ? 1 : 2) }.min { $0.distance < $1.distance }?.flag
     }
 
     /// True for the variables that Kubernetes injects for a Service named `raftd` or `raftd-…`.

@@ -54,6 +54,11 @@ import Testing
         #expect(read.unknownVariables.map(\.isCritical) == [false] && read.warnings.count == 1)
     }
 
+    @Test(arguments: ["RAFTD_CLUSTER_ID", "RAFTD_NODE_IP", "RAFTD_CLIENT_ID", "RAFTD_VERSION", "RAFTD_HOME"])
+    func aVariableOfAScriptOnlyWarns(_ name: String) throws {
+        #expect(try options("--http-port 1", environment: [name: "x"]).unknownVariables.map(\.intended) == [nil])
+    }
+
     @Test func serviceLinksOfKubernetesAreSilent() throws {
         let environment = [
             "RAFTD_SERVICE_HOST": "10.0.0.1", "RAFTD_SERVICE_PORT": "8001", "RAFTD_SERVICE_PORT_CLIENT": "8001",
