@@ -189,4 +189,8 @@ if let names = Context.environment["RAFTD_TARGETS"] {
     }
     package.targets.removeAll { !kept.contains($0.name) }
     package.products.removeAll { !kept.contains($0.name) }
+
+    // Build order only: these wait until StateMachine can start, instead of delaying the longest chain of targets.
+    let waiting: [String: [Target.Dependency]] = ["HTTP": ["Raft", "Etcd"], "Reactor": ["HTTP"]]
+    for target in package.targets where kept.contains("raftd") { target.dependencies += waiting[target.name] ?? [] }
 }
