@@ -11,7 +11,8 @@ import Transport
 
 /// The transport Streamable HTTP of MCP: executes the requests to `/mcp`.
 ///
-/// A session that this node does not know may have been created at another one a moment ago. Only then the leader is asked first.
+/// Another node may have created or ended a session a moment ago. A read barrier therefore comes first if this node does not know the
+/// session, or if the call itself neither reads nor writes.
 final class StreamableHTTPTransport {
     private static let tooManySubscriptions = """
         too many: a session has \(MCPSession.maximumSubscriptions) subscriptions and \(MCPSession.maximumSubscriptionBytes) bytes of URIs \
@@ -67,9 +68,10 @@ final class StreamableHTTPTransport {
             open(call, handshake, sessionLog, caller, handle)
         case .session(let id, let call):
             if case .stream = call { try streams.checkRoom() }
-            if let session = find(id, of: caller) { return perform(call, in: session, handle) }
+            if call.asksReplica, let session = find(id, of: caller) { return perform(call, in: session, handle) }
             replica.readBarrier { [self] result in
-                if case .failure(let failure) = result {
+                // Without a leader, a session that this node knows is still served.
+                if case .failure(let failure) = result, find(id, of: caller) == nil {
                     return handle.respond(MCPEndpoint.response(to: APIError(failure), of: request))
                 }
                 guard let session = find(id, of: caller) else {
@@ -273,6 +275,16 @@ final class StreamableHTTPTransport {
         perform(next.request, in: id, context) { [self] reply in
             batch.put(RPCText.answer(next.request.id, reply), to: next)
             loop.defer { [self] in perform(requests.dropFirst(), of: batch, in: id, context) }
+        }
+    }
+}
+
+extension MCPEndpoint.SessionCall {
+    /// False for notifications, responses and streams, which are answered from this node's state alone.
+    fileprivate var asksReplica: Bool {
+        switch self {
+        case .message(.request, _), .batch, .end: true
+        case .message, .stream: false
         }
     }
 }

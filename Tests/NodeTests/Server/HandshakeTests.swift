@@ -124,6 +124,22 @@ import Testing
         #expect(world.replica.asked.count == 3)
     }
 
+    @Test(arguments: [HTTPMethod.post, .get])
+    func aLaggingNodeRejectsNotificationsAndStreamsOfAnEndedSession(method: HTTPMethod) throws {
+        let world = try world()
+        world.replica.holdsAnswers = true
+        let notification = Array(#"{"jsonrpc":"2.0","method":"notifications/x"}"#.utf8)
+        let reply = world.get(
+            "/mcp", Self.headers + [Self.session()], method, body: method == .post ? notification : [])
+        world.when({ reply.status != nil || !world.replica.held.isEmpty }) {
+            change(world, .close(Self.id))
+            world.replica.release()
+        }
+        world.when({ reply.status != nil }) {}
+        try world.run()
+        #expect(reply.status == 404)
+    }
+
     @Test func nobodyIsToldThatASessionHasEndedWhoIsNotSure() throws {
         let world = try PortWorld()
         world.replica.answer = .failed(.unavailable(reason: "no leader"))
