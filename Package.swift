@@ -82,11 +82,19 @@ let package = Package(
         .target(name: "CWriteback"),
         .target(name: "Storage", dependencies: ["Raft", "StateMachine", "CWriteback"], swiftSettings: strict),
         .target(
+            name: "Startup",
+            dependencies: [
+                "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Reactor", "Storage", "Console", "TLS",
+                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                .product(name: "Logging", package: "swift-log"),
+            ],
+            swiftSettings: strict
+        ),
+        .target(
             name: "Node",
             dependencies: [
                 "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "MCP", "Reactor", "Transport",
-                "Storage", "Console", "TLS", "Etcd", "EtcdAPI", "HTTP2",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                "Storage", "Console", "TLS", "Etcd", "EtcdAPI", "HTTP2", "Startup",
                 .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: strict
@@ -145,11 +153,14 @@ let package = Package(
         .testTarget(
             name: "TransportTests", dependencies: ["Transport", "HTTP", "Reactor", "TLS", "Bytes"], swiftSettings: tests
         ),
+        // Temporary folders and parsed command lines.
+        .testTarget(name: "Fixtures", dependencies: ["Startup"], path: "Tests/Support/Fixtures", swiftSettings: tests),
+        .testTarget(name: "StartupTests", dependencies: ["Startup", "Fixtures"], swiftSettings: tests),
         .testTarget(
             name: "NodeTests",
             dependencies: [
                 "Node", "Transport", "Reactor", "Storage", "Replica", "StateMachine", "Raft", "HTTP", "API", "Bytes",
-                "MCP", "Etcd", "EtcdAPI", "TLS", "Requests",
+                "MCP", "Etcd", "EtcdAPI", "TLS", "Requests", "Fixtures",
             ],
             swiftSettings: tests),
         .testTarget(
@@ -167,9 +178,9 @@ let package = Package(
 )
 
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
-    // `scripts/build` passes -Onone, for the dependencies and raftctl. These flags override it; a module that is emitted
+    // `scripts/build` passes -Onone, for the dependencies, raftctl and Startup. These flags override it; a module that is emitted
     // separately has no cross-module optimization (docs/decisions/0032-build-time.md).
-    let optimized = target.name == "raftctl" ? [] : ["-Xfrontend", "-O"]
+    let optimized = ["raftctl", "Startup"].contains(target.name) ? [] : ["-Xfrontend", "-O"]
     target.swiftSettings?.append(
         .unsafeFlags(optimized + ["-no-emit-module-separately-wmo"], .when(configuration: .release)))
     guard target.name != "Invariants" else { continue }

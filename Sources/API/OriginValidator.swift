@@ -1,4 +1,4 @@
-import HTTP
+public import HTTP
 
 /// Protects a node from web pages that send requests through a user's browser (DNS rebinding, cross-site requests). A request with `Origin`
 /// or `Sec-Fetch-Site` must name this node as its host, and come from the node's own origin or an allowed one.

@@ -1,5 +1,7 @@
 /// The names of data directories within `--session-db-path`.
 public enum NodeDirectory {
+    /// The file of the operator's token, relative to a data directory.
+    public static let operatorToken: String = "operator-token"
     private static let alone = "sessions"
     private static let memberPrefix = "cluster-"
 

@@ -28,9 +28,13 @@ import Testing
         "Transport": ["HTTP", "HTTP2", "Reactor", "TLS", "Glibc"],
         "CWriteback": [],
         "Storage": ["Raft", "StateMachine", "CWriteback", "Glibc", "Synchronization"],
+        "Startup": [
+            "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Reactor", "Storage", "Console", "TLS",
+            "ArgumentParser", "Logging", "Glibc",
+        ],
         "Node": [
             "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Reactor", "Transport", "Storage",
-            "ArgumentParser", "Logging", "Glibc", "Synchronization", "MCP", "Console",
+            "Startup", "Logging", "Glibc", "Synchronization", "MCP", "Console",
             "TLS", "Etcd", "EtcdAPI", "HTTP2",
         ],
         "raftd": ["Node"],

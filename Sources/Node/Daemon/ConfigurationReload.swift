@@ -1,6 +1,7 @@
 import Glibc
 import Logging
 import Reactor
+import Startup
 
 /// Reads the configuration again at SIGHUP. Only the log level and the contents of certificate files change at once, everything else at the
 /// next start. An invalid configuration is ignored.

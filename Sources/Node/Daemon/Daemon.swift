@@ -7,6 +7,7 @@ import Logging
 import Raft
 import Reactor
 import Replica
+import Startup
 import StateMachine
 import Storage
 import Transport
@@ -22,7 +23,9 @@ public enum Daemon {
             case .print(let text): Console.say(text)
             case .refuse(let failure): throw failure
             case .run(let options): try serve(options)
-            case .check(let options): for line in try ConfigurationCheck.report(on: options) { Console.say(line) }
+            case .check(let options):
+                try ConfigurationCheck.report(on: options, now: Int64(WallClock.milliseconds / 1000)).forEach(
+                    Console.say)
             case .recover(let options): try ForcedRecovery(options: options, say: Console.say).run()
             }
         } catch {

@@ -2,6 +2,7 @@ import Logging
 import Raft
 import Reactor
 import Replica
+import Startup
 import Storage
 
 /// Reads the log and the newest snapshot at the start of a node, on a worker: the ports answer meanwhile.

@@ -3,6 +3,7 @@ import MCP
 import Raft
 import Reactor
 import Replica
+import Startup
 import Transport
 
 /// A running node: the replica's driver and its servers, on ports or stdin and stdout.

@@ -2,6 +2,7 @@ import API
 import Raft
 import Reactor
 import Replica
+import Startup
 import Storage
 
 /// Performs the replica's disk jobs on a `DiskWorker`, with separate open files for each class of jobs.

@@ -3,6 +3,7 @@ import Glibc
 import Raft
 import Reactor
 import Replica
+import Startup
 import Storage
 
 /// Performs the effects of the replica.

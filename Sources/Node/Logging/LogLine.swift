@@ -1,5 +1,6 @@
 import Bytes
 import Logging
+import Startup
 
 /// Formats one line of the log. Control characters in the message are escaped, line ends included.
 struct LogLine {
@@ -81,10 +82,4 @@ struct LogLine {
             return .object(object)
         }
     }
-}
-
-/// The format of the log: `--log-format`.
-enum LogFormat: String, Sendable, CaseIterable {
-    case text
-    case json
 }

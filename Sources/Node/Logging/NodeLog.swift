@@ -1,5 +1,6 @@
 import Glibc
 import Logging
+import Startup
 import Synchronization
 
 /// The log of this process. All copies of its logger share its level, which can change at any time.

@@ -7,9 +7,6 @@ import TLS
 /// The token that this node alone accepts as an administrator's. It is made anew at each start and written into the data directory: whoever
 /// can read that can do everything anyway. So there is a way to create the first token, and a way back when all are lost.
 struct OperatorToken {
-    /// Relative to the data directory.
-    static let path = "operator-token"
-
     private let id: UInt64
     /// The SHA-256 of the token.
     private let digest: [UInt8]
@@ -20,7 +17,7 @@ struct OperatorToken {
         let token = BearerToken(from: &random)
         id = token.id
         digest = SHA256.digest(token.text)
-        let path = "\(directory)/\(OperatorToken.path)"
+        let path = "\(directory)/\(NodeDirectory.operatorToken)"
         let line = token.text + [UInt8(ascii: "\n")]
         // A file as the last start has left it is overwritten: a full disk may not give its block back.
         var old = stat()

@@ -1,5 +1,6 @@
 import HTTP
 import Reactor
+import Startup
 
 /// The refusal of clients that a port does not serve at all.
 enum PortProtection {

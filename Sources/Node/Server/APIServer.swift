@@ -5,6 +5,7 @@ import MCP
 import Raft
 import Reactor
 import Replica
+import Startup
 import StateMachine
 import TLS
 import Transport

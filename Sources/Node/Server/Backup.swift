@@ -1,6 +1,7 @@
 import API
 import HTTP
 import Replica
+import Startup
 import StateMachine
 import Transport
 

@@ -1,6 +1,7 @@
 import API
 import HTTP
 import Reactor
+import Startup
 import TLS
 import Transport
 

@@ -2,6 +2,7 @@ import Foundation
 import Raft
 import Testing
 
+@testable import Fixtures
 @testable import Storage
 
 @Suite struct DiskExecutorTests {

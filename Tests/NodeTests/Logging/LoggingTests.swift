@@ -2,6 +2,7 @@ import Bytes
 import Foundation
 import Glibc
 import Logging
+import Startup
 import Testing
 
 @testable import Node

@@ -1,8 +1,10 @@
 import API
 import Raft
 import Reactor
+import Startup
 import Testing
 
+@testable import Fixtures
 @testable import Node
 
 /// Where requests go: the paths between nodes, and the address under which clients are sent here.

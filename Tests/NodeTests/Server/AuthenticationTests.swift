@@ -5,8 +5,10 @@ import Reactor
 import StateMachine
 import Requests
 import TLS
+import Storage
 import Testing
 
+@testable import Fixtures
 @testable import Node
 
 /// Who is served by a port, before a state machine that has tokens.
@@ -180,9 +182,9 @@ import Testing
     @Test func theOperatorsTokenWorksHereAndIsWrittenForNobodyElse() throws {
         let folder = try TemporaryFolder()
         let token = try OperatorToken(directory: folder.path)
-        let text = try folder.contents(OperatorToken.path)
+        let text = try folder.contents(NodeDirectory.operatorToken)
         #expect(text.last == UInt8(ascii: "\n"))
-        #expect(try folder.mode(OperatorToken.path) == 0o600)
+        #expect(try folder.mode(NodeDirectory.operatorToken) == 0o600)
         let written = try #require(BearerToken(text.dropLast()))
         #expect(token.matches(written))
         #expect(!token.matches(try #require(BearerToken(Array(Self.token(1).utf8)[...]))))

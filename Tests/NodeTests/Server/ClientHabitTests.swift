@@ -5,6 +5,7 @@ import Raft
 import Replica
 import StateMachine
 import Requests
+import Startup
 import Testing
 
 @testable import Node

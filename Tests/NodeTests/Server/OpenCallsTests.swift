@@ -8,6 +8,7 @@ import Replica
 import Requests
 import StateMachine
 import TLS
+import Startup
 import Testing
 import Transport
 
@@ -44,11 +45,14 @@ import Transport
     private static let token = "raftd_0000000000000001_" + String(repeating: "5", count: 32)
     private static let lock = #"{"name":"bQ==","lease":1}"#
 
-    private func prepare(_ world: PortWorld, for call: Call) throws {
+    private static let largeState = Result { try state(isLarge: true) }
+
+    private static func state(isLarge: Bool) throws -> StateMachine {
+        var state = StateMachine()
         let instance = PortWorld.instance
         let member = Member(number: 1, nodeID: "n1", address: "n:1", instance: instance, isLearner: false)
         let configuration = ConfigurationCodec.encode(Configuration(clusterID: instance, members: [member]))
-        world.state.apply(LogEntry(term: 1, index: 1, kind: .configuration, payload: configuration))
+        state.apply(LogEntry(term: 1, index: 1, kind: .configuration, payload: configuration))
         let digest = try #require(ContentDigest(bytes: Array(0..<32)))
         let manifest = Manifest(chunks: [Chunk(id: digest, size: 10)], digest: digest, type: [97])
         let secret = AccessToken.Secret(id: 1, digest: SHA256.digest(Array(Self.token.utf8)))
@@ -59,11 +63,12 @@ import Transport
             .etcd(.operation(.put(.with { $0.key = Array("m/holder".utf8) }))),
             .token(.create(name: [97], secret, .everything, expiresAt: nil, by: [])),
         ] {
-            #expect(world.state.perform(operation) != nil)
+            #expect(state.perform(operation) != nil)
         }
-        guard call == .backup || call == .gatewaySnapshot else { return }
+        guard isLarge else { return state }
         // More than the socket buffers hold.
-        for place in 0..<24 { world.state.put("large/\(place)", Array(repeating: 1, count: 1 << 20)) }
+        for place in 0..<24 { state.put("large/\(place)", Array(repeating: 1, count: 1 << 20)) }
+        return state
     }
 
     /// - Returns: a function that describes how the call has ended, or returns `nil` while it runs.
@@ -119,7 +124,8 @@ import Transport
     @Test(.serialized, arguments: Call.allCases, Reason.allCases) func theCallEnds(call: Call, reason: Reason) throws {
         let world = try PortWorld(transport: call == .mcpStream ? .serverSentEvents : .streamableHTTP)
         let openCalls = try #require(world.server?.openCalls)
-        try prepare(world, for: call)
+        world.state =
+            try [.backup, .gatewaySnapshot].contains(call) ? Self.largeState.get() : Self.state(isLarge: false)
         world.replica.holdsAnswers = true
         let ending = try begin(call, in: world)
         let isOpen = {

@@ -6,10 +6,12 @@ import Raft
 import Reactor
 import Replica
 import Requests
+import Startup
 import StateMachine
 import Testing
 import Transport
 
+@testable import Fixtures
 @testable import Node
 
 /// A client port on a real socket, with a replica that knows only a state machine.

@@ -1,6 +1,7 @@
 import EtcdAPI
 import Raft
 import Reactor
+import Startup
 import TLS
 
 /// The clock, timer and worker threads of etcd's API in the daemon.

@@ -3,16 +3,17 @@ import Raft
 import Storage
 
 /// `raftd --check-config`: the checks of a start that need neither ports nor the lock of the data directory.
-enum ConfigurationCheck {
+public enum ConfigurationCheck {
+    /// - Parameter now: seconds since 1970.
     /// - Returns: the warnings, then the result.
     /// - Throws: if the node would not start, or would ignore a misspelled variable.
-    static func report(on options: Options) throws(StartFailure) -> [String] {
+    public static func report(on options: Options, now: Int64) throws(StartFailure) -> [String] {
         if let variable = options.unknownVariables.first(where: { $0.intended != nil }) {
             throw StartFailure(variable.description, status: .usage)
         }
         if options.security.usesTLS {
             // discarded: only the validation counts
-            _ = try NodeCertificates(for: options, now: Int64(WallClock.milliseconds / 1000))
+            _ = try NodeCertificates(for: options, now: now)
         }
         let path = DataDirectory.path(for: options)
         let isNew = try !DataDirectory.hasData(at: path)

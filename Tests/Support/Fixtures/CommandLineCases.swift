@@ -2,7 +2,7 @@ import Logging
 import Raft
 import Testing
 
-@testable import Node
+@testable import Startup
 
 /// Parses one command line, written as it is typed; `''` is an empty word.
 func parse(
@@ -38,9 +38,9 @@ func options(
 struct Refusal: Sendable, CustomTestStringConvertible {
     let line: String
     let message: String
-    let status: Node.ExitStatus
+    let status: Startup.ExitStatus
 
-    init(_ line: String, _ message: String, _ status: Node.ExitStatus = .usage) {
+    init(_ line: String, _ message: String, _ status: Startup.ExitStatus = .usage) {
         self.line = line
         self.message = message
         self.status = status

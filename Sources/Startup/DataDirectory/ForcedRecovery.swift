@@ -9,16 +9,21 @@ import Storage
 ///
 /// The new directory is written beside the old one, made durable, and then takes its name. If a crash interrupts the two renames, the same
 /// command completes them; until then no node starts.
-struct ForcedRecovery {
-    let options: RecoverOptions
+public struct ForcedRecovery {
+    private let options: RecoverOptions
     /// Prints a line for the operator.
-    let say: (String) -> Void
+    private let say: (String) -> Void
+
+    public init(options: RecoverOptions, say: @escaping (String) -> Void) {
+        self.options = options
+        self.say = say
+    }
 
     private var path: String { DataDirectory.path(sessionDBPath: options.sessionDBPath, memberID: options.nodeID) }
     private var unfinished: String { DataDirectory.recoveringPath(of: path) }
 
     /// - Throws: if nothing was done: exit 65 for damage, else 1, also for a dry run.
-    func run() throws(StartFailure) {
+    public func run() throws(StartFailure) {
         let isThere = try DiskFailure.atStart { () throws(DiskFailure) in try PrivateFolder.exists(path) }
         guard isThere else { return try finish() }
         let root = try DiskFailure.atStart { () throws(DiskFailure) in

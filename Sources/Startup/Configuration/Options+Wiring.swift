@@ -1,12 +1,11 @@
-import API
 import HTTP
-import Raft
-import Reactor
-import Replica
+public import Raft
+public import Reactor
+public import Replica
 
 extension Options {
     /// The way to form the cluster if the data directory is empty. A standalone node is a cluster of one.
-    func formation(_ identity: Identity) -> Formation {
+    public func formation(_ identity: Identity) -> Formation {
         guard let cluster else {
             return Formation(identity: identity, address: "standalone:1", isAddressExplicit: true, peers: [])
         }
@@ -17,7 +16,7 @@ extension Options {
     }
 
     /// The settings of the replica.
-    var replicaSettings: ReplicaSettings {
+    public var replicaSettings: ReplicaSettings {
         var settings = ReplicaSettings(raft: raftSettings, log: logSettings)
         settings.snapshotEntries = snapshotEntries
         settings.maxStateSize = maxStateSize ?? MemoryLimit.available / 4
@@ -28,15 +27,8 @@ extension Options {
         return settings
     }
 
-    /// The check of requests from web pages.
-    var originValidator: OriginValidator {
-        OriginValidator(
-            ownNames: [nodeID] + (cluster.map { [$0.advertiseAddress.host] } ?? []), hosts: allowedHosts,
-            origins: allowedOrigins, scheme: security.clientCertificate == nil ? "http" : "https")
-    }
-
     /// The address for clients that other nodes announce: the bound one, or the advertised host if it is bound to all addresses.
-    func reachableAddress(of bound: SocketAddress) -> String {
+    public func reachableAddress(of bound: SocketAddress) -> String {
         guard bound.ip == "0.0.0.0" || bound.ip == "::", let host = cluster?.advertiseAddress.host else {
             return bound.description
         }

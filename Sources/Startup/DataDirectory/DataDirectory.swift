@@ -1,16 +1,16 @@
-import Raft
-import Storage
+public import Raft
+public import Storage
 
 /// The locked data directory of this process, with a valid `FORMAT`. It stays locked for the lifetime of this object.
-final class DataDirectory {
+public final class DataDirectory {
     /// `{session-db-path}/cluster-{node-id}` or `{session-db-path}/sessions`.
-    let path: String
+    public let path: String
     /// The contents of `FORMAT` at the start.
-    let format: FormatFile
+    public let format: FormatFile
     /// See ``OpenDirectory``.
-    let servesAnybody: Bool
+    public let servesAnybody: Bool
     /// Warnings about doubtful circumstances, one line each.
-    let warnings: [String]
+    public let warnings: [String]
 
     private let lock: DirectoryLock
 
@@ -32,7 +32,7 @@ final class DataDirectory {
     /// Creates the directory if necessary, locks it, and reads or writes its `FORMAT`.
     /// - Parameter lockWaitMilliseconds: nil for the default of the mode.
     /// - Throws: exit 65 for damage, 1 for everything else.
-    init(for options: Options, lockWaitMilliseconds: UInt64? = nil) throws(StartFailure) {
+    public init(for options: Options, lockWaitMilliseconds: UInt64? = nil) throws(StartFailure) {
         path = Self.path(for: options)
         try Self.checkRecovery(of: path)
         // A node that has run with the misspelling before keeps running, with a warning.
@@ -75,8 +75,8 @@ final class DataDirectory {
     }
 
     /// The node id, and the id of this directory's instance of the node.
-    var identity: Identity { Identity(nodeID: format.nodeID, instance: format.instance) }
+    public var identity: Identity { Identity(nodeID: format.nodeID, instance: format.instance) }
 
     /// The directory's files, for recovery.
-    var image: FileDirectoryImage { FileDirectoryImage(directory: path) }
+    public var image: FileDirectoryImage { FileDirectoryImage(directory: path) }
 }

@@ -1,4 +1,3 @@
-import API
 import HTTP
 import Logging
 import Raft
@@ -6,7 +5,8 @@ import Reactor
 import Replica
 import Testing
 
-@testable import Node
+@testable import Fixtures
+@testable import Startup
 
 @Suite struct OptionsTests {
     @Test func whatIsLeftOutHasItsDefault() throws {
@@ -40,10 +40,10 @@ import Testing
     }
 
     @Test func theSessionLogOfStdioComesFromAnywhere() throws {
-        #expect(try NodeTests.options("--session-id a").stdioSessionLog == Array("a".utf8))
-        #expect(try NodeTests.options("", environment: ["RAFTD_SESSION_ID": "é/"]).stdioSessionLog == Array("é/".utf8))
+        #expect(try Fixtures.options("--session-id a").stdioSessionLog == Array("a".utf8))
+        #expect(try Fixtures.options("", environment: ["RAFTD_SESSION_ID": "é/"]).stdioSessionLog == Array("é/".utf8))
         let file = [".": #"{"session-id": "c"}"#]
-        #expect(try NodeTests.options("--config .", files: file).stdioSessionLog == Array("c".utf8))
+        #expect(try Fixtures.options("--config .", files: file).stdioSessionLog == Array("c".utf8))
     }
 
     @Test func aClusterNodeHasItsPeersAndAnAddress() throws {
@@ -137,14 +137,14 @@ import Testing
         #expect(try self.options("--http-port 1 --allowed-hosts *").allowedHosts.contains("anything"))
     }
 
-    private func options(_ line: String) throws -> Options { try NodeTests.options(line) }
+    private func options(_ line: String) throws -> Options { try Fixtures.options(line) }
 
     // MARK: - Where values come from
 
     @Test func theCommandLineWinsOverTheEnvironmentAndThatOverTheFile() throws {
         let files = ["c.json": #"{"http-port": 1, "node-id": "file", "log-level": "debug"}"#]
         let environment = ["RAFTD_NODE_ID": "environment", "RAFTD_HTTP_PORT": "2", "RAFTD_LOG_FORMAT": ""]
-        let options = try NodeTests.options("--config c.json --http-port 3", environment: environment, files: files)
+        let options = try Fixtures.options("--config c.json --http-port 3", environment: environment, files: files)
         #expect(options.client?.listenAddress.port == 3)
         #expect(options.nodeID == "environment")
         #expect(options.logLevel == .debug)
@@ -152,14 +152,14 @@ import Testing
     }
 
     @Test func theEnvironmentMayNameTheFile() throws {
-        let options = try NodeTests.options(
+        let options = try Fixtures.options(
             "", environment: ["RAFTD_CONFIG": "c.json"], files: ["c.json": #"{"sse-port": "81"}"#])
         #expect(options.client?.listenAddress.port == 81)
     }
 
     @Test func theFileHoldsListsAndSwitches() throws {
         let text = #"{"cluster-port": 4000, "metadata-only": true, "peers": ["b@h:1", "c:2"]}"#
-        let options = try NodeTests.options("--config c", files: ["c": text])
+        let options = try Fixtures.options("--config c", files: ["c": text])
         #expect(options.client == nil)
         #expect(options.cluster?.peers.map(\.description) == ["b@h:1", "c:2"])
     }

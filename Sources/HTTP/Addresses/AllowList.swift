@@ -1,5 +1,3 @@
-import HTTP
-
 /// The value of `--allowed-hosts` or `--allowed-origins`: what is allowed besides the defaults.
 public enum AllowList: Sendable, Equatable {
     case any

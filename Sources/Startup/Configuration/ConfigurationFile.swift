@@ -6,7 +6,7 @@ import Storage
 /// Parses a `--config` file: a JSON object whose keys are flag names without `--`.
 ///
 /// Values are strings or integers, for switches `true` or `false`, for lists also arrays of strings.
-enum ConfigurationFile {
+public enum ConfigurationFile {
     /// Parses the contents of a file.
     /// - Throws: the first error; exit 78.
     static func parse(_ bytes: [UInt8], path: String) throws(StartFailure) -> [FlagName: String] {
@@ -58,13 +58,13 @@ extension ConfigurationFile {
 
     /// Reads a file.
     /// - Throws: if it cannot be read; exit 78.
-    static func read(_ path: String) throws(StartFailure) -> [UInt8] {
+    public static func read(_ path: String) throws(StartFailure) -> [UInt8] {
         try Result { () throws(DiskReadFailure) in try FileReader.contents(of: path, maximumSize: maximumSize) }
             .mapError { refusal(path, "cannot be read: \($0.reason)") }.get()
     }
 
     /// Reads a file again. Fails for a pipe, which would block.
-    static func readAgain(_ path: String) throws(StartFailure) -> [UInt8] {
+    public static func readAgain(_ path: String) throws(StartFailure) -> [UInt8] {
         var status = stat()
         if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
             throw refusal(path, "is no file that can be read again: restart the node to change its configuration")

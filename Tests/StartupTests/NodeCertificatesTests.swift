@@ -1,7 +1,8 @@
 import TLS
 import Testing
 
-@testable import Node
+@testable import Fixtures
+@testable import Startup
 
 /// The files of `--cluster-ca` and `--cluster-cert`, which operators replace while nodes run.
 @Suite struct NodeCertificatesTests {

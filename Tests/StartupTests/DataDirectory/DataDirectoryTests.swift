@@ -4,7 +4,8 @@ import Replica
 import Storage
 import Testing
 
-@testable import Node
+@testable import Fixtures
+@testable import Startup
 
 @Suite struct DataDirectoryTests {
     let folder: TemporaryFolder

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Node
+@testable import Fixtures
+@testable import Startup
 
 /// Every refusal says in one line of its own what is wrong and what to do.
 @Suite struct RefusalTests {

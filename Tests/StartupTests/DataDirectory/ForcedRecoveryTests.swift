@@ -3,7 +3,8 @@ import StateMachine
 import Storage
 import Testing
 
-@testable import Node
+@testable import Fixtures
+@testable import Startup
 
 /// A recovery that was interrupted after the old directory had given up its name.
 @Suite struct ForcedRecoveryTests {

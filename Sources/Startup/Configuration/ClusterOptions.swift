@@ -1,19 +1,19 @@
 import Bytes
-import HTTP
-import Raft
-import Reactor
+public import HTTP
+public import Raft
+public import Reactor
 
 /// The options of cluster mode: the cluster port and the other members.
-struct ClusterOptions: Sendable, Equatable {
-    let listenAddress: SocketAddress
+public struct ClusterOptions: Sendable, Equatable {
+    public let listenAddress: SocketAddress
     /// The address that other members use for this node.
-    let advertiseAddress: HostPort
+    public let advertiseAddress: HostPort
     /// False for the default `{node-id}:{cluster-port}`; an address in the peers' lists then takes precedence.
-    let isAdvertiseAddressExplicit: Bool
+    public let isAdvertiseAddressExplicit: Bool
     /// The other members in `--peers`, with distinct addresses and ids, without this node.
-    let peers: [PeerSpecification]
+    public let peers: [PeerSpecification]
     /// The member to ask to join its cluster. Only used if the data directory is empty.
-    let join: JoinOptions?
+    public let join: JoinOptions?
 
     /// - Returns: nil without `--cluster-port`.
     /// - Throws: for an invalid port, host, advertised address or peer, even without `--cluster-port`.
@@ -44,9 +44,9 @@ struct ClusterOptions: Sendable, Equatable {
 }
 
 /// `--join` and `--join-as-learner`.
-struct JoinOptions: Sendable, Equatable {
-    let target: HostPort
-    let asLearner: Bool
+public struct JoinOptions: Sendable, Equatable {
+    public let target: HostPort
+    public let asLearner: Bool
 }
 
 /// The value of `--peers`. It may include this node, so that all nodes can have the same list.

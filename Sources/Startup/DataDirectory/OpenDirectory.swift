@@ -11,7 +11,8 @@ enum OpenDirectory {
     static func isMarked(_ directory: String, _ format: FormatFile, isNew: Bool) throws(DiskFailure) -> Bool {
         let mark = "\(directory)/\(path)"
         if access(mark, F_OK) == 0 { return true }
-        guard !isNew, format.logContents == .first, access("\(directory)/\(OperatorToken.path)", F_OK) != 0 else {
+        guard !isNew, format.logContents == .first, access("\(directory)/\(NodeDirectory.operatorToken)", F_OK) != 0
+        else {
             return false
         }
         _ = try OpenFile(mark, fullPath: mark, flags: O_WRONLY | O_CREAT | O_NOFOLLOW, mode: 0o600)

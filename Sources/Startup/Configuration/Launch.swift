@@ -2,7 +2,7 @@ import ArgumentParser
 import Console
 
 /// The task that the command line gives the process.
-enum Launch: Sendable, Equatable {
+public enum Launch: Sendable, Equatable {
     case run(Options)
     /// `--check-config`
     case check(Options)
@@ -49,7 +49,7 @@ extension Options {
     }
 
     /// Reads the arguments and the environment of this process.
-    static func launch(
+    public static func launch(
         readFile: @escaping (String) throws(StartFailure) -> [UInt8] = ConfigurationFile.read
     ) -> Launch {
         parse(arguments: Arguments.texts, .ofThisProcess(readFile: readFile))

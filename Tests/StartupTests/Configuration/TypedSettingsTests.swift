@@ -1,7 +1,8 @@
 import Reactor
 import Testing
 
-@testable import Node
+@testable import Fixtures
+@testable import Startup
 
 /// Values as env files, scripts and editors leave them.
 @Suite struct TypedSettingsTests {

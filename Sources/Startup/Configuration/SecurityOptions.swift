@@ -1,7 +1,7 @@
 /// The certificates of a node's ports, and who is served without any proof.
-struct SecurityOptions: Sendable, Equatable {
+public struct SecurityOptions: Sendable, Equatable {
     /// The certificate of the client port.
-    enum ClientCertificate: Sendable, Equatable {
+    public enum ClientCertificate: Sendable, Equatable {
         /// Issued by the node with the key of the cluster's authority.
         case issued
         /// Files with the chain and the key.
@@ -9,18 +9,18 @@ struct SecurityOptions: Sendable, Equatable {
     }
 
     /// The file of the authority that issues the nodes' certificates; nil for a cluster without TLS between its nodes.
-    let clusterAuthority: String?
+    public let clusterAuthority: String?
     /// The files with this node's certificate and key; empty if the node issues its own.
     let clusterCertificate: [String]
     /// Nil for a client port without TLS.
-    let clientCertificate: ClientCertificate?
+    public let clientCertificate: ClientCertificate?
     /// The file of the authority that issues the certificates of clients; nil if they have none.
     let clientAuthority: String?
     /// True to serve also public addresses without tokens, and on the cluster port nodes without TLS.
-    let isInsecure: Bool
+    public let isInsecure: Bool
 
     /// True if any port has TLS.
-    var usesTLS: Bool { clusterAuthority != nil || clientCertificate != nil }
+    public var usesTLS: Bool { clusterAuthority != nil || clientCertificate != nil }
 
     /// - Throws: for a certificate without an authority.
     init(_ settings: Settings) throws(StartFailure) {

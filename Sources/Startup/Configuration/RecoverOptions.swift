@@ -2,7 +2,7 @@ import ArgumentParser
 import HTTP
 
 /// The validated options of `raftd recover --force-single`.
-struct RecoverOptions: Sendable, Equatable {
+public struct RecoverOptions: Sendable, Equatable {
     let sessionDBPath: String
     let nodeID: String
     /// The node's new cluster address; nil keeps the old one.

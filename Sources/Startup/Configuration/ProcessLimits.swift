@@ -5,16 +5,16 @@ import Storage
 
 /// Divides the file descriptors of this process among connections. Enough remain for the log, since a node that cannot open a new segment
 /// stops.
-struct ConnectionLimit: Sendable, Equatable {
+public struct ConnectionLimit: Sendable, Equatable {
     /// The maximum number of client connections: `--max-connections`.
-    let clients: Int
+    public let clients: Int
     /// The maximum number of connections to the cluster port.
-    let peers: Int
+    public let peers: Int
     /// The maximum number of further connections of each port that are closing.
-    let lingering: Int
+    public let lingering: Int
 
     /// For a client that is rejected: the setting that limits `clients`.
-    let advice: String
+    public let advice: String
 
     /// The descriptors kept for the log, outgoing connections and the event loop.
     private static let reserve = 64
@@ -23,7 +23,7 @@ struct ConnectionLimit: Sendable, Equatable {
     ///   - requested: `--max-connections`, if given.
     ///   - descriptorLimit: the descriptor limit of this process.
     /// - Throws: if the limit is too low: exit 64 for a too high `--max-connections`, else exit 1.
-    init(requested: Int?, descriptorLimit: Int) throws(StartFailure) {
+    public init(requested: Int?, descriptorLimit: Int) throws(StartFailure) {
         let shared = descriptorLimit - ConnectionLimit.reserve
         // At least four connections from each of six peers.
         peers = min(max(shared / 8, 24), 1024)

@@ -1,67 +1,67 @@
-import API
-import Logging
-import Raft
-import Reactor
+public import HTTP
+public import Logging
+public import Raft
+public import Reactor
 
 /// The validated configuration of a node. Times are in milliseconds, sizes in bytes.
-struct Options: Sendable, Equatable {
+public struct Options: Sendable, Equatable {
     /// Nil for a standalone node: a cluster of one, whose data are in `sessions`.
-    let cluster: ClusterOptions?
-    let nodeID: String
+    public let cluster: ClusterOptions?
+    public let nodeID: String
     /// Nil for a metadata-only node, and for one that serves stdin and stdout.
-    let client: ClientOptions?
+    public let client: ClientOptions?
     /// The session log of MCP calls on stdin that name none.
-    let stdioSessionLog: [UInt8]?
+    public let stdioSessionLog: [UInt8]?
 
     let sessionDBPath: String
-    let maxValueSize: Int
-    let maxHeapSize: UInt64
+    public let maxValueSize: Int
+    public let maxHeapSize: UInt64
     /// Nil for the default, half of the file system.
-    let maxContentsSize: UInt64?
+    public let maxContentsSize: UInt64?
     /// Nil for the default.
-    let sweepMilliseconds: UInt64?
-    let segmentSize: UInt64
+    public let sweepMilliseconds: UInt64?
+    public let segmentSize: UInt64
     /// The number of applied entries after which the log is compacted, if it is larger than the last snapshot.
-    let snapshotEntries: UInt64
+    public let snapshotEntries: UInt64
     /// Nil for the default, a quarter of the memory (`Memory`).
-    let maxStateSize: UInt64?
+    public let maxStateSize: UInt64?
     /// True if the given limit was smaller than the least one.
     let isStateSizeRaised: Bool
     /// Nil for as many as the descriptor limit allows (`ConnectionLimit`).
-    let maxConnections: Int?
+    public let maxConnections: Int?
 
     /// The settings of the Raft core.
     /// - Invariant: 0 < heartbeat < election minimum <= election maximum
-    let raftSettings: RaftSettings
+    public let raftSettings: RaftSettings
 
     /// `--watch-progress-interval`
-    let progressMilliseconds: UInt64
+    public let progressMilliseconds: UInt64
     /// `--drain-wait`
-    let drainWaitMilliseconds: UInt64
+    public let drainWaitMilliseconds: UInt64
 
     /// Further host names of this node that browsers may use.
-    let allowedHosts: AllowList
+    public let allowedHosts: AllowList
     /// The origins whose web pages may call this node.
-    let allowedOrigins: AllowList
+    public let allowedOrigins: AllowList
 
-    let security: SecurityOptions
+    public let security: SecurityOptions
 
     /// About values that are taken literally, though they look mistyped.
     let literalWarnings: [String]
     let unknownVariables: [UnknownVariable]
 
     /// The only option that can change while the node runs.
-    var logLevel: Logger.Level
-    let logFormat: LogFormat
+    public var logLevel: Logger.Level
+    public let logFormat: LogFormat
 
     /// True for a standalone node without a port, whose only client is on stdin and stdout.
-    var servesStdio: Bool { cluster == nil && client == nil }
+    public var servesStdio: Bool { cluster == nil && client == nil }
 
     /// The log's settings.
-    var logSettings: SegmentedLog.Settings { SegmentedLog.Settings(segmentSize: segmentSize) }
+    public var logSettings: SegmentedLog.Settings { SegmentedLog.Settings(segmentSize: segmentSize) }
 
     /// Warnings about valid but doubtful settings, one line each.
-    var warnings: [String] {
+    public var warnings: [String] {
         let ports = [
             ("client", client?.listenAddress, security.clientCertificate != nil, "--http-cert"),
             ("cluster", cluster?.listenAddress, security.clusterAuthority != nil, "--cluster-ca"),
@@ -77,8 +77,8 @@ struct Options: Sendable, Equatable {
 }
 
 /// The client port.
-struct ClientOptions: Sendable, Equatable {
-    enum Transport: Sendable, Equatable {
+public struct ClientOptions: Sendable, Equatable {
+    public enum Transport: Sendable, Equatable {
         /// `--http-port`
         case streamableHTTP
         /// `--sse-port`
@@ -86,8 +86,8 @@ struct ClientOptions: Sendable, Equatable {
     }
 
     /// With port 0 the system chooses a free one.
-    let listenAddress: SocketAddress
-    let transport: Transport
+    public let listenAddress: SocketAddress
+    public let transport: Transport
 
     /// - Returns: nil without a client port.
     /// - Throws: for an invalid port or host, or two client ports.
@@ -104,4 +104,10 @@ struct ClientOptions: Sendable, Equatable {
         listenAddress = address
         transport = httpPort != nil ? .streamableHTTP : .serverSentEvents
     }
+}
+
+/// The format of the log: `--log-format`.
+public enum LogFormat: String, Sendable, CaseIterable {
+    case text
+    case json
 }

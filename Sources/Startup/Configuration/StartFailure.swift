@@ -1,8 +1,8 @@
-import Raft
-import Storage
+public import Raft
+public import Storage
 
 /// The exit status of the daemon, after `sysexits.h`.
-enum ExitStatus: Int32, Sendable {
+public enum ExitStatus: Int32, Sendable {
     case success = 0
     /// A failure at the start or later.
     case failure = 1
@@ -15,27 +15,27 @@ enum ExitStatus: Int32, Sendable {
 }
 
 /// The reason why the daemon does not start: one line with the error and its remedy.
-struct StartFailure: Error, Sendable, Equatable, CustomStringConvertible {
-    let message: String
-    let status: ExitStatus
+public struct StartFailure: Error, Sendable, Equatable, CustomStringConvertible {
+    public let message: String
+    public let status: ExitStatus
 
-    init(_ message: String, status: ExitStatus = .failure) {
+    public init(_ message: String, status: ExitStatus = .failure) {
         self.message = message
         self.status = status
     }
 
-    var description: String { message }
+    public var description: String { message }
 }
 
 extension DiskFailure {
     /// Runs a step of the start.
     /// - Throws: a disk failure as a `StartFailure`.
-    static func atStart<Answer>(_ step: () throws(DiskFailure) -> Answer) throws(StartFailure) -> Answer {
+    public static func atStart<Answer>(_ step: () throws(DiskFailure) -> Answer) throws(StartFailure) -> Answer {
         try Result(catching: step).mapError(\.startFailure).get()
     }
 
     /// The failure as a reason not to start.
-    var startFailure: StartFailure {
+    public var startFailure: StartFailure {
         let cure =
             isOutOfSpace ? "free some space" : "check the disk and the permissions, or choose another --session-db-path"
         return StartFailure("\(description): \(cure)")
@@ -44,7 +44,7 @@ extension DiskFailure {
 
 extension RecoveryFailure {
     /// The failure as a reason not to start.
-    func startFailure(in directory: String) -> StartFailure {
+    public func startFailure(in directory: String) -> StartFailure {
         switch self {
         case .corruption(let corruption):
             StartFailure(

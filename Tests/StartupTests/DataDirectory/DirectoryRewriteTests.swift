@@ -4,6 +4,8 @@ import StateMachine
 import Storage
 import Testing
 
+@testable import Fixtures
+
 /// A state becomes a data directory that a node starts on.
 @Suite struct DirectoryRewriteTests {
     let folder: TemporaryFolder

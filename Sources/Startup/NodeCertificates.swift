@@ -1,45 +1,44 @@
-import API
 import Bytes
 import HTTP
 import Raft
 import Reactor
 import Storage
-import TLS
+public import TLS
 
 /// The TLS of a node, made from the files that its flags name.
-struct NodeCertificates: Sendable {
+public struct NodeCertificates: Sendable {
     /// The time for which a certificate is valid that the node issues to itself, and the age at which it makes a new one.
     private static let issuedDays = 365
     private static let renewalSeconds: Int64 = 30 * 86_400
     private static let maximumFileSize = 1 << 20
 
     /// For accepting connections at each port; nil without TLS.
-    private(set) var clientPort: TLSContext?
-    private(set) var clusterPort: TLSContext?
+    public private(set) var clientPort: TLSContext?
+    public private(set) var clusterPort: TLSContext?
     /// For connections to other nodes; nil without TLS.
-    private(set) var peers: TLSContext?
+    public private(set) var peers: TLSContext?
     /// The ends of the certificates in use.
-    private(set) var expiries: [Expiry] = []
+    public private(set) var expiries: [Expiry] = []
     /// When a new revocation list is due; see ``CertificateAuthority/nextRevocationList``.
-    private(set) var nextRevocationList: Int64?
+    public private(set) var nextRevocationList: Int64?
     /// A hash of all files, to notice that one has changed.
     private let digest: [UInt8]
     /// When they were made, in seconds since 1970; nil if the node has issued none.
     private var issuedAt: Int64?
 
     /// The end of a certificate, or of the authority that has issued it if that comes first.
-    struct Expiry {
+    public struct Expiry: Sendable {
         /// `client` or `cluster`
-        let port: String
-        let subject: String
+        public let port: String
+        public let subject: String
         /// In seconds since 1970.
-        let time: Int64
+        public let time: Int64
     }
 
     /// Reads the files, and issues what is to be issued.
     /// - Parameter now: seconds since 1970.
     /// - Throws: for a file that cannot be read or used.
-    init(for options: Options, now: Int64) throws(StartFailure) {
+    public init(for options: Options, now: Int64) throws(StartFailure) {
         let files = try Files(options.security)
         digest = files.digest
         let authority = try files.authority.map { (file) throws(StartFailure) in
@@ -119,13 +118,13 @@ struct NodeCertificates: Sendable {
     }
 
     /// True if a file has changed, or a certificate that the node has issued is old, or of a time to come: the clock was wrong then.
-    func isOutdated(for options: Options, now: Int64) throws(StartFailure) -> Bool {
+    public func isOutdated(for options: Options, now: Int64) throws(StartFailure) -> Bool {
         try Files(options.security).digest != digest
             || issuedAt.map { !(0..<NodeCertificates.renewalSeconds).contains(now - $0) } ?? false
     }
 
     /// - Throws: if a port had an expired certificate with these, and has a valid one with the present ones.
-    func checkExpiry(against present: NodeCertificates, now: Int64) throws(StartFailure) {
+    public func checkExpiry(against present: NodeCertificates, now: Int64) throws(StartFailure) {
         let valid = present.expiries.filter { $0.time > now }.map(\.port)
         guard let expired = expiries.first(where: { $0.time <= now && valid.contains($0.port) }) else { return }
         throw StartFailure("\(expired.subject) has expired")
