@@ -101,10 +101,11 @@ let package = Package(
         ),
         .executableTarget(name: "raftd", dependencies: ["Node"], swiftSettings: strict),
         .target(name: "Load", dependencies: ["Bytes", "HTTP", "Reactor", "Transport"], swiftSettings: strict),
+        .target(name: "Backups", dependencies: ["Bytes", "Raft", "StateMachine", "TLS"], swiftSettings: pure),
         .executableTarget(
             name: "raftctl",
             dependencies: [
-                "Load",
+                "Load", "Backups",
                 "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "Console", "Etcd",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
@@ -178,9 +179,9 @@ let package = Package(
 )
 
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
-    // `scripts/build` passes -Onone, for the dependencies, raftctl and Startup. These flags override it; a module that is emitted
+    // `scripts/build` passes -Onone, for the dependencies, raftctl, Backups and Startup. These flags override it; a module that is emitted
     // separately has no cross-module optimization (docs/decisions/0032-build-time.md).
-    let optimized = ["raftctl", "Startup"].contains(target.name) ? [] : ["-Xfrontend", "-O"]
+    let optimized = ["raftctl", "Backups", "Startup"].contains(target.name) ? [] : ["-Xfrontend", "-O"]
     target.swiftSettings?.append(
         .unsafeFlags(optimized + ["-no-emit-module-separately-wmo"], .when(configuration: .release)))
     guard target.name != "Invariants" else { continue }
@@ -202,6 +203,6 @@ if let names = Context.environment["RAFTD_TARGETS"] {
     package.products.removeAll { !kept.contains($0.name) }
 
     // Build order only: these wait until StateMachine can start, instead of delaying the longest chain of targets.
-    let waiting: [String: [Target.Dependency]] = ["HTTP": ["Raft", "Etcd"], "Reactor": ["HTTP"]]
+    let waiting: [String: [Target.Dependency]] = ["HTTP": ["Raft", "Etcd"], "TLS": ["HTTP"], "HTTP2": ["HTTP"]]
     for target in package.targets where kept.contains("raftd") { target.dependencies += waiting[target.name] ?? [] }
 }

@@ -24,7 +24,7 @@ enum OpenAPISchemas {
                 "troubles": list(
                     object(["status": status(["degraded", "critical"]), "message": text, "cure": text])),
                 "asked": text, "cluster_id": nullable("string"), "leader_id": nullable("string"), "term": count,
-                "fault_tolerance": count,
+                "fault_tolerance": count, "backups": nullable("object"),
                 "members": list(
                     object([
                         "node_id": text, "address": text,

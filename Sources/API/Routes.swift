@@ -206,6 +206,11 @@ extension Routes {
             Route(read + [.options], "/", .everybody, .tell { _ in OperatorPage.location }, parameters: nil),
             Route(read, "/ui[/]", .everybody, .handler(.page), parameters: nil),
             Route(read, "/v1/backup", .permitted, .handler(.backup)),
+            Route([.put], "/v1/backups/{name}", .administrator, .ask(Backups.begin)),
+            Route([.post], "/v1/backups/{name}/renew", .administrator, .ask(Backups.renew)),
+            Route([.post], "/v1/backups/{name}/complete", .administrator, .ask(Backups.complete)),
+            Route([.delete], "/v1/backups/{name}", .administrator, .ask(Backups.cancel)),
+            Route([.delete], "/v1/backup/schedule", .administrator, .ask(Backups.unschedule)),
             // Clients of MCP look here for an authorization server. Anything but 404 makes them begin an OAuth flow, which cannot end.
             Route(
                 [], "/.well-known/{path...}", .everybody, .tell { _ in Routes.noMetadata }, on: .both, parameters: nil),

@@ -21,6 +21,55 @@ public enum UTCTime {
         return "\(weekday), \(padded(day, 2)) \(months[Int(month) - 1]) \(padded(year, 4)) \(clock(seconds)) GMT"
     }
 
+    /// Parses RFC 3339, or a date alone, or a time without seconds. A time without a zone is in UTC.
+    /// - Returns: milliseconds since 1970; `nil` for other text and earlier times.
+    public static func milliseconds(_ text: String) -> UInt64? {
+        var rest: ArraySlice<UInt8> = ArraySlice(text.utf8)
+        func skip(_ characters: String) -> Bool {
+            guard let first = rest.first, characters.utf8.contains(first) else { return false }
+            rest.removeFirst()
+            return true
+        }
+        func number(_ digits: Int, below limit: Int64) -> Int64? {
+            guard rest.count >= digits, rest.prefix(digits).allSatisfy({ 0x30...0x39 ~= $0 }) else { return nil }
+            let value: Int64 = rest.prefix(digits).reduce(0) { $0 * 10 + Int64($1 - 0x30) }
+            rest.removeFirst(digits)
+            return value < limit ? value : nil
+        }
+        func minutes() -> Int64? {
+            guard let hour = number(2, below: 24), skip(":"), let minute = number(2, below: 60) else { return nil }
+            return hour * 60 + minute
+        }
+        guard let year = number(4, below: 10_000), skip("-"), let month = number(2, below: 13), skip("-"),
+            let day = number(2, below: 32), let days = daysSince1970(year, month, day)
+        else { return nil }
+        var total: Int64 = days * 86_400_000
+        if skip("Tt ") {
+            guard let time = minutes(), let second = skip(":") ? number(2, below: 60) : 0 else { return nil }
+            total += (time * 60 + second) * 1000
+            var unit: Int64 = skip(".") ? 100 : -1
+            while unit >= 0, let digit = number(1, below: 10) { (total, unit) = (total + digit * unit, unit / 10) }
+            if let sign: Int64 = skip("+") ? -1 : skip("-") ? 1 : nil {
+                guard let offset = minutes() else { return nil }
+                total += sign * offset * 60_000
+            } else if skip("Zz"), !rest.isEmpty {
+                return nil
+            }
+        }
+        return rest.isEmpty ? UInt64(exactly: total) : nil
+    }
+
+    /// The inverse of ``date(daysSince1970:)``; `nil` for a day that does not exist.
+    private static func daysSince1970(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64? {
+        let years: Int64 = month <= 2 ? year - 1 : year
+        let dayOfYear: Int64 = (153 * ((month + 9) % 12) + 2) / 5 + day - 1
+        let days: Int64 = years * 365 + years / 4 - years / 100 + years / 400 + dayOfYear - 719_468
+        guard days >= 0, date(daysSince1970: UInt64(days)) == (UInt64(year), UInt64(month), UInt64(day)) else {
+            return nil
+        }
+        return days
+    }
+
     private static func clock(_ seconds: UInt64) -> String {
         [seconds / 3600 % 24, seconds / 60 % 60, seconds % 60].map { padded($0, 2) }.joined(separator: ":")
     }

@@ -4,8 +4,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <unistd.h>
 
 int writeback_range(int descriptor, int64_t offset, int64_t count) {
     unsigned int flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
     return sync_file_range(descriptor, offset, count, flags) == 0 ? 0 : errno;
 }
+
+int writeback_file_system(int descriptor) { return syncfs(descriptor) == 0 ? 0 : errno; }

@@ -1,5 +1,5 @@
 public import Raft
-import StateMachine
+public import StateMachine
 
 /// Counters for `/metrics`.
 public struct ReplicaStatistics: Sendable {
@@ -47,6 +47,7 @@ public struct ReplicaStatus: Sendable {
     public var logContents = FormatFile.LogContents.first
     /// The reason why what came with this release may not be logged yet; `nil` if it may.
     public var upgradeNeed: String?
+    public var backups: BackupState = BackupState()
 }
 
 extension Replica {
@@ -91,7 +92,7 @@ extension Replica {
             leaderlessMilliseconds: raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0,
             peers: peerStatuses(configuration, now: now), contentBytes: admission.contentBytes,
             contentLimit: admission.stateLimit, heapContents: contentsStatus, logContents: storage.logContents,
-            upgradeNeed: mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades))
+            upgradeNeed: mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades), backups: stateMachine.backups)
     }
 
     /// The reason why clients should use another node; `nil` if this one is ready.

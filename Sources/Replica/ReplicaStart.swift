@@ -56,7 +56,7 @@ public struct ReplicaStart: Sendable {
             nodeID: identity.nodeID, instance: identity.instance, clusterID: cluster, logContents: .newest)
         let closing = isAlone && logContents < .newest ? format.operations() : []
         let (chunks, chunkRepairs) = try Result { [state = replay.stateMachine] () throws(DiskReadFailure) in
-            try ChunkLedger.recover(from: image, state.contents)
+            try ChunkLedger.recover(from: image, state)
         }.mapError(RecoveryFailure.disk).get()
         return ReplicaStart(
             identity: identity, formation: formation, hardState: hardState, log: recovery.log,

@@ -17,6 +17,7 @@ public enum ConfigurationCheck {
         }
         let path = DataDirectory.path(for: options)
         let isNew = try !DataDirectory.hasData(at: path)
+        if isNew { try PendingRestore.check(beside: path, options) }
         let warnings = options.warnings + (isNew ? NeighbouringData.warnings(beside: path) : [])
         let data = isNew ? "would start empty in" : "has its data in"
         return warnings.map { "warning: \($0)" }

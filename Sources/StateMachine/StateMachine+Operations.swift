@@ -35,6 +35,7 @@ extension StateMachine {
             if ends, outcome.isDone { _ = perform(LeaseCommand.release(claim)) }
             return outcome
         case .expiring(let expiry, let operation): return perform(operation, until: expiry, index: index)
+        case .backup(let command): return .backup(backups.perform(command, index: index, now: lastTimestamp))
         case .announce(let attributes): members.announce(attributes, in: configuration)
         case .compareHashes:
             comparison.begin(at: index)
@@ -107,7 +108,7 @@ extension StateMachine {
         case .lease: Name.maximumCount + Lease.maximumValueCount
         case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
         case .deleteAll: Key.maximumCount
-        case .put, .delete, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade, .etcd: 0
+        case .put, .delete, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade, .etcd, .backup: 0
         }
     }
 

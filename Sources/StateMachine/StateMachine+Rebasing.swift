@@ -23,6 +23,7 @@ extension StateMachine {
             state.history.revisions = KeyRevisions(at: etcdRevision + Int64(position.index - lastApplied))
         }
         state.alarms = EtcdAlarms()
+        state.backups = BackupState()
         return state
     }
 }

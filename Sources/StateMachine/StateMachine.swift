@@ -49,6 +49,7 @@ public struct StateMachine: Sendable {
     var tokens = AccessTokens()
     var leases = Leases()
     var alarms = EtcdAlarms()
+    public internal(set) var backups: BackupState = BackupState()
     /// The contents that the log may have, as far as it has told that.
     public internal(set) var logContents = FormatFile.LogContents.first
 
@@ -94,6 +95,7 @@ extension StateMachine {
         case keyLives = 17
         case keyRevisions = 18
         case alarms = 19
+        case backups = 20
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -111,7 +113,7 @@ extension StateMachine {
         case .mcpSessions: mcpSessions.bytes
         case .tokens: tokens.bytes
         case .leases: leases.bytes
-        case .logContents, .alarms: 0
+        case .logContents, .alarms, .backups: 0
         case .keyLives: 0  // Counted with their keys.
         case .keyRevisions: history.revisions.bytes
         case .heapContents: contents.bytes
@@ -138,6 +140,7 @@ extension StateMachine {
         case .keyLives: .zero  // Hashed with their keys.
         case .keyRevisions: history.revisions.hash
         case .alarms: alarms.hash
+        case .backups: backups.hash
         }
     }
 
@@ -154,7 +157,7 @@ extension StateMachine {
         case .heapTags: [heapTags.count]
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
-        case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms: []
+        case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups: []
         }
     }
 
@@ -180,6 +183,9 @@ extension StateMachine {
         case .keyRevisions: return history.revisions.encode(from: &cursor, into: &writer)
         case .alarms:
             alarms.encode(into: &writer)
+            return true
+        case .backups:
+            backups.encode(into: &writer)
             return true
         case .logContents:
             logContents.encode(into: &writer)

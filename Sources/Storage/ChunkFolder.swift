@@ -29,7 +29,7 @@ public struct ChunkFolder {
         let unfinished = "new-\(UInt64.random(in: 0 ... .max))"
         defer { unlink("\(path)/\(unfinished)") }
         try executor.perform([
-            .create(path: unfinished), .write(path: unfinished, offset: 0, bytes: bytes), .sync(path: unfinished),
+            .create(path: unfinished), .write(path: unfinished, offset: 0, bytes: bytes),
             .rename(from: unfinished, to: "\(chunk.id)"),
         ]).get()
     }
@@ -39,7 +39,7 @@ public struct ChunkFolder {
         if Glibc.link(other.path(of: chunk), path(of: chunk)) != 0 { try write(try other.read(chunk), as: chunk) }
     }
 
-    public func sync() throws(DiskFailure) { try executor.perform([.syncDirectory(path: "")]).get() }
+    public func sync() throws(DiskFailure) { try PrivateFolder.syncFileSystem(of: path) }
 
     private func path(of chunk: Chunk) -> String { "\(path)/\(chunk.id)" }
 }

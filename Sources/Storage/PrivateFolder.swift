@@ -1,3 +1,4 @@
+import CWriteback
 public import Glibc
 
 /// Folders that only their owner can access.
@@ -34,13 +35,18 @@ public enum PrivateFolder {
 
     /// Removes a folder of files and of folders of files, such as a data directory.
     public static func remove(_ path: String) throws(DiskFailure) {
+        try clear(path)
+        guard rmdir(path) == 0 else { throw DiskFailure(operation: "remove", path: path, code: errno) }
+    }
+
+    /// Removes everything in a folder.
+    public static func clear(_ path: String) throws(DiskFailure) {
         for name in try FolderListing.names(in: path) {
             let child = "\(path)/\(name)"
             if unlink(child) == 0 { continue }
             guard errno == EISDIR else { throw DiskFailure(operation: "remove", path: child, code: errno) }
             try remove(child)
         }
-        guard rmdir(path) == 0 else { throw DiskFailure(operation: "remove", path: path, code: errno) }
     }
 
     /// Gives a folder with everything in it to the owner of the folder that holds it, if this process may: what root makes for a service that
@@ -89,7 +95,18 @@ public enum PrivateFolder {
         return slash == path.startIndex ? "/" : String(path[..<slash])
     }
 
-    private static func sync(_ path: String) throws(DiskFailure) {
+    /// The names in a folder, sorted.
+    public static func names(in path: String) throws(DiskFailure) -> [String] { try FolderListing.names(in: path) }
+
+    /// Makes all files on the folder's file system durable. For many files this is much faster than an fsync of each.
+    public static func syncFileSystem(of path: String) throws(DiskFailure) {
+        let folder = try OpenFile(path, fullPath: path, flags: O_RDONLY | O_DIRECTORY)
+        let code: Int32 = withExtendedLifetime(folder) { writeback_file_system(folder.descriptor) }
+        guard code == 0 else { throw DiskFailure(operation: "sync the file system of", path: path, code: code) }
+    }
+
+    /// Makes the names in a folder durable.
+    public static func sync(_ path: String) throws(DiskFailure) {
         let folder = try OpenFile(path, fullPath: path, flags: O_RDONLY | O_DIRECTORY)
         guard fsync(folder.descriptor) == 0 else {
             throw DiskFailure(operation: "sync directory", path: path, code: errno)

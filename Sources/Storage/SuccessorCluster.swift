@@ -3,9 +3,9 @@ public import StateMachine
 
 /// A new cluster of one node that continues with the state of another cluster: for restoring a backup, and for recovery without a majority.
 public struct SuccessorCluster {
-    /// The distance of the new cluster's log from the last entry that is known: what the old one may have had beyond it had revisions, too,
-    /// and none is used twice.
-    private static let revisionDistance: LogIndex = 1_000_000
+    /// The default distance of the new cluster's log from the last known entry. The old cluster may have used revisions beyond that
+    /// entry; a billion covers 11 days at 1,000 writes a second.
+    public static let defaultRevisionBump: LogIndex = 1_000_000_000
 
     public let clusterID: ClusterID
     /// The position after which its log goes on.
@@ -16,13 +16,16 @@ public struct SuccessorCluster {
     /// - Parameters:
     ///   - address: the node's cluster address, `host:port`.
     ///   - last: the last entry, and the highest term, that is known of the old cluster; `state` is not behind it.
-    public init(of nodeID: String, at address: String, continuing state: StateMachine, after last: LogPosition) {
+    public init(
+        of nodeID: String, at address: String, continuing state: StateMachine, after last: LogPosition,
+        revisionBump: LogIndex = defaultRevisionBump
+    ) {
         identity = Identity(nodeID: nodeID, instance: .random())
         clusterID = .random()
         let configuration = Configuration(
             clusterID: clusterID,
             members: [Member(number: 1, nodeID: nodeID, address: address, instance: identity.instance)])
-        position = LogPosition(index: last.index + Self.revisionDistance, term: last.term + 1)
+        position = LogPosition(index: last.index + revisionBump, term: last.term + 1)
         self.state = state.rebased(to: position, configuration: configuration)
     }
 
@@ -33,17 +36,28 @@ public struct SuccessorCluster {
     public func write(into directory: String, fill: (ChunkFolder) throws(DiskFailure) -> Void = { _ in })
         throws(DiskFailure)
     {
-        if try PrivateFolder.exists(directory) { try PrivateFolder.remove(directory) }
         do throws(DiskFailure) {
-            try PrivateFolder.makeAll("\(directory)/\(ChunkFile.directory)")
-            try fill(ChunkFolder("\(directory)/\(ChunkFile.directory)"))
-            try DirectoryRewrite.write(state, identity: identity, term: position.term, into: directory)
-            try PrivateFolder.giveToOwnerOfParent(directory)
+            try fill(SuccessorCluster.prepare(directory))
+            try finish(directory)
         } catch {
             // discarded: that it could not be written says more
             try? PrivateFolder.remove(directory)
             throw error
         }
+    }
+
+    /// The first step of ``write(into:fill:)``: creates the directory, or empties it.
+    public static func prepare(_ directory: String) throws(DiskFailure) -> ChunkFolder {
+        try PrivateFolder.makeAll(directory)
+        try PrivateFolder.clear(directory)
+        try PrivateFolder.make("\(directory)/\(ChunkFile.directory)")
+        return try ChunkFolder("\(directory)/\(ChunkFile.directory)")
+    }
+
+    /// The last step of ``write(into:fill:)``.
+    public func finish(_ directory: String) throws(DiskFailure) {
+        try DirectoryRewrite.write(state, identity: identity, term: position.term, into: directory)
+        try PrivateFolder.giveToOwnerOfParent(directory)
     }
 }
 

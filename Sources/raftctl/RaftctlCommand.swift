@@ -24,7 +24,7 @@ struct RaftctlCommand: ParsableCommand {
                 name: "Data",
                 subcommands: [
                     GetCommand.self, PutCommand.self, DeleteCommand.self, ListCommand.self, TransactionCommand.self,
-                    WatchCommand.self, BackupCommand.self,
+                    WatchCommand.self,
                 ]),
             CommandGroup(
                 name: "Agents",
@@ -34,7 +34,13 @@ struct RaftctlCommand: ParsableCommand {
                     LeasesCommand.self, ReleaseCommand.self, LockCommand.self,
                 ]),
             CommandGroup(name: "Security", subcommands: [TokensCommand.self, CertificateCommand.self]),
-            CommandGroup(name: "Offline", subcommands: [InspectCommand.self, RestoreCommand.self]),
+            CommandGroup(
+                name: "Backup",
+                subcommands: [
+                    TakeBackupCommand.self, ListBackupsCommand.self, VerifyCommand.self, PruneCommand.self,
+                    RestoreCommand.self,
+                ]),
+            CommandGroup(name: "Offline", subcommands: [InspectCommand.self]),
             CommandGroup(name: "Load", subcommands: [BenchCommand.self]),
         ]
     )

@@ -39,9 +39,10 @@ import Testing
         ],
         "raftd": ["Node"],
         "Load": ["Bytes", "HTTP", "Reactor", "Transport"],
+        "Backups": ["Bytes", "Raft", "StateMachine", "TLS"],
         "raftctl": [
             "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",
-            "Glibc", "Console", "Etcd", "Load",
+            "Glibc", "Console", "Etcd", "Load", "Backups", "Synchronization",
         ],
         "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd", "HTTP", "API", "EtcdAPI"],
         "raftsim": ["Simulation", "Console", "Glibc"],

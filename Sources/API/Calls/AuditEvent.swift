@@ -17,6 +17,7 @@ extension ClientRequest.Body {
         switch self {
         case .write(.token(let command), _): command.words
         case .read(.snapshot, _): "take a backup"
+        case .write(.backup(.unschedule), _): "remove the backup schedule"
         default: nil
         }
     }

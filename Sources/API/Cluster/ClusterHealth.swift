@@ -178,6 +178,9 @@ public struct ClusterHealth {
         document["term"] = JSONValue(reports.map { $0.number("term") }.max() ?? 0)
         document["fault_tolerance"] = JSONValue(UInt64(faultTolerance(leaderID)))
         document["members"] = .array(members.map(row))
+        let informed: [MemberReport] = reports.filter { $0.document["backups"] != nil }
+        document["backups"] =
+            informed.max { $0.number("last_applied") < $1.number("last_applied") }?.document["backups"] ?? .null
         document["events"] = .array(events)
         return .json(.ok, JSONValue.object(document).encoded)
     }

@@ -36,6 +36,7 @@ public struct MemberReport {
         document["contents_garbage"] = JSONValue(status.heapContents.garbage)
         // The others are for whoever makes the whole of the parts.
         document["log_format"] = JSONValue(status.logContents.rawValue)
+        document["backups"] = status.backups.document(now: figures.now)
         document["term"] = JSONValue(status.term)
         document["leader_id"] = status.leaderID.map { .string($0) } ?? .null
         document["commit_index"] = JSONValue(status.commitIndex)

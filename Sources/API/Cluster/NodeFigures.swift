@@ -4,6 +4,8 @@ public import Replica
 public struct NodeFigures: Sendable {
     /// Unix time in milliseconds.
     public var startedAt: UInt64 = 0
+    /// The current Unix time in milliseconds.
+    public var now: UInt64 = 0
     /// The durations of log syncs and of clients' requests in the last minute.
     public var recentSyncs = Histogram()
     public var recentRequests = Histogram()

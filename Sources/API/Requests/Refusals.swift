@@ -66,8 +66,7 @@ extension APIError {
                     .conflict, "too_many_keys",
                     "at most \(Lease.maximumKeys) keys may end with one lease; take another one for more")
             case .put, .delete, .deletedAll, .transaction, .session, .heap, .contents, .etcd, .mcpSession, .token,
-                .lease,
-                .noted:
+                .lease, .backup, .noted:
                 .unexpectedAnswer
             }
     }

@@ -3,6 +3,7 @@ import Logging
 import Raft
 import Reactor
 import Replica
+import StateMachine
 import Storage
 import Transport
 
@@ -21,14 +22,15 @@ extension ReplicaDriver {
 
     private var figures: NodeFigures {
         var figures = NodeFigures()
-        figures.startedAt = startedAt
+        (figures.startedAt, figures.now) = (startedAt, WallClock.milliseconds)
         figures.recentSyncs = disk.syncs.recent(now: loop.nowNanoseconds)
         figures.recentRequests = requests.recent(now: loop.nowNanoseconds)
         figures.requestCount = requests.all.count
         figures.freeBytes = disk.space.bytes
         figures.freeInodes = disk.space.inodeCapacity > 0 ? disk.space.inodes : nil
         figures.troubles =
-            replica.troubles + [replica.contentsTrouble(now: now), fillingDisk, lowInodes, slowDisk].compactMap(\.self)
+            replica.troubles
+            + [replica.contentsTrouble(now: now), fillingDisk, lowInodes, slowDisk, overdueBackup].compactMap(\.self)
         figures.events = events
         return figures
     }
@@ -49,6 +51,20 @@ extension ReplicaDriver {
 
     private var slowDisk: Trouble? {
         disk.slowSyncMilliseconds.map { .diskSlow(replica.identity.nodeID, milliseconds: $0) }
+    }
+
+    /// Only the leader reports it, since a follower's state may be stale.
+    private var overdueBackup: Trouble? {
+        replica.status(now: now).role == .leader
+            ? replica.stateMachine.backups.trouble(now: WallClock.milliseconds) : nil
+    }
+
+    func checkBackups() {
+        let status: ReplicaStatus = replica.status(now: now)
+        guard status.role == .leader, let line = backupMonitor.check(status.backups, now: WallClock.milliseconds) else {
+            return
+        }
+        note(line.level, line.message)
     }
 
     /// Writes a line to the log, and keeps it for `/v1/cluster`.

@@ -14,6 +14,7 @@ extension ReplicaDriver {
         addStorage(node.figures, to: &document)
         addContents(node.status.heapContents, to: &document)
         addState(node.status, to: &document)
+        addBackups(node.status.backups, now: node.figures.now, to: &document)
         document.add("raftd_http_request_seconds", "Time from a question to the replica to its answer.", requests.all)
         ProcessFigures.add(to: &document, startedAt: startedAt)
     }
@@ -79,6 +80,22 @@ extension ReplicaDriver {
         document.add(
             "raftd_contents_upload_pause_seconds_total", "counter", "Pauses with which uploads gave way to the log.",
             seconds: disk.contention.paused)
+    }
+
+    private func addBackups(_ backups: BackupState, now: UInt64, to document: inout MetricsDocument) {
+        document.add(
+            "raftd_backup_last_time_seconds", "Unix time at which the last complete backup began; 0 without one.",
+            (backups.last?.startedAt ?? 0) / 1000)
+        document.add("raftd_backup_last_revision", "Revision of that backup.", backups.last?.revision ?? 0)
+        document.add("raftd_backup_last_size_bytes", "Size of its snapshot and contents.", backups.last?.size ?? 0)
+        document.add(
+            "raftd_backup_interval_seconds", "Interval of scheduled backups; 0 without a schedule.",
+            (backups.schedule?.interval ?? 0) / 1000)
+        document.add(
+            "raftd_backup_overdue", "1 after two intervals without a scheduled backup.",
+            backups.trouble(now: now) != nil)
+        document.add(
+            "raftd_backup_running", "Backups that hold chunks against garbage collection.", backups.holds.count)
     }
 
     private func addState(_ status: ReplicaStatus, to document: inout MetricsDocument) {

@@ -43,6 +43,8 @@ final class ReplicaDriver: ReplicaAccess {
     var acceptPauses = RateLimit(perMilliseconds: 10_000)
     private var logAttempts = RateLimit(perMilliseconds: 100)
     private var refusals = RateLimit(perMilliseconds: 1_000)
+    var backupMonitor: BackupMonitor = BackupMonitor()
+    private var backupTimer: Timer?
     private var deadlineTimer: Timer?
     private var armedDeadline = Instant.never
     /// True once the node is shutting down.
@@ -67,6 +69,10 @@ final class ReplicaDriver: ReplicaAccess {
             timeoutMilliseconds: replica.settings.raft.electionTimeoutMinMilliseconds)
         links.onInput = { [unowned self] in receive($0) }
         deadlineTimer = Timer(on: loop) { [unowned self] in deadlineReached() }
+        backupTimer = Timer(on: loop) { [unowned self] in checkBackups() }
+        backupTimer?.start(
+            afterMilliseconds: BackupMonitor.intervalMilliseconds,
+            repeatingMilliseconds: BackupMonitor.intervalMilliseconds)
         loop.onTurnEnd = { [unowned self] in turnEnded() }
         disk.onSlowSync = { [unowned self] in reportSlowSync(milliseconds: $0) }
         disk.onSpaceMeasured = { [unowned self] in reportFillingDisk() }
@@ -208,6 +214,7 @@ final class ReplicaDriver: ReplicaAccess {
     func close() {
         loop.onTurnEnd = nil
         onFlushed = nil
+        backupTimer?.close()
         deadlineTimer?.close()
         links.close()
     }

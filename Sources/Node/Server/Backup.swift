@@ -5,7 +5,7 @@ import Startup
 import StateMachine
 import Transport
 
-/// One `GET /v1/backup`: streams a snapshot of the state. A backup that ends early resets its connection.
+/// One `GET /v1/backup`: streams a snapshot of the state, without the contents of heaps. A backup that ends early resets its connection.
 final class Backup {
     private let openCalls: OpenCalls
     private var encoder: SnapshotEncoder
@@ -24,11 +24,12 @@ final class Backup {
         do { try openCalls.checkAdmission(of: .backup) } catch { throw APIError(error) }
         replica.ask(.read(.snapshot, .linearizable), by: caller) { answer in
             guard case .snapshot(let state) = answer else { return handle.respond(answer.refusal) }
-            Backup(state, openCalls).start(at: state.lastApplied, by: caller, handle)
+            Backup(state, openCalls).start(
+                at: state.lastApplied, heapCount: state.contents.heaps.count, by: caller, handle)
         }
     }
 
-    private func start(at index: UInt64, by caller: Caller, _ handle: ResponseHandle) {
+    private func start(at index: UInt64, heapCount: Int, by caller: Caller, _ handle: ResponseHandle) {
         do {
             registration = try openCalls.open(.backup, by: caller) { [self] _ in abort() }
         } catch {
@@ -39,6 +40,7 @@ final class Backup {
             headers: [
                 HTTPHeader("Content-Disposition", "attachment; filename=\"raftd-\(index).backup\""),
                 HTTPHeader("Cache-Control", "no-store"), HTTPHeader("X-Content-Type-Options", "nosniff"),
+                HTTPHeader("Raftd-Omitted-Heap-Contents", String(heapCount)),
             ])
         stream = handle.stream(head, onEvent: take)
         pump()

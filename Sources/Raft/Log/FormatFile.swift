@@ -35,8 +35,10 @@ public struct FormatFile: Sendable, Equatable {
 
         /// Entries that tell what the log may have from then on (`Operation.upgrade`), and all that depends on them.
         case upgrades = 6
+        /// Backup holds and the record of the last backup.
+        case backups = 7
 
-        public static let newest = LogContents.upgrades
+        public static let newest = LogContents.backups
 
         public static func < (left: LogContents, right: LogContents) -> Bool { left.rawValue < right.rawValue }
     }

@@ -22,6 +22,9 @@ struct ChunkLedger: Sendable {
         var mark: UInt64 = 0
         /// The time at which the file was last written, or found good.
         var checkedAt: Instant?
+        /// No heap had it before the first of these revisions and, if it is garbage, none since the second.
+        var namedAt: UInt64 = .max
+        var releasedAt: UInt64 = 0
 
         var isMissing: Bool { references > 0 && file != .durable }
         var isGarbage: Bool { references == 0 && file != .absent }
@@ -70,24 +73,40 @@ struct ChunkLedger: Sendable {
 
     // MARK: What the state names
 
-    mutating func name(_ chunks: [Chunk]) {
-        for chunk in chunks { change(chunk.id, size: chunk.size) { $0.references += 1 } }
+    mutating func name(_ chunks: [Chunk], at revision: UInt64) {
+        for chunk in chunks {
+            change(chunk.id, size: chunk.size) {
+                $0.references += 1
+                $0.namedAt = min($0.namedAt, revision)
+            }
+        }
     }
 
-    mutating func release(_ chunks: [Chunk], under sweep: UInt64) {
+    mutating func release(_ chunks: [Chunk], at revision: UInt64, under sweep: UInt64) {
         for chunk in chunks {
             mark(chunk.id, sweep)
-            change(chunk.id) { $0.references -= 1 }
+            change(chunk.id) {
+                $0.references -= 1
+                $0.releasedAt = max($0.releasedAt, revision)
+            }
+        }
+    }
+
+    /// Assumes that any chunk was in use until `revision`: for entries that this process has not applied itself.
+    private mutating func assumeUse(until revision: UInt64) {
+        for place in entries.values.indices {
+            (entries.values[place].namedAt, entries.values[place].releasedAt) = (0, revision)
         }
     }
 
     /// Goes over to the state of a snapshot.
-    /// - Complexity: O(heaps · log heaps), and the chunks of those that differ.
-    mutating func replace(_ old: HeapContents, by new: HeapContents) {
-        for (heap, stored) in new.all where old.heaps.get(heap) != stored { name(stored.manifest.chunks) }
+    /// - Complexity: O(heaps · log heaps + chunks).
+    mutating func replace(_ old: HeapContents, by new: HeapContents, at revision: UInt64) {
+        for (heap, stored) in new.all where old.heaps.get(heap) != stored { name(stored.manifest.chunks, at: 0) }
         for (heap, stored) in old.all where new.heaps.get(heap) != stored {
-            release(stored.manifest.chunks, under: new.sweep)
+            release(stored.manifest.chunks, at: revision, under: new.sweep)
         }
+        assumeUse(until: revision)
     }
 
     // MARK: Garbage
@@ -101,28 +120,36 @@ struct ChunkLedger: Sendable {
         for id in garbage { mark(id, sweep) }
     }
 
-    /// The one rule for removal: no heap names the chunk, and two sweeps have come since its mark.
-    func isRemovable(_ id: Chunk.ID, at sweep: UInt64) -> Bool {
-        entries[id].map { $0.isGarbage && !$0.isBeingWritten && sweep >= $0.mark + 2 } ?? false
+    /// The one rule for removal: no heap names the chunk, two sweeps have come since its mark, and no backup may need it.
+    func isRemovable(_ id: Chunk.ID, at sweep: UInt64, holds: [BackupState.Hold]) -> Bool {
+        guard let entry = entries[id], entry.isGarbage, !entry.isBeingWritten, sweep >= entry.mark + 2 else {
+            return false
+        }
+        return !holds.contains {
+            entry.namedAt <= $0.revisions.upperBound && entry.releasedAt > $0.revisions.lowerBound
+        }
     }
 
-    func removable(at sweep: UInt64) -> [Chunk.ID] { garbage.filter { isRemovable($0, at: sweep) }.sorted() }
+    func removable(at sweep: UInt64, holds: [BackupState.Hold]) -> [Chunk.ID] {
+        garbage.filter { isRemovable($0, at: sweep, holds: holds) }.sorted()
+    }
 }
 
 extension ChunkLedger {
     /// Lists the folder at a start. Files of other names are left alone.
     /// - Returns: also the operations that remove unfinished files and make the names durable. The books count once these are done.
     static func recover(
-        from image: some DirectoryImage, _ state: HeapContents
+        from image: some DirectoryImage, _ state: StateMachine
     ) throws(DiskReadFailure) -> (ChunkLedger, repairs: [DiskOperation]) {
         var ledger = ChunkLedger()
-        for (_, stored) in state.all { ledger.name(stored.manifest.chunks) }
+        for (_, stored) in state.contents.all { ledger.name(stored.manifest.chunks, at: 0) }
         let names = try image.names(in: ChunkFile.directory)
         for id in names.compactMap(ChunkFile.parse) {
             let size =
                 if let named = ledger[id] { named.size } else { Int(try image.size(of: ChunkFile.path(of: id)) ?? 0) }
             ledger.change(id, size: size) { $0.file = .durable }
         }
+        ledger.assumeUse(until: state.lastApplied)
         for id in ledger.wanted.removeAll() where !ledger.has(id) { ledger.wanted.append(id) }
         var repairs = names.filter(ChunkFile.isUnfinished).map {
             DiskOperation.remove(path: "\(ChunkFile.directory)/\($0)")

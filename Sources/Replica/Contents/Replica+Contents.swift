@@ -26,6 +26,7 @@ final class Contents {
     var uploads = Uploads()
     var fetches = Fetches()
     var sweeps = Sweeps()
+    var holdTimers: [HoldTimer] = []
     var repair = Repair()
     var scrub: Scrub
     var excerpts = Excerpts()
@@ -55,6 +56,7 @@ extension Replica {
     func driveContents(now: Instant) {
         guard now >= contents.deadline else { return }
         contents.deadline = .never
+        expireBackupHolds(now: now)
         driveSweeps(now: now)
         driveUploads(now: now)
         driveExcerpts(now: now)
@@ -95,8 +97,8 @@ extension Replica {
         contents.wake()
         let state = stateMachine.contents
         guard let change = state.latest, change.revision == stateMachine.lastApplied else { return }
-        contents.ledger.name(change.added)
-        contents.ledger.release(change.dropped, under: state.sweep)
+        contents.ledger.name(change.added, at: change.revision)
+        contents.ledger.release(change.dropped, at: change.revision, under: state.sweep)
     }
 
     // MARK: Other members

@@ -29,7 +29,7 @@ extension Replica {
         if contents.sweeps.seen != sweep {
             let inUse = contents.sweeps.spared.values + contents.uploads.all.map(\.chunks)
             for chunk in inUse.joined() { contents.ledger.mark(chunk.id, sweep) }
-            contents.sweeps.swept = contents.ledger.removable(at: sweep)
+            contents.sweeps.swept = contents.ledger.removable(at: sweep, holds: stateMachine.backups.holds)
             (contents.sweeps.seen, contents.sweeps.garbageSince) = (sweep, nil)
         }
         proposeSweep(after: sweep, now: now)
@@ -69,7 +69,7 @@ extension Replica {
         guard let sweep = contents.sweeps.seen, !contents.sweeps.swept.isEmpty, !isCorrupt else { return [] }
         var taken: [Chunk.ID] = []
         while taken.count < limit, let id = contents.sweeps.swept.popLast() {
-            guard contents.ledger.isRemovable(id, at: sweep) else { continue }
+            guard contents.ledger.isRemovable(id, at: sweep, holds: stateMachine.backups.holds) else { continue }
             contents.ledger.change(id) { $0.file = .absent }
             taken.append(id)
         }

@@ -73,6 +73,7 @@ extension Replica {
             raft.configuration.members.count > 1
                 && raft.configuration.members.contains { stateMachine.mayRun($0, before: release) }
         }
+        if !old(.withBackups) { return .backups }
         if !old(.withUpgrades) { return .upgrades }
         if stateMachine.tokenRevision > 0 || !old(.withTokens) { return .tokens }
         return old(.withFallingTimes) ? .first : .fallingTimes

@@ -34,7 +34,7 @@ extension Replica {
 
     /// Finds out whether a node reads the log of this cluster. Members do: they were asked when they became it.
     func admissibility(of identity: Identity, at address: String, now: Instant) -> Admissibility {
-        let needed = logContents.firstRelease
+        let needed = max(logContents, stateMachine.logContents).firstRelease
         guard needed > Release(0, 1), !raft.configuration.isMember(identity.instance) else { return .admitted }
         let release = releaseChecks.release(of: identity.instance)
         if let release, release >= needed { return .admitted }

@@ -14,13 +14,19 @@ struct Upgrade {
 }
 
 extension Replica {
-    /// As leader: asks the other members, and appends the entry once all permit it. Once a turn.
+    /// As leader: asks the other members, and appends the entry for the newest format that all permit. Once a turn.
     func driveUpgrade(now: Instant) {
         guard isUpgradeDue else { return }
-        let behind = raft.configuration.members.filter { member in
-            member.instance.map { $0 != identity.instance && upgrade.permitted[$0] ?? .first < .newest } ?? false
+        let permitted = { [self] (member: Member) -> FormatFile.LogContents in
+            guard let instance = member.instance, instance != identity.instance else { return storage.logContents }
+            return min(upgrade.permitted[instance] ?? .first, storage.logContents)
         }
-        if behind.isEmpty { return upgrade.write = startWrite(.upgrade(to: .newest), now: now) }
+        if let common = raft.configuration.members.map(permitted).min(), common >= .upgrades,
+            common > stateMachine.logContents
+        {
+            return upgrade.write = startWrite(.upgrade(to: common), now: now)
+        }
+        let behind = raft.configuration.members.filter { permitted($0) < storage.logContents }
         guard now >= upgrade.nextQuestion else { return }
         upgrade.nextQuestion = now.advanced(byMilliseconds: Upgrade.pauseMilliseconds)
         for member in behind {
@@ -32,7 +38,8 @@ extension Replica {
 
     /// A node alone, which has nobody to ask, waits for the first lease, contents or command of etcd's API: nothing before depends on it.
     private var isUpgradeDue: Bool {
-        stateMachine.logContents < .newest && storage.logContents == .newest && raft.isLeader && !isStopping
+        stateMachine.logContents < storage.logContents && storage.logContents >= .upgrades && raft.isLeader
+            && !isStopping
             && (raft.configuration.members.count > 1 || stateMachine.hasLeases || contents.ledger.count > 0
                 || stateMachine.countsEtcdRevisions)
             && !writes.isWaiting(upgrade.write)

@@ -248,6 +248,7 @@ extension Replica {
             if let unknown = stateMachine.unknownEntry { return stop("\(unknown)") }
             noteGrants(now: now)
             if case .contents = outcome { contentsApplied() }
+            if case .backup = outcome { contents.wake() }
             while let proposal = proposals.take(at: entry.index) {
                 if proposal.index == entry.index, proposal.term == entry.term, let outcome {
                     if case .token = outcome {

@@ -27,7 +27,7 @@ extension Replica {
         receiver.phase = .installing
         startLogJob(.install, installOperations(state), now: now)
         snapshots.abandonWaiting()
-        contents.ledger.replace(stateMachine.contents, by: state.contents)
+        contents.ledger.replace(stateMachine.contents, by: state.contents, at: state.lastApplied)
         contents.wake()
         stateMachine = loaded.stateMachine
         raft.step(

@@ -53,6 +53,8 @@ public struct ContentsSettings: Sendable {
     /// The time between two sweeps while there is garbage, and the same while room is short.
     public var sweepMilliseconds: UInt64 = 600_000
     public var urgentSweepMilliseconds: UInt64 = 5_000
+    /// The time without a renewal after which a backup's hold expires.
+    public var backupHoldMilliseconds: UInt64 = 240_000
     /// The time without progress after which an upload fails, and the same if the members are known to be out of reach.
     public var uploadTimeoutMilliseconds: UInt64 = 30_000
     public var unreachableMilliseconds: UInt64 = 3_000

@@ -39,6 +39,7 @@ public final class DataDirectory {
         if let variable = options.unknownVariables.first(where: \.isCritical), try !Self.hasData(at: path) {
             throw StartFailure("\(variable) Correct or unset it; \(path) was not created", status: .usage)
         }
+        if try !Self.hasData(at: path) { try PendingRestore.check(beside: path, options) }
         let folder = try DataFolder(making: path)
         let isMember = options.cluster != nil
         // Another process may briefly test a member's lock; the last standalone node may still be stopping.
@@ -54,7 +55,8 @@ public final class DataDirectory {
         let neighbours = isNew ? NeighbouringData.warnings(beside: path) : []
         let format = try formatStore.format(nodeID: options.nodeID)
         servesAnybody = try DiskFailure.atStart { [path] () throws(DiskFailure) in
-            try OpenDirectory.isMarked(path, format, isNew: isNew)
+            try PendingRestore.finish(in: path)
+            return try OpenDirectory.isMarked(path, format, isNew: isNew)
         }
         warnings =
             folder.ownerWarnings + place + neighbours + (servesAnybody ? [OpenDirectory.warning(path)] : [])

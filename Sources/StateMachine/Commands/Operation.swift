@@ -18,6 +18,7 @@ public enum Operation: Sendable, Equatable {
     case token(TokenCommand)
     case lease(LeaseCommand)
     indirect case etcd(EtcdCommand)
+    indirect case backup(BackupCommand)
     /// Carried out only if the claimed lease is still held. It may end with that: if nothing comes of the operation, it does not.
     indirect case underLease(LeaseClaim, ends: Bool = false, Operation)
     /// A put or a transaction, whose keys expire.
@@ -45,6 +46,7 @@ public enum Operation: Sendable, Equatable {
         case .mcpSession(let command): command.byteCount
         case .token(let command): command.byteCount
         case .etcd(let command): command.byteCount
+        case .backup(let command): command.byteCount
         case .lease(let command): command.byteCount
         case .underLease(let claim, _, let operation): claim.name.count + operation.byteCount
         case .expiring(let expiry, let operation): expiry.byteCount + operation.byteCount
@@ -67,8 +69,8 @@ public enum Operation: Sendable, Equatable {
         case .etcd(let command): command.mayGrowState
         case .lease(let command): if case .grant = command { true } else { false }
         case .underLease(_, _, let operation), .expiring(_, let operation): operation.mayGrowState
-        // MCP sessions and tokens have limits of their own.
-        case .delete, .deleteAll, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade: false
+        // MCP sessions, tokens and backups have limits of their own.
+        case .delete, .deleteAll, .mcpSession, .token, .backup, .announce, .compareHashes, .reportHash, .upgrade: false
         }
     }
 }
@@ -91,7 +93,7 @@ extension Operation {
     public var mayBeUnderLease: Bool {
         switch self {
         case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll: true
-        case .underLease, .etcd, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade: false
+        case .underLease, .etcd, .mcpSession, .token, .backup, .announce, .compareHashes, .reportHash, .upgrade: false
         }
     }
 
@@ -103,6 +105,7 @@ extension Operation {
         case .session(let command): command.firstRelease == nil ? .first : .tokens
         case .upgrade(let format): format
         case .contents, .etcd: .upgrades
+        case .backup: .backups
         case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: .first
         }
     }
@@ -151,6 +154,7 @@ extension Operation: ByteEncodable {
         case .deleteAll(let prefix): writer.append(kind: 14, prefix)
         case .contents(let command): writer.append(kind: 16, command)
         case .etcd(let command): writer.append(kind: 17, Encoding.protobuf.encode(command))
+        case .backup(let command): writer.append(kind: 18, command)
         case .upgrade(let contents):
             writer.append(kind: 15)
             writer.append(UInt8(contents.rawValue))
@@ -198,6 +202,7 @@ extension Operation: ByteEncodable {
         case 15: self = .upgrade(to: try FormatFile.LogContents(reading: &reader))
         case 16: self = .contents(try ContentsCommand(reading: &reader))
         case 17: self = .etcd(try reader.readMessage())
+        case 18: self = .backup(try BackupCommand(reading: &reader))
         default: throw .unknown("the operation \(number) is unknown")
         }
     }

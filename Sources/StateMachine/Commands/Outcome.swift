@@ -21,6 +21,7 @@ public enum Outcome: Sendable, Equatable {
     case token(TokenOutcome)
     case lease(LeaseOutcome)
     indirect case etcd(EtcdResult)
+    case backup(BackupOutcome)
     /// Nothing changed: the claimed lease has ended.
     case leaseLost
     /// The member's attributes or the hash of its state were recorded, or ignored if it is no member.
@@ -68,7 +69,7 @@ public enum Outcome: Sendable, Equatable {
         case .lease(.held(let lease)): lease.byteCount
         case .deletedAll(_, _, let next): next?.count ?? 0
         case .put, .delete, .preconditionFailed, .superseded, .mcpSession, .token, .lease, .leaseLost, .noted,
-            .keyReused, .retryTableFull:
+            .keyReused, .retryTableFull, .backup:
             0
         }
     }
@@ -92,7 +93,7 @@ public enum Outcome: Sendable, Equatable {
 //     3 preconditionFailed    present u8 (0 or 1), revision u64 if it is 1
 //     5 invalid               reason: length, UTF-8
 //     6 transaction           revision u64, succeeded u8 (0 or 1), count, results
-//     10 session, 11 heap, 12 mcpSession, 13 token, 14 lease, 17 contents   see the file of the command
+//     10 session, 11 heap, 12 mcpSession, 13 token, 14 lease, 17 contents, 19 backup   see the file of the command
 //     16 deletedAll           revision u64, count u64, u8 (0: nothing remains), next key (length, bytes) if it is 1
 //     18 etcd                 length, protobuf as in EtcdCommand.swift
 //     4 superseded, 7 noted, 8 keyReused, 9 retryTableFull, 15 leaseLost   nothing
@@ -127,6 +128,7 @@ extension Outcome {
         case .lease(let outcome): writer.append(kind: 14, outcome)
         case .contents(let outcome): writer.append(kind: 17, outcome)
         case .etcd(let result): writer.append(kind: 18, Encoding.protobuf.encode(result))
+        case .backup(let outcome): writer.append(kind: 19, outcome)
         case .leaseLost: writer.append(kind: 15)
         case .deletedAll(let revision, let count, let next): writer.append(kind: 16, revision, count, next)
         }
@@ -171,6 +173,7 @@ extension Outcome {
                 revision: revision, count: count, next: try reader.readFlag() ? try reader.readKey() : nil)
         case 17: self = .contents(try ContentsOutcome(reading: &reader))
         case 18: self = .etcd(try reader.readMessage())
+        case 19: self = .backup(try BackupOutcome(reading: &reader))
         default: throw .malformed("the outcome \(number) is unknown")
         }
     }

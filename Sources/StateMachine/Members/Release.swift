@@ -44,6 +44,9 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
     /// The first whose nodes know heartbeats with ``LeaderView/obstacle``.
     public static let withObstacles = Release(0, 4)
 
+    /// The first whose nodes know ``BackupCommand``.
+    public static let withBackups: Release = Release(0, 5)
+
     public var description: String { "\(major).\(minor).\(patch)" }
 
     /// The text of a node whose directory an earlier program could still use: without the patch number. All releases read it as the same one.
@@ -65,6 +68,7 @@ extension FormatFile.LogContents {
         case .fallingTimes: .withFallingTimes
         case .tokens: .withTokens
         case .upgrades: .withUpgrades
+        case .backups: .withBackups
         }
     }
 }

@@ -11,11 +11,10 @@ public struct LoadedSnapshot: Sendable {
     /// - Throws: `RecoveryFailure.corruption` with the offset when the file is not what was written.
     /// - Complexity: O(bytes); memory for the state and a MiB.
     public static func read(
-        _ path: String, from image: some DirectoryImage, takesEtcdTrailer: Bool = false
+        _ path: String, from image: some DirectoryImage
     ) throws(RecoveryFailure) -> LoadedSnapshot {
         do {
             var decoder = SnapshotDecoder()
-            decoder.takesEtcdTrailer = takesEtcdTrailer
             var offset: UInt64 = 0
             while true {
                 let bytes = try image.read(path, offset: offset, count: stretch)

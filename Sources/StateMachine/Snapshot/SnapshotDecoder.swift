@@ -16,8 +16,15 @@ public struct SnapshotDecoder: Sendable {
     /// Of all before `pending`.
     private var crc = CRC32C()
 
-    /// True if the bytes may end as a snapshot of etcd's API does: zeros up to a multiple of 512, and 32 more.
-    public var takesEtcdTrailer = false
+    /// The size of the contents marker if it was read, else 0. The end frame does not count it.
+    private var markerSize: UInt64 = 0
+    fileprivate var keyCount: Int = 0
+    /// The number of bytes after which only the outline is kept.
+    fileprivate var outlineThreshold: UInt64 = .max
+
+    /// True for a backup file. It may end as a snapshot of etcd's API does (zeros up to a multiple of 512, and 32 more
+    /// bytes), or be followed by the contents of heaps.
+    public var isBackup: Bool = false
 
     public init() { self.init(StateMachine()) }
 
@@ -33,6 +40,11 @@ public struct SnapshotDecoder: Sendable {
         while let end = try frameEnd(from: start) {
             let frame = pending[start..<end]
             if hasPrologue {
+                if isBackup, markerSize == 0, frame.elementsEqual(BackupFraming.contentsMarker) {
+                    (markerSize, start) = (UInt64(frame.count), end)
+                    continue
+                }
+                if hasHead, offset > outlineThreshold, !loader.isOutline { loader.reduceToOutline() }
                 try take(frame, at: offset + UInt64(start))
             } else {
                 try checkPrologue(frame)
@@ -44,6 +56,17 @@ public struct SnapshotDecoder: Sendable {
         pending.removeSubrange(..<start)
         offset += UInt64(start)
     }
+
+    /// The bytes that were added after the end of a snapshot with a contents marker. Call ``finish()`` next.
+    /// - Returns: `nil` before the end, and without a marker.
+    public mutating func takeContents() -> [UInt8]? {
+        guard state != nil, markerSize > 0 else { return nil }
+        defer { pending = [] }
+        return pending
+    }
+
+    /// True if bytes follow the end. ``finish()`` accepts only etcd's trailer there, and does not check its digest.
+    public var hasEtcdTrailer: Bool { state != nil && !pending.isEmpty }
 
     /// The state, when all bytes were added.
     /// - Returns: also how many bytes there were, and their CRC-32C.
@@ -68,7 +91,7 @@ public struct SnapshotDecoder: Sendable {
         guard hasPrologue else {
             return available >= SnapshotFormat.prologueSize ? SnapshotFormat.prologueSize : nil
         }
-        if state != nil, takesEtcdTrailer, available < 512 + 32 { return nil }
+        if state != nil, isBackup, markerSize > 0 || available < 512 + 32 { return nil }
         guard state == nil || available == 0 else {
             throw SnapshotFailure(offset: offset + UInt64(start), reason: "bytes follow the end of the snapshot")
         }
@@ -116,11 +139,13 @@ public struct SnapshotDecoder: Sendable {
         switch kind {
         case SnapshotFormat.head:
             try loader.restoreHead(from: &reader)
-            hasHead = true
+            (hasHead, keyCount) = (true, loader.keyCount)
         case SnapshotFormat.end:
             let size = try reader.readUInt64()
             let whole = try reader.readUInt32()
-            guard size == offset, whole == crc.value else { throw .malformed("the end belongs to another snapshot") }
+            guard size == offset - markerSize, whole == crc.value else {
+                throw .malformed("the end belongs to another snapshot")
+            }
             state = try loader.finish(hash: StateHash(high: try reader.readUInt64(), low: try reader.readUInt64()))
         default:
             guard let part = StateMachine.Part(rawValue: kind) else {
@@ -128,6 +153,20 @@ public struct SnapshotDecoder: Sendable {
             }
             try loader.restore(part, from: &reader)
         }
+    }
+}
+
+/// Reads the outline of a snapshot in bounded memory. It verifies all checksums, and the state hash of a small snapshot.
+public struct SnapshotScanner: Sendable {
+    private var decoder: SnapshotDecoder = SnapshotDecoder()
+
+    /// - Parameter decodedBytes: the size up to which the whole state is decoded. It takes up to ten times as much memory.
+    public init(decodedBytes: UInt64 = 8 << 20) { decoder.outlineThreshold = decodedBytes }
+
+    public mutating func add(_ bytes: ArraySlice<UInt8>) throws(SnapshotFailure) { try decoder.add(bytes) }
+
+    public mutating func finish() throws(SnapshotFailure) -> SnapshotOutline {
+        SnapshotOutline(try decoder.finish().0, keyCount: decoder.keyCount)
     }
 }
 

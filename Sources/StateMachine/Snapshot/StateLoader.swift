@@ -9,6 +9,9 @@ struct StateLoader: Sendable {
     /// The part of the frame before.
     private var part: StateMachine.Part?
 
+    /// True once only the head and the lists of chunks are kept.
+    private(set) var isOutline: Bool = false
+
     private var keys = KeyValueStore.Loader()
     private var revisions = KeyRevisions.Loader()
     private var retries = RetryTable.Loader()
@@ -29,6 +32,7 @@ struct StateLoader: Sendable {
         guard self.part.map({ $0.rawValue <= part.rawValue }) ?? true else {
             throw .malformed("a frame of kind \(part.rawValue) is out of order")
         }
+        if isOutline, part != .heapContents { return try reader.skip(reader.remaining) }
         if part != self.part { finishKeys() }
         self.part = part
         while !reader.isAtEnd { try restoreItem(of: part, from: &reader) }
@@ -55,8 +59,22 @@ struct StateLoader: Sendable {
         case .keyLives: try state.keys.restoreLife(from: &reader)
         case .keyRevisions: try revisions.restore(from: &reader)
         case .alarms: try state.alarms.restore(from: &reader)
+        case .backups: try state.backups.restore(from: &reader)
         case .logContents: state.logContents = try FormatFile.LogContents(reading: &reader)
         }
+    }
+
+    /// The number of keys according to the head.
+    var keyCount: Int { counts[1] }
+
+    /// Drops everything but what ``SnapshotOutline`` needs, and skips it from here on.
+    mutating func reduceToOutline() {
+        var reduced = StateLoader(StateMachine())
+        reduced.state.position = state.position
+        reduced.state.configuration = state.configuration
+        reduced.state.contents = state.contents
+        (reduced.counts, reduced.isOutline) = (counts, true)
+        self = reduced
     }
 
     /// The changes of keys are read with the help of the keys, which must be there by then.
@@ -67,6 +85,7 @@ struct StateLoader: Sendable {
     /// The whole state; the loader is empty then, so that the state is shared with nobody.
     /// - Parameter hash: the one that the writer of the snapshot has kept while it applied entries.
     mutating func finish(hash: StateHash) throws(ByteReader.Failure) -> StateMachine {
+        guard !isOutline else { return state }
         finishKeys()
         state.history.revisions = revisions.finish(state.keys.map)
         state.retries = retries.finish()

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Console
+import Glibc
 import Raft
 import StateMachine
 
@@ -28,6 +29,10 @@ struct InspectCommand: ParsableCommand {
 
     func run() throws {
         try ToolFailure.reported {
+            var status = stat()
+            if stat(dir, &status) == 0, status.st_mode & S_IFMT == S_IFREG {
+                throw ToolFailure("\(dir) is a file, not a data directory: to check a backup, run raftctl verify")
+            }
             var directory = try DirectoryInspection(dir)
             let snapshots = SnapshotInspection.all(in: directory.image)
             var applied = AppliedData(snapshots.last { $0.machine != nil }?.machine ?? StateMachine())

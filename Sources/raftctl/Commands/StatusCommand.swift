@@ -49,10 +49,21 @@ struct StatusReport {
             let head = ["NODE", "CONTENTS", "LIMIT", "MISSING", "GARBAGE"]
             lines += [TextTable([head] + health.members.map(contentsRow)).text, ""]
         }
+        if let backups = health.document["backups"]?.object { lines.append(StatusReport.line(ofBackups: backups)) }
         let id = health.document["cluster_id"]?.string ?? "not formed yet"
         let leader = health.leaderID.map { "led by \($0)" } ?? "without a leader"
         lines.append("cluster \(id), term \(health.number("term")), \(leader), as \(asked) sees it")
         return lines.joined(separator: "\n")
+    }
+
+    private static func line(ofBackups backups: JSONObject) -> String {
+        let schedule: String =
+            backups["interval"]?.double.map { "; scheduled every \(Printable.duration(seconds: $0))" } ?? ""
+        guard let last = backups["last"]?.object else { return "last backup: none\(schedule)" }
+        return """
+            last backup: \(ShownText.shown(last["time"]?.string)), revision \(last["revision"]?.uint64 ?? 0), \
+            \(Printable.size(last["size"]?.uint64 ?? 0)), in \(ShownText.line(last["location"]?.string))\(schedule)
+            """
     }
 
     private var asked: String { health.document["asked"]?.string ?? "?" }

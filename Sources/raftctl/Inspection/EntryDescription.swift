@@ -62,6 +62,7 @@ struct EntryDescription {
         case .contents(let command): return words(command)
         case .mcpSession(let command): return words(command)
         case .token(let command): return words(command)
+        case .backup(let command): return "backup \(ShownText.line("\(command)"))"
         case .lease(let command): return words(command)
         case .underLease(let claim, let ends, let operation):
             return "\(words(operation)) if \(words(claim)) is held\(ends ? ", which ends then" : "")"

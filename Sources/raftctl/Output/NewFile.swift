@@ -1,51 +1,41 @@
+import Backups
 import Glibc
 import Storage
 
 /// A file that appears under its name only when it is complete and durable.
-final class NewFile {
+final class NewFile: ByteSink {
     private let path: String
-    private let partialPath: String
-    private let descriptor: Int32
+    private let partial: FileSink
 
-    /// - Throws: if `path` exists or cannot be created.
+    /// - Throws: if `path` exists, cannot be created, or is being written by another process.
     init(_ path: String) throws(ToolFailure) {
         self.path = path
-        partialPath = path + ".partial"
+        let partialPath: String = path + ".partial"
         if StandardIO.exists(path) { throw ToolFailure("\(path) exists: choose another name, or remove it") }
+        // discarded: usually there is no such file
+        if let other = try? OpenFile(partialPath, fullPath: partialPath, flags: O_WRONLY | O_NOFOLLOW | O_NONBLOCK),
+            withExtendedLifetime(other, { flock(other.descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK })
+        {
+            throw ToolFailure("another process is writing \(path): wait for it, or choose another name")
+        }
         // An earlier attempt may have left it, with another mode.
         unlink(partialPath)
-        descriptor = open(partialPath, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard descriptor >= 0 else { throw NewFile.failure("make", partialPath) }
+        partial = try NewFile.reporting { () throws(DiskFailure) in try FileSink(partialPath) }
+        flock(partial.file.descriptor, LOCK_EX | LOCK_NB)
     }
-
-    deinit { close(descriptor) }
 
     /// Discards what was written so far.
-    func clear() throws(ToolFailure) {
-        guard ftruncate(descriptor, 0) == 0, lseek(descriptor, 0, SEEK_SET) == 0 else {
-            throw NewFile.failure("cut", partialPath)
-        }
-    }
+    func clear() throws(ToolFailure) { try NewFile.reporting(partial.clear) }
 
     func append(_ bytes: [UInt8]) throws(ToolFailure) {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { throw NewFile.failure("write", partialPath) }
-            rest = rest.dropFirst(count)
-        }
+        try NewFile.reporting { () throws(DiskFailure) in try partial.append(bytes) }
     }
 
     /// Makes the file durable and gives it its name.
     func finish() throws(ToolFailure) {
-        guard fsync(descriptor) == 0 else { throw NewFile.failure("sync", partialPath) }
-        guard rename(partialPath, path) == 0 else { throw NewFile.failure("rename", partialPath) }
-        let parent = PrivateFolder.parent(of: path)
-        let folder = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard folder >= 0 else { throw NewFile.failure("open", parent) }
-        defer { close(folder) }
-        guard fsync(folder) == 0 else { throw NewFile.failure("sync", parent) }
+        try NewFile.reporting(partial.sync)
+        guard ownsPartialPath else { throw ToolFailure("another process has replaced \(partial.path): try again") }
+        try NewFile.reporting { () throws(DiskFailure) in try PrivateFolder.rename(partial.path, to: path) }
     }
 
     /// Writes a whole file that only its owner can read.
@@ -62,9 +52,17 @@ final class NewFile {
     }
 
     /// Deletes the partial file.
-    func discard() { unlink(partialPath) }
+    func discard() {
+        if ownsPartialPath { unlink(partial.path) }
+    }
 
-    private static func failure(_ operation: String, _ path: String) -> ToolFailure {
-        ToolFailure("cannot \(operation) \(path): \(String(cString: strerror(errno)))")
+    private var ownsPartialPath: Bool {
+        var (own, named) = (stat(), stat())
+        return fstat(partial.file.descriptor, &own) == 0 && lstat(partial.path, &named) == 0
+            && own.st_ino == named.st_ino
+    }
+
+    private static func reporting<Value>(_ step: () throws(DiskFailure) -> Value) throws(ToolFailure) -> Value {
+        do { return try step() } catch { throw ToolFailure("\(error)") }
     }
 }

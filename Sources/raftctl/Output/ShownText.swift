@@ -16,6 +16,11 @@ enum ShownText {
     /// A sentence of a node.
     static func line(_ text: String?) -> String { shown(Array((text ?? "").utf8), limit: 4096) }
 
+    /// Such as `1 heap` or `2 heaps`.
+    static func count(_ count: some BinaryInteger, _ noun: String) -> String {
+        "\(count) \(noun)\(count == 1 ? "" : "s")"
+    }
+
     private static func cut(_ text: [UInt8], _ limit: Int, of count: Int) -> String {
         guard text.count > limit else { return escaped(text) }
         var end = limit

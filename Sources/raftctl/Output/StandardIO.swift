@@ -1,6 +1,7 @@
 import Bytes
 import Console
 import Glibc
+import Synchronization
 
 /// Reads stdin and files, and writes values and progress.
 enum StandardIO {
@@ -75,11 +76,6 @@ enum StandardIO {
 
     static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
-    /// Reads stdin in pieces.
-    static func forEachPieceOfInput(_ body: ([UInt8]) throws(ToolFailure) -> Void) throws(ToolFailure) {
-        try readPieces(STDIN_FILENO, name: "standard input", body)
-    }
-
     private static func readAll(_ descriptor: Int32, name: String) throws(ToolFailure) -> [UInt8] {
         var bytes: [UInt8] = []
         try readPieces(descriptor, name: name) { bytes += $0 }
@@ -99,11 +95,20 @@ enum StandardIO {
         }
     }
 
-    /// Replaces the last line on the terminal; no effect if stderr is not a terminal.
+    /// The time at which the line of progress was written; 0 if there is none.
+    private static let progressTime: Atomic<UInt64> = Atomic(0)
+
+    /// Replaces the last line on the terminal, at most ten times a second; no effect if stderr is not a terminal.
     static func progress(_ line: String) {
-        guard isatty(STDERR_FILENO) == 1 else { return }
+        // A line that begins with a digit is a counter. Any other announces a step, which may be long.
+        let isDue: Bool =
+            line.first?.isNumber != true || Moment.now - progressTime.load(ordering: .relaxed) >= 100_000_000
+        guard isDue, isatty(STDERR_FILENO) == 1 else { return }
+        progressTime.store(Moment.now, ordering: .relaxed)
         Console.note("\r\u{1B}[K\(line)")
     }
 
-    static func endProgress() { progress("") }
+    static func endProgress() {
+        if progressTime.exchange(0, ordering: .relaxed) != 0 { Console.note("\r\u{1B}[K") }
+    }
 }

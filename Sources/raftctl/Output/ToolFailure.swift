@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import Console
 import Storage
 
@@ -15,11 +16,12 @@ struct ToolFailure: Error {
     /// Runs `body`. If it fails, prints the error and exits with its code.
     static func reported(_ body: () throws -> Void) throws {
         do {
+            defer { StandardIO.endProgress() }
             try body()
         } catch let failure as ToolFailure {
             Console.complain(failure.message)
             throw failure.status
-        } catch let failure as DiskFailure {
+        } catch let failure where failure is DiskFailure || failure is BackupFailure {
             Console.complain("\(failure)")
             throw ExitCode.failure
         }

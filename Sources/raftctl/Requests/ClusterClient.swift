@@ -22,7 +22,7 @@ final class ClusterClient {
     }
 
     let nodes: NodeClients
-    let endpoints: [Endpoint]
+    private(set) var endpoints: [Endpoint]
     let timeoutMilliseconds: UInt64
     /// The time after which the next node is asked, too.
     private let patienceMilliseconds: UInt64
@@ -143,6 +143,11 @@ extension ClusterClient {
         }
         if let stranger, found.isEmpty { throw stranger }
         return found
+    }
+
+    /// Adds the members' client addresses to the endpoints, so that a long command survives the node that it was given.
+    func learnEndpoints() throws(ToolFailure) {
+        endpoints += try findClientAddresses().filter { !endpoints.contains($0) }
     }
 
     /// Makes the next request look up the addresses again, since the members may have changed.

@@ -8,4 +8,11 @@ enum Moment {
         precondition(status == 0, "there is no clock")
         return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
     }
+
+    /// The time of day, in Unix milliseconds.
+    static var unixMilliseconds: UInt64 {
+        var time = timespec()
+        clock_gettime(CLOCK_REALTIME, &time)
+        return UInt64(clamping: time.tv_sec) * 1000 + UInt64(time.tv_nsec) / 1_000_000
+    }
 }

@@ -1,0 +1,51 @@
+import Bytes
+import TLS
+
+/// The summary of a complete backup, which is written last: one line of JSON, then a line with its SHA-256.
+public struct BackupManifest: Sendable, Equatable {
+    private static let format: UInt64 = 1
+
+    public let id: BackupID
+    public let keyCount: UInt64
+    public let heapCount: UInt64
+    /// In bytes. The contents count each chunk once.
+    public let snapshotSize: UInt64
+    public let contentsSize: UInt64
+    /// SHA-256, in hexadecimal.
+    let snapshotDigest: String
+
+    public var size: UInt64 { snapshotSize + contentsSize }
+
+    var encoded: [UInt8] {
+        var object = JSONObject()
+        object["format"] = JSONValue(BackupManifest.format)
+        object["id"] = .string(id.description)
+        object["keys"] = JSONValue(keyCount)
+        object["heaps"] = JSONValue(heapCount)
+        object["snapshot_size"] = JSONValue(snapshotSize)
+        object["contents_size"] = JSONValue(contentsSize)
+        object["snapshot_sha256"] = .string(snapshotDigest)
+        return BackupManifest.withDigest(JSONValue.object(object).encoded)
+    }
+
+    /// - Returns: `nil` if the manifest is corrupt, or that of another backup.
+    /// - Throws: if it is intact but of another format.
+    static func decode(_ bytes: [UInt8], of id: BackupID) throws -> BackupManifest? {
+        let line: [UInt8] = Array(bytes.prefix { $0 != UInt8(ascii: "\n") })
+        // discarded: the caller reports the manifest as corrupt
+        guard withDigest(line) == bytes, let object = (try? JSONParser.parse(line))?.object else { return nil }
+        guard object["format"]?.uint64 == format else { throw BackupFailure.newerFormat }
+        guard object["id"]?.string == id.description, let keys = object["keys"]?.uint64,
+            let heaps = object["heaps"]?.uint64,
+            let snapshotSize = object["snapshot_size"]?.uint64, let contentsSize = object["contents_size"]?.uint64,
+            let digest = object["snapshot_sha256"]?.string
+        else { return nil }
+        return BackupManifest(
+            id: id, keyCount: keys, heapCount: heaps, snapshotSize: snapshotSize, contentsSize: contentsSize,
+            snapshotDigest: digest)
+    }
+
+    private static func withDigest(_ line: [UInt8]) -> [UInt8] {
+        line + Array("\n\(Hex.encode(SHA256.digest(line)))\n".utf8)
+    }
+}

@@ -1,0 +1,53 @@
+import Bytes
+import Raft
+
+/// The user's choice among the backups of a repository.
+public struct BackupSelection: Sendable {
+    private let cluster: String
+    private let backup: String
+    private let before: UInt64?
+
+    /// - Parameters:
+    ///   - cluster: a cluster id or its beginning.
+    ///   - backup: a backup's id or its beginning.
+    ///   - before: Unix time in milliseconds, exclusive.
+    public init(cluster: String? = nil, backup: String? = nil, before: UInt64? = nil) {
+        (self.cluster, self.backup, self.before) = (cluster?.lowercased() ?? "", backup?.lowercased() ?? "", before)
+    }
+
+    public func includes(_ id: BackupID) -> Bool { matchesNames(id) && id.time < before ?? .max }
+
+    /// The selected backups, oldest first within each cluster.
+    /// - Throws: if there is none.
+    public func all(of backups: Set<BackupID>, in location: String) throws -> [BackupID] {
+        guard !backups.isEmpty else { throw BackupFailure("\(location) has no backups: check the location") }
+        let selected: [BackupID] = backups.filter(includes).sorted()
+        guard selected.isEmpty else { return selected }
+        throw BackupFailure("none of the \(backups.count) backups in \(location) matches: raftctl backups lists them")
+    }
+
+    /// The newest selected backup.
+    /// - Throws: if there is none, or the choice is ambiguous.
+    public func newest(of backups: Set<BackupID>, in location: String) throws -> BackupID {
+        let selected: [BackupID] = try all(of: backups, in: location)
+        // Before the time is applied, so that it never chooses the cluster.
+        let newest: [BackupID] = Dictionary(
+            backups.filter(matchesNames).map { ($0.cluster, $0) }, uniquingKeysWith: max
+        )
+        .values.sorted { $0.time > $1.time }
+        guard newest.count == 1 else {
+            let clusters: [String] = newest.map { "\($0.cluster) (last backup \(UTCTime.text(milliseconds: $0.time)))" }
+            throw BackupFailure(
+                "\(location) has backups of \(newest.count) clusters: choose one with --cluster: \(clusters.joined(separator: ", "))"
+            )
+        }
+        guard backup.isEmpty || selected.count == 1 else {
+            throw BackupFailure("\(selected.count) backups in \(location) begin with \(backup): give more of the id")
+        }
+        return selected[selected.count - 1]
+    }
+
+    private func matchesNames(_ id: BackupID) -> Bool {
+        id.cluster.description.hasPrefix(cluster) && id.short.hasPrefix(backup)
+    }
+}

@@ -1,0 +1,101 @@
+import Bytes
+public import Raft
+import StateMachine
+
+/// Calls `body` with the verified bytes of each chunk, in order.
+public typealias ChunkFetcher = (_ chunks: [Chunk], _ body: (Chunk, [UInt8]) throws -> Void) throws -> Void
+
+extension Repository {
+    private static let maximumAttempts: Int = 4
+
+    /// Adds a backup.
+    /// - Parameter receive: writes the snapshot through a ``SnapshotReceiver``.
+    /// - Returns: also the bytes of contents that were uploaded.
+    public func backUp(receive: (any ByteSink) throws -> ReceivedSnapshot, fetch: ChunkFetcher) throws
+        -> (manifest: BackupManifest, uploadedBytes: UInt64)
+    {
+        // First, so that an unreachable store costs the cluster nothing.
+        var usable: Set<ChunkObject> = try usableObjects()
+        let pending: any PendingObject = try store.newObject()
+        let snapshot: ReceivedSnapshot = try receive(pending)
+        try pending.append(snapshot.endFrame)
+        let (outline, chunks): (SnapshotOutline, [Chunk]) = (snapshot.outline, snapshot.outline.chunks())
+        var announced: [String] = []
+        var uploadedBytes: UInt64 = 0
+        let manifest: BackupManifest
+        do {
+            var id: BackupID
+            while true {
+                id = BackupID(
+                    time: snapshot.time, revision: outline.revision, cluster: outline.clusterID,
+                    nonce: .random(in: 0 ... .max))
+                let objects: [ChunkObject] = Repository.plan(chunks, reusing: usable, writer: id.nonce)
+                announced.append("\(id)")
+                try store.write(BackupIndex.encode(objects), as: "\(id)", in: .indexes)
+                uploadedBytes += try upload(objects.filter { $0.writer == id.nonce }, fetch)
+                // A prune that missed the index has published its deletion list by now, or has finished.
+                usable = try usableObjects()
+                guard let lost = objects.first(where: { !usable.contains($0) }) else { break }
+                guard announced.count < Repository.maximumAttempts else {
+                    throw BackupFailure(
+                        "\(Folder.chunks)/\(lost.name) is missing from \(location) after \(announced.count) attempts: check that nothing else deletes objects there"
+                    )
+                }
+            }
+            try store.remove(announced.dropLast(), in: .indexes)
+            progress("storing the snapshot")
+            try pending.commit(as: "\(id)", in: .snapshots)
+            try checkNotPruned(id)
+            manifest = BackupManifest(
+                id: id, keyCount: UInt64(outline.keyCount), heapCount: UInt64(outline.heapCount),
+                snapshotSize: snapshot.size,
+                contentsSize: chunks.reduce(0) { $0 + UInt64($1.size) }, snapshotDigest: Hex.encode(snapshot.digest))
+        } catch {
+            // discarded: a prune removes what is left
+            try? removeBackups(announced)
+            throw error
+        }
+        // No cleanup if this fails: the manifest may exist, and a prune may have removed older backups because of it.
+        try store.write(manifest.encoded, as: "\(manifest.id)", in: .backups)
+        try checkNotPruned(manifest.id)
+        return (manifest, uploadedBytes)
+    }
+
+    /// The stored chunk objects that no prune is about to delete.
+    private func usableObjects() throws -> Set<ChunkObject> {
+        progress("listing \(location)")
+        // The lists first: one that is gone by now belongs to a prune that has finished deleting.
+        let condemned: [String: [String]] = try deletionLists()
+        var listing: Listing = try store.list(.chunks)
+        for name in condemned.values.joined() { listing[name] = nil }
+        return ChunkObject.all(in: listing)
+    }
+
+    /// Chooses an object for each chunk. Every backup prefers the same copy, so that prune can remove duplicates.
+    private static func plan(_ chunks: [Chunk], reusing usable: Set<ChunkObject>, writer: UInt64) -> [ChunkObject] {
+        let writers: [Chunk: UInt64] = Dictionary(usable.lazy.map { ($0.chunk, $0.writer) }, uniquingKeysWith: min)
+        return chunks.map { ChunkObject(chunk: $0, writer: writers[$0] ?? writer) }
+    }
+
+    /// - Parameter objects: all of one writer.
+    /// - Returns: their size in bytes.
+    private func upload(_ objects: [ChunkObject], _ fetch: ChunkFetcher) throws -> UInt64 {
+        guard let writer = objects.first?.writer else { return 0 }
+        let total: String = Printable.size(objects.reduce(0) { $0 + UInt64($1.chunk.size) })
+        var done: UInt64 = 0
+        try fetch(objects.map(\.chunk)) { chunk, bytes in
+            try store.putChunk(bytes, as: ChunkObject(chunk: chunk, writer: writer).name)
+            done += UInt64(bytes.count)
+            progress("\(Printable.size(done)) of \(total) copied")
+        }
+        try store.flushChunks()
+        return done
+    }
+
+    /// A running backup expires if a newer one completes and the retention keeps only that.
+    private func checkNotPruned(_ id: BackupID) throws {
+        guard try store.list(.indexes)["\(id)"] == nil else { return }
+        try removeBackups(["\(id)"])
+        throw BackupFailure("this backup was pruned before it finished, because \(location) has a newer one")
+    }
+}

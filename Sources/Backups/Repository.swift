@@ -1,0 +1,121 @@
+import Bytes
+public import Raft
+public import StateMachine
+import TLS
+
+/// An object that a backup needs, and that is missing or corrupt.
+public struct DamagedObject: Error, Sendable, Hashable, CustomStringConvertible {
+    public enum Reason: String, Sendable { case missing, corrupt }
+
+    /// Relative to the repository.
+    public let path: String
+    public let reason: Reason
+
+    init(_ folder: Folder, _ name: String, _ reason: Reason) { (path, self.reason) = ("\(folder)/\(name)", reason) }
+
+    public var description: String { "\(path) is \(reason)" }
+}
+
+/// Many backups in one store, with each chunk stored once. It uses no locks: docs/decisions/0034-backup-repository.md.
+public struct Repository {
+    let store: any ObjectStore
+    /// Gets a line about the current step.
+    let progress: (String) -> Void
+
+    public init(_ store: any ObjectStore, progress: @escaping (String) -> Void = { _ in }) {
+        (self.store, self.progress) = (store, progress)
+    }
+
+    public var location: String { store.location }
+
+    public func completeBackups() throws -> Set<BackupID> { BackupID.all(in: try store.list(.backups)) }
+
+    /// The backups that are running or were interrupted.
+    public func unfinishedBackups() throws -> Set<BackupID> {
+        try BackupID.all(in: store.list(.indexes)).subtracting(completeBackups())
+    }
+
+    /// The manifests of those backups that still exist; `nil` for a corrupt one.
+    public func manifests(of backups: [BackupID]) throws -> [(id: BackupID, manifest: BackupManifest?)] {
+        var found: [(id: BackupID, manifest: BackupManifest?)] = []
+        try store.readListed(Listing(uniqueKeysWithValues: backups.map { ("\($0)", 0) }), in: .backups) { name, bytes in
+            if let id = BackupID(name) { found.append((id, try BackupManifest.decode(bytes, of: id))) }
+        }
+        return found.sorted { $0.id < $1.id }
+    }
+
+    /// - Throws: ``DamagedObject``, or an error of the store.
+    public func manifest(of id: BackupID) throws -> BackupManifest {
+        try read(id, in: .backups) { try BackupManifest.decode($0.readAll(), of: id) }
+    }
+
+    /// - Throws: ``DamagedObject``, or an error of the store.
+    public func index(of id: BackupID) throws -> [ChunkObject] {
+        try read(id, in: .indexes) { try BackupIndex.decode($0.readAll()) }
+    }
+
+    /// Decodes a backup's snapshot.
+    /// - Parameter manifest: `nil` if it is damaged; the snapshot's own checksums are still verified.
+    /// - Throws: ``DamagedObject``, or an error of the store.
+    public func state(of id: BackupID, _ manifest: BackupManifest?) throws -> StateMachine {
+        progress("reading the snapshot of backup \(id.short)")
+        return try read(id, in: .snapshots) { source in
+            let hasher = SHA256.Hasher()
+            var decoder = SnapshotDecoder()
+            var decoded: Result<Void, SnapshotFailure> = .success(())
+            while let piece = try source.next() {
+                hasher.add(piece)
+                decoded = decoded.flatMap { Result { () throws(SnapshotFailure) in try decoder.add(piece[...]) } }
+            }
+            if let manifest, Hex.encode(hasher.finish()) != manifest.snapshotDigest { return nil }
+            switch decoded.flatMap({ Result { () throws(SnapshotFailure) in try decoder.finish().0 } }) {
+            case .success(let state): return state
+            case .failure(let failure): throw BackupFailure("\(location): \(Folder.snapshots)/\(id): \(failure)")
+            }
+        }
+    }
+
+    /// Reads chunk objects, and calls `body` for each intact one.
+    /// - Returns: the others.
+    public func readChunks(_ objects: some Sequence<ChunkObject>, _ body: (Chunk, [UInt8]) throws -> Void) throws
+        -> [ChunkObject: DamagedObject]
+    {
+        let byName: [String: ChunkObject] = Dictionary(objects.map { ($0.name, $0) }) { first, _ in first }
+        let sizes: Listing = byName.mapValues { UInt64($0.chunk.size) }
+        let total: String = Printable.size(sizes.values.reduce(0, +))
+        var done: UInt64 = 0
+        var damaged: [ChunkObject: DamagedObject] = [:]
+        try store.read(sizes, in: .chunks) { name, source in
+            guard let object = byName[name] else { return }
+            if let bytes = try source?.readAll(), object.chunk.matches(bytes) {
+                try body(object.chunk, bytes)
+            } else {
+                damaged[object] = DamagedObject(.chunks, name, source == nil ? .missing : .corrupt)
+            }
+            done += UInt64(object.chunk.size)
+            progress("\(Printable.size(done)) of \(total) read")
+        }
+        return damaged
+    }
+
+    /// All stored copies of these chunks, whichever backup wrote them.
+    public func copies(of chunks: Set<Chunk>) throws -> Set<ChunkObject> {
+        ChunkObject.all(in: try store.list(.chunks)).filter { chunks.contains($0.chunk) }
+    }
+
+    /// - Parameter decode: returns `nil` for a corrupt object.
+    private func read<Value>(_ id: BackupID, in folder: Folder, _ decode: (any ByteSource) throws -> Value?) throws
+        -> Value
+    {
+        var result: Result<Value, DamagedObject> = .failure(DamagedObject(folder, "\(id)", .missing))
+        try store.read(["\(id)": 0], in: folder) { name, source in
+            guard let source else { return }
+            result = try decode(source).map(Result.success) ?? .failure(DamagedObject(folder, name, .corrupt))
+        }
+        return try result.get()
+    }
+}
+
+extension BackupID {
+    static func all(in listing: Listing) -> Set<BackupID> { Set(listing.keys.compactMap(BackupID.init)) }
+}

@@ -1,0 +1,29 @@
+import Replica
+import StateMachine
+
+/// Decides what the leader logs about backups: each notice once, not at every check.
+struct BackupMonitor {
+    static let intervalMilliseconds: UInt64 = 60_000
+
+    private var hasReportedNone: Bool = false
+    private var reportedTrouble: Trouble?
+
+    /// - Parameter now: Unix time in milliseconds.
+    /// - Returns: the line to log, if there is news.
+    mutating func check(_ backups: BackupState, now: UInt64) -> (level: Report.Level, message: String)? {
+        let trouble: Trouble? = backups.trouble(now: now)
+        defer { reportedTrouble = trouble }
+        if let trouble { return trouble == reportedTrouble ? nil : (.warning, trouble.description) }
+        guard backups == BackupState(), !hasReportedNone else { return nil }
+        hasReportedNone = true
+        return (.info, "no backup of this cluster is recorded: see docs/BACKUP.md")
+    }
+}
+
+extension BackupState {
+    /// - Parameter now: Unix time in milliseconds.
+    func trouble(now: UInt64) -> Trouble? {
+        guard let schedule, schedule.isOverdue(at: now) else { return nil }
+        return .backupOverdue(since: schedule.since, interval: schedule.interval)
+    }
+}

@@ -1,0 +1,50 @@
+import Backups
+import Bytes
+import Raft
+import StateMachine
+import Storage
+
+/// A backup file or standard input, with the folder of `--contents` if there is one.
+struct BackupFile {
+    let name: String
+    let outline: SnapshotOutline
+    private let reader: BackupFileReader
+    private let folder: ChunkFolder?
+
+    /// Reads and verifies the snapshot.
+    init(_ path: String, contents: String?) throws {
+        name = path == "-" ? "standard input" : path
+        folder = try contents.map { try ChunkFolder(StandardIO.resolved($0)) }
+        StandardIO.progress("reading the snapshot")
+        reader = try BackupFileReader(
+            path == "-" ? FileSource() : try FileSource(StandardIO.resolved(path)), name: name)
+        outline = SnapshotOutline(reader.state)
+    }
+
+    var state: StateMachine { reader.state }
+
+    /// False if the file was made without contents and no folder was given.
+    var suppliesContents: Bool { reader.hasContents || folder != nil }
+
+    /// Calls `body` for each intact chunk. Can be called once.
+    /// - Returns: the other chunks, each with a description of the damage.
+    func readContents(_ body: (Chunk, [UInt8]) throws -> Void) throws -> [(chunk: Chunk, damage: String)] {
+        var damaged: [(chunk: Chunk, damage: String)] = []
+        var done: UInt64 = 0
+        func take(_ chunk: Chunk, _ inFile: [UInt8]?) throws {
+            done += UInt64(chunk.size)
+            StandardIO.progress("\(Printable.size(done)) of contents read")
+            if let bytes = inFile ?? folder?.intactBytes(of: chunk) { return try body(chunk, bytes) }
+            guard let path = folder.map({ "\($0.path)/\(chunk.id)" }), !reader.hasContents else {
+                return damaged.append((chunk, "chunk \(chunk.id) in \(name) is corrupt or truncated"))
+            }
+            damaged.append((chunk, "\(path) is \(StandardIO.exists(path) ? "corrupt" : "missing")"))
+        }
+        if reader.hasContents {
+            try reader.readContents(take)
+        } else if folder != nil {
+            for chunk in outline.chunks() { try take(chunk, nil) }
+        }
+        return damaged
+    }
+}

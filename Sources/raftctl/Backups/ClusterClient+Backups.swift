@@ -1,0 +1,109 @@
+import ArgumentParser
+import Backups
+import Bytes
+import HTTP
+import Raft
+import Reactor
+import StateMachine
+import Transport
+
+/// The downloads of a backup.
+extension ClusterClient {
+    /// The limits of the chunk requests that are in flight together.
+    private static let chunkWindow: (count: Int, bytes: Int) = (32, 16 << 20)
+
+    /// Receives a snapshot. If its node fails, it starts over at another one, whose snapshot has a later revision.
+    func snapshot(into sink: any ByteSink) throws -> ReceivedSnapshot {
+        var denial: ToolFailure?
+        var answer: String?
+        var reason: String = "no node answers that has a client port"
+        // The second round covers an election.
+        for round in 0..<2 {
+            for address in try findClientAddresses() {
+                let receiver: SnapshotReceiver = try SnapshotReceiver(sink)
+                var time: UInt64?
+                var failure: (any Error)?
+                let end: StreamEnd = stream(HTTPClientRequest(.get, "/v1/backup"), from: address) { bytes in
+                    time = time ?? Moment.unixMilliseconds
+                    do { try receiver.add(bytes) } catch { failure = error }
+                    StandardIO.progress("\(Printable.size(receiver.size)) of the snapshot received")
+                    return failure == nil
+                }
+                switch end {
+                case .complete: return try receiver.finish(time: time ?? 0)
+                case .stopped: if let failure { throw failure }
+                case .refused(let refusal) where refusal.isDenial: denial = nodes.access.failure(refusal, from: address)
+                case .refused(let refusal): answer = "\(address) answers: \(refusal.message)"
+                case .lost(let error): reason = nodes.access.reason(error, at: address)
+                }
+            }
+            forgetClientAddresses()
+            if round == 0 { nodes.pause(milliseconds: 1_000) }
+        }
+        let places: String = endpoints.map(\.description).joined(separator: ",")
+        throw denial ?? ToolFailure("no backup from \(places): \(answer ?? reason)", ToolExit.unavailable)
+    }
+
+    /// Calls `body` with the verified bytes of each chunk, in order.
+    /// - Throws: at the first chunk that no member has, with the heaps of `outline` that need it.
+    func download(_ chunks: [Chunk], of outline: SnapshotOutline, _ body: (Chunk, [UInt8]) throws -> Void) throws {
+        var remaining: ArraySlice<Chunk> = chunks[...]
+        var failures: Int = 0
+        while !remaining.isEmpty {
+            var bytes: Int = 0
+            let window: ArraySlice<Chunk> = remaining.prefix(ClusterClient.chunkWindow.count).prefix {
+                bytes += $0.size
+                return bytes <= ClusterClient.chunkWindow.bytes
+            }
+            remaining = remaining.dropFirst(window.count)
+            // Followers before the leader, and the next node after a failure.
+            let addresses: [Endpoint] = try findClientAddresses().reversed()
+            let responses: [Result<HTTPClientResponse, HTTPClientError>] =
+                addresses.isEmpty
+                ? []
+                : nodes.ask(
+                    window.map { (addresses[failures % addresses.count], $0.request) },
+                    timeoutMilliseconds: timeoutMilliseconds)
+            var hasFailed: Bool = false
+            for (place, chunk) in window.enumerated() {
+                if place < responses.count, case .success(let response) = responses[place], chunk.matches(response.body)
+                {
+                    try body(chunk, response.body)
+                } else {
+                    hasFailed = true
+                    try body(chunk, try retry(chunk, of: outline))
+                }
+            }
+            if hasFailed { failures += 1 }
+        }
+    }
+
+    /// Asks all nodes for a chunk, for a few seconds if none has it: its holder may be restarting.
+    private func retry(_ chunk: Chunk, of outline: SnapshotOutline) throws -> [UInt8] {
+        for attempt in 0..<4 {
+            if attempt > 0 { nodes.pause(milliseconds: 1_000) }
+            let response: HTTPClientResponse = try send(chunk.request, effect: .none)
+            if try response.confirms(Absence(.chunk, Array("\(chunk.id)".utf8))) { continue }
+            guard response.status == .ok else { throw ServerError(response).failure }
+            if chunk.matches(response.body) { return response.body }
+        }
+        throw ToolFailure(
+            """
+            the backup has failed: no reachable member has the contents of \(outline.describeHeaps(with: [chunk.id])). \
+            Check raftctl status, and try again
+            """)
+    }
+}
+
+extension Chunk {
+    fileprivate var request: HTTPClientRequest { HTTPClientRequest(.get, "/v1/chunks/\(id)") }
+}
+
+extension SnapshotOutline {
+    /// Such as `2 heaps (a, b)`.
+    func describeHeaps(with chunks: Set<Chunk.ID>) -> String {
+        let heaps: [[UInt8]] = heaps(with: chunks)
+        let names: [String] = heaps.prefix(10).map { ShownText.shown($0) } + (heaps.count > 10 ? ["…"] : [])
+        return "\(ShownText.count(heaps.count, "heap")) (\(names.joined(separator: ", ")))"
+    }
+}

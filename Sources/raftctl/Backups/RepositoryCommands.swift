@@ -1,0 +1,136 @@
+import ArgumentParser
+import Backups
+import Bytes
+import Console
+import Raft
+
+/// `raftctl backups`: lists a repository.
+struct ListBackupsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "backups", abstract: "Lists the backups in a repository, oldest first within each cluster.")
+
+    @OptionGroup var repository: RepositoryOptions
+    @OptionGroup var selection: SelectionOptions
+
+    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    var output: OutputFormat = .table
+
+    func run() throws {
+        try ToolFailure.reported {
+            let repository: Repository = try repository.open()
+            let includes: (BackupID) -> Bool = selection.selection.includes
+            let unfinished: [BackupID] = try repository.unfinishedBackups().filter(includes).sorted()
+            let backups = try repository.manifests(of: repository.completeBackups().filter(includes).sorted())
+            if output == .json {
+                let document: JSONValue = [
+                    "repository": .string(repository.location),
+                    "backups": .array(backups.map(ListBackupsCommand.document)),
+                    "unfinished": .array(unfinished.map { .object($0.fields) }),
+                ]
+                Console.say(document.text)
+            } else {
+                let head: [String] = ["BACKUP", "TIME", "CLUSTER", "REVISION", "KEYS", "HEAPS", "SIZE"]
+                Console.say(
+                    backups.isEmpty
+                        ? "no backups in \(repository.location)"
+                        : TextTable([head] + backups.map(ListBackupsCommand.row)).text)
+                if !unfinished.isEmpty {
+                    Console.complain(
+                        "not listed: \(ShownText.count(unfinished.count, "backup")), running or interrupted")
+                }
+            }
+            if let corrupt = backups.first(where: { $0.manifest == nil }) {
+                throw ToolFailure("\(Folder.backups)/\(corrupt.id) is corrupt: run raftctl verify")
+            }
+        }
+    }
+
+    private static func row(_ id: BackupID, _ manifest: BackupManifest?) -> [String] {
+        [id.short, UTCTime.text(milliseconds: id.time), "\(id.cluster)", "\(id.revision)"]
+            + (manifest.map { ["\($0.keyCount)", "\($0.heapCount)", Printable.size($0.size)] } ?? ["-", "-", "-"])
+    }
+
+    private static func document(_ id: BackupID, _ manifest: BackupManifest?) -> JSONValue {
+        var fields: JSONObject = id.fields
+        fields["keys"] = manifest.map { JSONValue($0.keyCount) } ?? .null
+        fields["heaps"] = manifest.map { JSONValue($0.heapCount) } ?? .null
+        fields["size"] = manifest.map { JSONValue($0.size) } ?? .null
+        return .object(fields)
+    }
+}
+
+/// `raftctl prune`: applies a retention to a repository.
+struct PruneCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "prune", abstract: "Removes old backups from a repository, and the chunks that only they need.",
+        discussion:
+            "Each cluster's newest complete backup is always kept. It is safe to run beside backups and other prunes.")
+
+    @OptionGroup var repository: RepositoryOptions
+    @OptionGroup var retention: RetentionOptions
+
+    @Option(help: ArgumentHelp("Only remove backups of the cluster whose id begins with this.", valueName: "id"))
+    var cluster: String?
+
+    @Flag(help: "Report what would be removed, and change nothing.")
+    var dryRun: Bool = false
+
+    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    var output: OutputFormat = .table
+
+    func run() throws {
+        guard let retention = retention.retention else {
+            throw ValidationError("give --keep-last, --keep-days or both")
+        }
+        guard cluster != "" else { throw ValidationError("--cluster cannot be empty") }
+        try ToolFailure.reported {
+            let result: PruneResult = try repository.open().prune(
+                retention, of: BackupSelection(cluster: cluster), now: Moment.unixMilliseconds, isDryRun: dryRun)
+            StandardIO.endProgress()
+            var fields: JSONObject = result.fields
+            fields["dry_run"] = .bool(dryRun)
+            let lines: [String] = result.removed.map {
+                "\($0.short)  \(UTCTime.text(milliseconds: $0.time))  cluster \($0.cluster)"
+            }
+            Console.say(
+                output == .json
+                    ? JSONValue.object(fields).text
+                    : (lines + [result.summary(isDryRun: dryRun)]).joined(separator: "\n"))
+        }
+    }
+}
+
+extension BackupID {
+    var fields: JSONObject {
+        var fields = JSONObject()
+        fields["backup"] = .string(short)
+        fields["time"] = .string(UTCTime.text(milliseconds: time))
+        fields["cluster_id"] = .string(cluster.description)
+        fields["revision"] = JSONValue(revision)
+        return fields
+    }
+}
+
+extension BackupManifest {
+    var summary: String {
+        "\(ShownText.count(keyCount, "key")) and \(ShownText.count(heapCount, "heap")) at revision \(id.revision), \(Printable.size(size))"
+    }
+}
+
+extension PruneResult {
+    var fields: JSONObject {
+        var fields = JSONObject()
+        fields["kept"] = .array(kept.map { .object($0.fields) })
+        fields["removed"] = .array(removed.map { .object($0.fields) })
+        fields["removed_chunks"] = JSONValue(UInt64(chunkCount))
+        fields["removed_bytes"] = JSONValue(chunkBytes)
+        return fields
+    }
+
+    func summary(isDryRun: Bool) -> String {
+        """
+        \(isDryRun ? "would remove" : "removed") \(ShownText.count(removed.count, "backup")) and \(ShownText.count(chunkCount, "chunk")) \
+        (\(Printable.size(chunkBytes))); \(kept.count) kept
+        """
+    }
+}

@@ -1,0 +1,84 @@
+import ArgumentParser
+import Backups
+import Bytes
+
+/// `--repo`.
+struct RepositoryOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "A backup repository: a folder, or an rclone remote such as s3:bucket/raftd. (default: RAFTCTL_REPO)",
+            valueName: "location"))
+    var repo: String?
+
+    /// - Returns: `nil` if neither the flag nor the variable is set.
+    func location() throws -> RepositoryLocation? {
+        guard let text = repo ?? StandardIO.variable("RAFTCTL_REPO") else { return nil }
+        do {
+            let location: RepositoryLocation = try RepositoryLocation(SavedText.trimmed(text))
+            guard case .folder(let path) = location else { return location }
+            return .folder(StandardIO.resolved(path))
+        } catch {
+            throw ValidationError("--repo: \(error)")
+        }
+    }
+
+    /// - Parameter mayCreate: false to reject a local folder that does not exist.
+    func open(mayCreate: Bool = false) throws -> Repository {
+        switch try location() {
+        case nil: throw ValidationError("give a repository with --repo or RAFTCTL_REPO")
+        case .folder(let path)?:
+            guard mayCreate || StandardIO.exists(path) else {
+                throw ToolFailure("the repository \(path) does not exist: check the path")
+            }
+            return Repository(FolderStore(path), progress: StandardIO.progress)
+        case let remote?: return Repository(try RcloneStore(remote), progress: StandardIO.progress)
+        }
+    }
+}
+
+/// `--cluster`, `--backup` and `--before`.
+struct SelectionOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Only backups of the cluster whose id begins with this.", valueName: "id"))
+    var cluster: String?
+
+    @Option(help: ArgumentHelp("Only the backup whose id begins with this.", valueName: "id"))
+    var backup: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Only backups taken before this time, such as 2026-12-24T18:00 or 2026-12-24T19:00+01:00. The default zone is UTC.",
+            valueName: "time"))
+    var before: String?
+
+    var isGiven: Bool { cluster != nil || backup != nil || before != nil }
+
+    var selection: BackupSelection {
+        BackupSelection(cluster: cluster, backup: backup, before: before.flatMap(UTCTime.milliseconds))
+    }
+
+    func validate() throws {
+        if let before, UTCTime.milliseconds(before) == nil {
+            throw ValidationError("--before `\(before)` is not a time: write it like 2026-12-24T18:00:00Z")
+        }
+        // An unset shell variable must not select everything.
+        guard cluster != "", backup != "" else { throw ValidationError("--cluster and --backup cannot be empty") }
+    }
+}
+
+/// `--keep-last` and `--keep-days`.
+struct RetentionOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Keep this many of the newest backups of each cluster.", valueName: "n"))
+    var keepLast: Int?
+
+    @Option(help: ArgumentHelp("Also keep all backups younger than this many days.", valueName: "n"))
+    var keepDays: Int?
+
+    /// `nil` if neither flag is given.
+    var retention: Retention? { keepLast == nil && keepDays == nil ? nil : Retention(count: keepLast, days: keepDays) }
+
+    func validate() throws {
+        guard keepLast ?? 0 >= 0, keepDays ?? 0 >= 0 else {
+            throw ValidationError("--keep-last and --keep-days cannot be negative")
+        }
+    }
+}

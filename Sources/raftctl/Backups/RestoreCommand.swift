@@ -1,0 +1,202 @@
+import ArgumentParser
+import Backups
+import Bytes
+import Console
+import Glibc
+import HTTP
+import Raft
+import StateMachine
+import Storage
+
+/// `raftctl restore`: creates the data directory of a new cluster's first node from a backup.
+struct RestoreCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "restore", abstract: "Creates the directory of a new cluster's first node from a backup.",
+        usage: "raftctl restore <file> <dir> [<options>]\nraftctl restore --repo <location> <dir> [<options>]",
+        discussion: """
+            From a repository it takes the newest backup that the options select. Do this on one machine only, and start raftd there on \
+            DIR with the same --node-id and --advertise-addr. The other nodes join it with --join, each on an empty directory: a backup that \
+            is restored on each of them makes as many clusters. Nodes of the old cluster cannot take part.
+            """)
+
+    /// Keeps revisions far below 2^53, which JavaScript clients need.
+    private static let revisionBumps: ClosedRange<UInt64> = 1...1_000_000_000_000
+
+    @Argument(
+        help: ArgumentHelp(
+            "The backup file (`-` is standard input) unless it comes from a repository, then the --session-db-path of the new node. That must not hold data of this node id.",
+            valueName: "path"))
+    var paths: [String]
+
+    @Option(help: ArgumentHelp("The folder that `raftctl backup --contents` has filled.", valueName: "dir"))
+    var contents: String?
+
+    @OptionGroup var repository: RepositoryOptions
+    @OptionGroup var selection: SelectionOptions
+
+    @Flag(
+        help:
+            "Restore even if contents of heaps are missing or corrupt. Those heaps are unreadable until they are rewritten."
+    )
+    var allowMissingContents: Bool = false
+
+    @Option(
+        help: ArgumentHelp(
+            "Continue this far above the backup's revision. It must exceed the number of writes since the backup, or watchers can miss changes.",
+            valueName: "n"))
+    var bumpRevision: UInt64 = SuccessorCluster.defaultRevisionBump
+
+    @Option(help: "The new node's id.")
+    var nodeID = "node1"
+
+    @Option(
+        help: ArgumentHelp(
+            "The new node's cluster address, as others will reach it; by default the node id and --cluster-port.",
+            valueName: "host:port"))
+    var advertiseAddr: String?
+
+    @Option(help: ArgumentHelp("The new node's cluster port, if --advertise-addr is left out.", valueName: "port"))
+    var clusterPort: UInt16?
+
+    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    var output = OutputFormat.table
+
+    func validate() throws {
+        guard try paths.count == 2 || paths.count == 1 && repository.location() != nil else {
+            throw ValidationError("give a backup file and a directory, or --repo and a directory")
+        }
+        guard paths.count == 1 ? contents == nil : repository.repo == nil && !selection.isGiven else {
+            throw ValidationError(
+                "a backup file and --contents cannot be combined with --repo, --cluster, --backup or --before")
+        }
+        guard NodeName.isValid(nodeID) else {
+            throw ValidationError("--node-id `\(nodeID)` is no node id: give \(NodeName.rule)")
+        }
+        guard HostPort(address) != nil else {
+            throw ValidationError("give --advertise-addr host:port, or --cluster-port for \(nodeID):port")
+        }
+        guard RestoreCommand.revisionBumps.contains(bumpRevision) else {
+            throw ValidationError("--bump-revision must be 1 to \(RestoreCommand.revisionBumps.upperBound)")
+        }
+    }
+
+    private var address: String { advertiseAddr ?? clusterPort.map { "\(nodeID):\($0)" } ?? "" }
+    private var dir: String { StandardIO.resolved(paths[paths.count - 1]) }
+    private var path: String { "\(dir)/\(NodeDirectory.name(memberID: nodeID))" }
+
+    func run() throws {
+        try ToolFailure.reported {
+            try checkIsNew()
+            let source: any RestoreSource = try openSource()
+            let cluster = SuccessorCluster(
+                of: nodeID, at: address, continuing: source.state, after: source.state.position,
+                revisionBump: bumpRevision)
+            report(cluster, source, incompleteHeaps: try write(cluster, from: source))
+        }
+    }
+
+    private func checkIsNew() throws {
+        if try PrivateFolder.exists(path) {
+            throw ToolFailure("\(path) exists: move it away, or choose another directory")
+        }
+    }
+
+    private func openSource() throws -> any RestoreSource {
+        guard paths.count == 1 else { return try BackupFile(paths[0], contents: contents) }
+        let repository: Repository = try repository.open()
+        let id: BackupID = try selection.selection.newest(of: try repository.completeBackups(), in: repository.location)
+        let newer: Set<BackupID> = try repository.unfinishedBackups().filter {
+            $0.cluster == id.cluster && $0 > id && selection.selection.includes($0)
+        }
+        if let newest = newer.max() {
+            Console.complain(
+                "the newer backup \(newest.short) cannot be used: \(Folder.backups)/\(newest) is missing, so it has not finished"
+            )
+        }
+        return try RepositoryBackup(id, in: repository, salvages: allowMissingContents)
+    }
+
+    /// After a failure only an empty directory remains, which stops a node from starting empty beside it.
+    /// - Returns: the number of heaps without all their contents.
+    private func write(_ cluster: SuccessorCluster, from source: any RestoreSource) throws -> Int {
+        let unfinished: String = "\(dir)/\(NodeDirectory.restoringPrefix)\(nodeID)"
+        try PrivateFolder.makeAll(dir)
+        // Restores into one directory take turns.
+        let lock: OpenFile = try OpenFile(dir, fullPath: dir, flags: O_RDONLY | O_DIRECTORY)
+        flock(lock.descriptor, LOCK_EX)
+        defer { withExtendedLifetime(lock) {} }
+        try checkIsNew()
+        do {
+            let incompleteHeaps: Int = try fill(try SuccessorCluster.prepare(unfinished), from: source)
+            try NewFile.write(Array(address.utf8), to: "\(unfinished)/\(NodeDirectory.restoreMarker)")
+            try cluster.finish(unfinished)
+            try PrivateFolder.rename(unfinished, to: path)
+            return incompleteHeaps
+        } catch {
+            // discarded: the first error says more
+            try? PrivateFolder.clear(unfinished)
+            throw error
+        }
+    }
+
+    /// - Returns: the number of heaps without all their contents.
+    private func fill(_ folder: ChunkFolder, from source: any RestoreSource) throws -> Int {
+        let outline = SnapshotOutline(source.state)
+        var missing: Set<Chunk.ID> = Set(outline.chunks().map(\.id))
+        let damage: [String] = try source.copyContents { chunk, bytes in
+            try folder.write(bytes, as: chunk)
+            missing.remove(chunk.id)
+        }
+        try folder.sync()
+        StandardIO.endProgress()
+        for line in damage.prefix(10) { Console.complain(line) }
+        if damage.count > 10 { Console.complain("\(damage.count - 10) more are damaged: raftctl verify lists them") }
+        let heaps: String = outline.describeHeaps(with: missing)
+        guard allowMissingContents || !source.suppliesContents || missing.isEmpty && damage.isEmpty else {
+            let loss: String = missing.isEmpty ? "" : " and lacks the contents of \(heaps)"
+            throw ToolFailure(
+                "nothing was restored: the backup is damaged\(loss). Use another backup, or restore what is intact with --allow-missing-contents"
+            )
+        }
+        if !missing.isEmpty {
+            let reason: String =
+                source.suppliesContents
+                ? "the backup is damaged" : "they are not in the backup, and --contents DIR was not given"
+            Console.complain(
+                "the contents of \(heaps) are not restored: \(reason). Their files can be copied into \(path)/contents later"
+            )
+        }
+        return outline.heaps(with: missing).count
+    }
+
+    private func report(_ cluster: SuccessorCluster, _ source: any RestoreSource, incompleteHeaps: Int) {
+        let backup: StateMachine = source.state
+        switch output {
+        case .table:
+            if let id = source.id {
+                Console.say("restored backup \(id.short) of \(UTCTime.text(milliseconds: id.time))")
+            }
+            Console.say(
+                "\(backup.count) keys of revision \(backup.lastApplied) are in \(path), cluster \(cluster.clusterID)"
+            )
+            Console.say(
+                "revisions go on after \(cluster.position.index); start raftd with --node-id \(nodeID) --advertise-addr \(address)"
+            )
+            // For people only: programs read the lines above.
+            if isatty(STDERR_FILENO) == 1 {
+                Console.complain(
+                    "restore it nowhere else: start the other nodes on empty directories, with --join \(address)")
+            }
+        case .json:
+            var object = JSONObject()
+            object["path"] = .string(path)
+            object["cluster_id"] = .string(cluster.clusterID.description)
+            object["keys"] = JSONValue(UInt64(backup.count))
+            object["revision"] = JSONValue(cluster.position.index)
+            object["heaps"] = JSONValue(UInt64(backup.contents.heaps.count))
+            object["incomplete_heaps"] = JSONValue(UInt64(incompleteHeaps))
+            object["source"] = source.id.map { .object($0.fields) }
+            Console.say(JSONValue.object(object).text)
+        }
+    }
+}

@@ -1,0 +1,163 @@
+import Backups
+import Glibc
+import Storage
+
+/// Reads a file or standard input from start to end.
+final class FileSource: ByteSource {
+    private let file: OpenFile?
+    private let name: String
+
+    init(_ path: String) throws(DiskFailure) {
+        (file, name) = (try OpenFile(path, fullPath: path, flags: O_RDONLY), path)
+    }
+
+    /// Standard input.
+    init() { (file, name) = (nil, "standard input") }
+
+    /// - Returns: `nil` if the file does not exist.
+    static func existing(_ path: String) throws(DiskFailure) -> FileSource? {
+        do {
+            return try FileSource(path)
+        } catch {
+            guard error.code == ENOENT else { throw error }
+            return nil
+        }
+    }
+
+    func next() throws -> [UInt8]? {
+        let piece: [UInt8] = try [UInt8](unsafeUninitializedCapacity: 256 << 10) { buffer, count in
+            var result: Int
+            repeat {
+                result = read(file?.descriptor ?? STDIN_FILENO, buffer.baseAddress, buffer.count)
+            } while result < 0 && errno == EINTR
+            guard result >= 0 else { throw DiskFailure(operation: "read", path: name, code: errno) }
+            count = result
+        }
+        return piece.isEmpty ? nil : piece
+    }
+}
+
+/// Writes a new file that only its owner can read.
+final class FileSink: ByteSink {
+    let path: String
+    let file: OpenFile
+
+    init(_ path: String) throws(DiskFailure) {
+        self.path = path
+        file = try OpenFile(path, fullPath: path, flags: O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, mode: 0o600)
+    }
+
+    func clear() throws(DiskFailure) {
+        guard ftruncate(file.descriptor, 0) == 0, lseek(file.descriptor, 0, SEEK_SET) == 0 else {
+            throw DiskFailure(operation: "truncate", path: path, code: errno)
+        }
+    }
+
+    func append(_ bytes: [UInt8]) throws(DiskFailure) {
+        var rest: ArraySlice<UInt8> = bytes[...]
+        while !rest.isEmpty {
+            let count: Int = rest.withUnsafeBytes { write(file.descriptor, $0.baseAddress, $0.count) }
+            if count < 0, errno == EINTR { continue }
+            guard count > 0 else { throw DiskFailure(operation: "write", path: path, code: errno) }
+            rest = rest.dropFirst(count)
+        }
+    }
+
+    func sync() throws(DiskFailure) {
+        guard fsync(file.descriptor) == 0 else { throw DiskFailure(operation: "sync", path: path, code: errno) }
+    }
+}
+
+/// A temporary folder, locked while its process lives. Creating one removes those that killed processes have left.
+final class StagingFolder {
+    private static let prefix: String = "raftctl-staging-"
+
+    private let path: String
+    private let lock: OpenFile
+    private var count: Int = 0
+
+    init(in parent: String) throws {
+        try PrivateFolder.makeAll(parent)
+        let name: String = "\(StagingFolder.prefix)\(String(UInt64.random(in: 0 ... .max), radix: 16))"
+        path = "\(parent)/\(name)"
+        guard mkdir(path, PrivateFolder.mode) == 0 else {
+            throw DiskFailure(operation: "make directory", path: path, code: errno)
+        }
+        // The lock has its name only once it is held.
+        lock = try FileSink("\(path)/new").file
+        if flock(lock.descriptor, LOCK_EX) == 0 { rename("\(path)/new", "\(path)/lock") }
+        for other in try PrivateFolder.names(in: parent) where other.hasPrefix(StagingFolder.prefix) && other != name {
+            StagingFolder.removeIfAbandoned("\(parent)/\(other)")
+        }
+    }
+
+    deinit {
+        // discarded: the next run removes what is left
+        try? PrivateFolder.remove(path)
+    }
+
+    /// A path that was not used before.
+    func newPath() -> String {
+        count += 1
+        return "\(path)/\(count)"
+    }
+
+    func newFolder() throws -> String {
+        let folder: String = newPath()
+        guard mkdir(folder, PrivateFolder.mode) == 0 else {
+            throw DiskFailure(operation: "make directory", path: folder, code: errno)
+        }
+        return folder
+    }
+
+    private static func removeIfAbandoned(_ path: String) {
+        var status = stat()
+        guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR, status.st_uid == geteuid(),
+            // discarded: without a lock file it is unknown whether the folder is in use
+            let lock = try? OpenFile("\(path)/lock", fullPath: path, flags: O_WRONLY | O_NOFOLLOW),
+            withExtendedLifetime(lock, { flock(lock.descriptor, LOCK_EX | LOCK_NB) }) == 0
+        else { return }
+        // discarded: another process may be removing it too
+        try? PrivateFolder.remove(path)
+    }
+}
+
+/// An object that is written to a staging folder first.
+final class StagedObject: PendingObject {
+    private let sink: FileSink
+    private let publish: (FileSink, _ name: String, Folder) throws -> Void
+
+    init(in staging: StagingFolder, publish: @escaping (FileSink, _ name: String, Folder) throws -> Void) throws {
+        (sink, self.publish) = (try FileSink(staging.newPath()), publish)
+    }
+
+    deinit { unlink(sink.path) }
+
+    func clear() throws { try sink.clear() }
+    func append(_ bytes: [UInt8]) throws { try sink.append(bytes) }
+    func commit(as name: String, in folder: Folder) throws { try publish(sink, name, folder) }
+}
+
+/// Files that are transferred together.
+struct Batch {
+    private static let maximumBytes: UInt64 = 128 << 20
+    private static let maximumCount: Int = 5_000
+
+    let folder: String
+    private(set) var names: [String] = []
+    private var bytes: UInt64 = 0
+
+    init(in staging: StagingFolder) throws { folder = try staging.newFolder() }
+
+    var isFull: Bool { bytes >= Batch.maximumBytes || names.count >= Batch.maximumCount }
+
+    mutating func add(_ name: String, size: UInt64) {
+        names.append(name)
+        bytes += size
+    }
+
+    mutating func write(_ contents: [UInt8], as name: String) throws {
+        try FileSink("\(folder)/\(name)").append(contents)
+        add(name, size: UInt64(contents.count))
+    }
+}

@@ -1,0 +1,107 @@
+import ArgumentParser
+import Backups
+import Bytes
+import Console
+import Raft
+import StateMachine
+
+/// `raftctl verify`: reads backups completely and checks every digest.
+struct VerifyCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "verify", abstract: "Reads a backup file or a repository completely, and checks every digest.",
+        discussion:
+            "Exit status 1 if anything is missing or corrupt. It needs memory for the keys and session logs, as a node does."
+    )
+
+    @Argument(
+        help:
+            "A file from raftctl backup or etcdctl snapshot save; `-` is standard input. Omit it to verify a repository."
+    )
+    var file: String?
+
+    @Option(help: ArgumentHelp("The folder that `raftctl backup --contents` has filled.", valueName: "dir"))
+    var contents: String?
+
+    @OptionGroup var repository: RepositoryOptions
+    @OptionGroup var selection: SelectionOptions
+
+    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    var output: OutputFormat = .table
+
+    func validate() throws {
+        guard try file != nil || repository.location() != nil else { throw ValidationError("give a FILE, or --repo") }
+        guard file == nil ? contents == nil : repository.repo == nil && !selection.isGiven else {
+            throw ValidationError("FILE and --contents cannot be combined with --repo, --cluster, --backup or --before")
+        }
+    }
+
+    func run() throws {
+        try ToolFailure.reported {
+            if let file {
+                try verify(try BackupFile(file, contents: contents))
+            } else {
+                try verify(try repository.open())
+            }
+        }
+    }
+
+    private func verify(_ file: BackupFile) throws {
+        let damaged: [(chunk: Chunk, damage: String)] = try file.readContents { _, _ in }
+        StandardIO.endProgress()
+        let outline: SnapshotOutline = file.outline
+        let heaps: String = ShownText.count(outline.heapCount, "heap")
+        let lacksContents: Bool = !file.suppliesContents && outline.heapCount > 0
+        var fields = JSONObject()
+        fields["ok"] = .bool(damaged.isEmpty)
+        fields["complete"] = .bool(damaged.isEmpty && !lacksContents)
+        fields["cluster_id"] = .string(outline.clusterID.description)
+        fields["revision"] = JSONValue(outline.revision)
+        fields["keys"] = JSONValue(UInt64(outline.keyCount))
+        fields["heaps"] = JSONValue(UInt64(outline.heapCount))
+        fields["damaged"] = .array(damaged.map { .string($0.damage) })
+        let intact: String =
+            "\(file.name) is intact: \(ShownText.count(outline.keyCount, "key"))\(lacksContents ? "" : " and \(heaps)") at revision \(outline.revision)"
+        let lines: [String] = damaged.isEmpty ? [intact] : damaged.map(\.damage)
+        Console.say(output == .json ? JSONValue.object(fields).text : lines.joined(separator: "\n"))
+        if lacksContents {
+            Console.complain(
+                "the contents of \(heaps) are not in this backup: if they were saved separately, give --contents DIR")
+        }
+        guard damaged.isEmpty else {
+            let lost: String = outline.describeHeaps(with: Set(damaged.map(\.chunk.id)))
+            throw ToolFailure("the backup is damaged and lacks the contents of \(lost): take a new one")
+        }
+    }
+
+    private func verify(_ repository: Repository) throws {
+        let result: Verification = try repository.verify(selection.selection)
+        StandardIO.endProgress()
+        let damagedCount: Int = result.backups.count { !$0.damage.isEmpty }
+        if output == .json {
+            let backups: [JSONValue] = result.backups.map { id, damage in
+                var fields: JSONObject = id.fields
+                fields["damaged"] = .array(
+                    damage.map { ["object": .string($0.path), "reason": .string($0.reason.rawValue)] })
+                return .object(fields)
+            }
+            let document: JSONValue = [
+                "ok": .bool(damagedCount == 0), "verified_bytes": JSONValue(result.verifiedBytes),
+                "backups": .array(backups),
+            ]
+            Console.say(document.text)
+        } else {
+            for (id, damage) in result.backups {
+                Console.say(
+                    "\(id.short)  \(UTCTime.text(milliseconds: id.time))  \(damage.isEmpty ? "intact" : "DAMAGED")")
+                for object in damage { Console.say("  \(object)") }
+            }
+            Console.say("\(Printable.size(result.verifiedBytes)) verified")
+        }
+        guard damagedCount > 0 else { return }
+        throw ToolFailure(
+            """
+            damaged in \(repository.location): \(damagedCount) of \(ShownText.count(result.backups.count, "backup")). Delete the corrupt \
+            chunks, so that no backup reuses them, and take a new backup
+            """)
+    }
+}
