@@ -341,3 +341,37 @@ tests:
             exp_annotations:
               summary: 'node1 has found files of heap contents damaged or gone'
               cure: 'Check the disk; the files are fetched from another member'
+
+  # Overdue from 10m until a backup succeeds at 30m. node2 takes over at 13m, and node3 has never learned of the schedule.
+  - name: an overdue backup
+    interval: 1m
+    input_series:
+      - {series: 'raftd_backup_overdue{job="raftd", instance="node1"}', values: '0x9 1x19 0x10'}
+      - {series: 'raftd_backup_overdue{job="raftd", instance="node2"}', values: '0x9 1x19 0x10'}
+      - {series: 'raftd_backup_overdue{job="raftd", instance="node3"}', values: '0x40'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x11 0x28'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x12 1x27'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node3"}', values: '0x40'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: RaftdBackupOverdue, exp_alerts: []}
+      - eval_time: 15m
+        alertname: RaftdBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations:
+              summary: 'No scheduled backup of raftd has succeeded for two intervals'
+              cure: 'Check the log of the backup job (journalctl -u raftd-backup); if it was disabled on purpose: raftctl backup --unschedule'
+      - {eval_time: 30m, alertname: RaftdBackupOverdue, exp_alerts: []}
+
+  - name: no backup alert for a lagging follower, or for a cluster without a schedule
+    interval: 1m
+    input_series:
+      - {series: 'raftd_backup_overdue{job="raftd", instance="node1"}', values: '0x30'}
+      - {series: 'raftd_backup_overdue{job="raftd", instance="node2"}', values: '1x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node1"}', values: '1x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd", instance="node2"}', values: '0x30'}
+      - {series: 'raftd_backup_overdue{job="raftd-unscheduled", instance="node1"}', values: '0x30'}
+      - {series: 'raftd_backup_last_time_seconds{job="raftd-unscheduled", instance="node1"}', values: '0x30'}
+      - {series: 'raftd_raft_is_leader{job="raftd-unscheduled", instance="node1"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: RaftdBackupOverdue, exp_alerts: []}

@@ -202,3 +202,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has found files of heap contents damaged or gone'
           cure: 'Check the disk; the files are fetched from another member'
+
+      # Only the leader counts: a lagging follower may not know of the last backup, or of the schedule. Without a schedule it is 0.
+      - alert: RaftdBackupOverdue
+        expr: last_over_time(min by (job) (raftd_backup_overdue and raftd_raft_is_leader == 1)[2m:15s]) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'No scheduled backup of {{ $labels.job }} has succeeded for two intervals'
+          cure: >-
+            Check the log of the backup job (journalctl -u raftd-backup); if it was disabled on purpose:
+            raftctl backup --unschedule
