@@ -1,0 +1,163 @@
+"""The manual's machines on loopback: a folder for each one's files, and a shell whose systemctl controls its node."""
+
+import json
+import os
+import re
+import signal
+import socket
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+
+from testbed import children, manual
+from testbed.cluster import Cluster
+from testbed.node import Node, NodeFailure
+from testbed.ports import LOOPBACK
+
+PAGE = "docs/BACKUP.md"
+COMMAND_SECONDS = 300.0
+SETTINGS = {
+    "cluster-host": LOOPBACK,
+    "http-cert": "auto",
+    "sweep-interval": 200,
+    # Long enough that a loaded machine causes no elections of its own.
+    "election-timeout-min": 1500,
+    "election-timeout-max": 2500,
+}
+SHELL = """
+request() { echo "$*" >&"$DRILL_SOCKET" && read -r -u "$DRILL_SOCKET"; }
+systemctl() { request "$@"; }
+runuser() { shift 3; "$@"; }
+"""
+"""`request` blocks until the drill has handled it."""
+RCLONE = f"""#!/bin/bash
+{SHELL}
+if [[ " $* " == *" copyto "* && ${{*: -1}} == */indexes/* ]]; then request index; fi
+PATH=${{PATH#*:}} exec rclone "$@"
+"""
+"""Reports that a backup writes its index: it has the snapshot then, and has not downloaded any contents."""
+
+
+def block(text: str, page: str = PAGE) -> tuple[str, str]:
+    """The first line, which names the machines, and the commands of the page's only block that contains `text`."""
+    found = [block for block in manual.blocks(page) if text in block]
+    if len(found) != 1:
+        raise NodeFailure(f"{page} has {len(found)} blocks with `{text}`; the drill needs exactly one")
+    where, _, commands = found[0].partition("\n")
+    return where, commands
+
+
+class Machines:
+    """db1 to db3. Their nodes are configured by files, as the package's are."""
+
+    def __init__(self, cluster: Cluster, authority: Path, token: Path, bucket: str, environment: dict[str, str]):
+        self.cluster = cluster
+        self._bucket = bucket
+        tools = cluster.data / "tools"
+        tools.mkdir()
+        (tools / "rclone").write_text(RCLONE)
+        (tools / "rclone").chmod(0o700)
+        self._environment = {
+            name: value for name, value in environment.items() if not name.startswith(("RAFTD_", "RAFTCTL_"))
+        } | {
+            "PATH": f"{tools}:{cluster.programs.raftd.parent}:{environment['PATH']}",
+            "RAFTCTL_CA": str(authority),
+            "RAFTCTL_TOKEN_FILE": str(token),
+        }
+        for number, node in enumerate(cluster.nodes, 1):
+            node.node_id = f"db{number}"
+            node.peers = [other.cluster_address for other in cluster.nodes if other is not node]
+            self._install(node, authority)
+
+    def root(self, node: Node) -> Path:
+        return self.cluster.data / node.node_id
+
+    def follow(self, text: str) -> None:
+        """Runs the block that contains `text` on the machines that it names. Raises NodeFailure."""
+        names = re.findall(r"db\d", block(text)[0])
+        for node in self.cluster.nodes:
+            if not names or node.node_id in names:
+                self.run(node, text)
+
+    def run(self, node: Node, text: str, on_index: Callable[[], None] | None = None) -> None:
+        """Runs the block on one machine: each line must succeed, and print what its comment says. A backup is suspended
+        while `on_index` runs. Raises NodeFailure."""
+        status, output = self._execute(node, f"{manual.PRELUDE}\n{manual.checked(block(text)[1])}", on_index)
+        if status != 0:
+            raise NodeFailure(f"{PAGE} fails on {node.node_id}:\n{output}")
+
+    def paste(self, node: Node, text: str) -> tuple[int, str]:
+        """The status and output of the block in a shell that, like a terminal, continues after an error."""
+        return self._execute(node, block(text)[1], None)
+
+    def _install(self, node: Node, authority: Path) -> None:
+        root = self.root(node)
+        for folder in ("etc/raftd", "var/lib/raftd", "var/backups", "var/tmp"):
+            (root / folder).mkdir(parents=True)
+        node.data = root / "var/lib/raftd"
+        node.log = root / "raftd.log"
+        settings = SETTINGS | {
+            "node-id": node.node_id,
+            "cluster-port": node.cluster_port,
+            "advertise-addr": node.cluster_address,
+            "http-port": node.client_port,
+            "session-db-path": str(node.data),
+            "cluster-ca": str(authority),
+        }
+        (root / "etc/raftd/raftd.json").write_text(json.dumps(settings))
+        (root / "etc/raftd/rclone.conf").touch()
+        node.arguments = [str(self.cluster.programs.raftd), f"--config={root}/etc/raftd/raftd.json"]
+
+    def _localized(self, node: Node, commands: str) -> str:
+        """Replaces the manual's paths, addresses and bucket, and nothing else."""
+        commands = re.sub(r"(?<![\w/])/(?:etc|var)/", lambda path: f"{self.root(node)}{path[0]}", commands)
+        commands = re.sub(r"10\.0\.0\.(\d):7001", lambda m: self.cluster.nodes[int(m[1]) - 1].cluster_address, commands)
+        return commands.replace("s3:my-bucket", self._bucket)
+
+    def _execute(self, node: Node, commands: str, on_index: Callable[[], None] | None) -> tuple[int, str]:
+        profile = block("configure() {", "docs/PACKAGE.md")[1] + block("export RAFTCTL_REPO=")[1]
+        root = self.root(node)
+        log = root / "shell.log"
+        log.write_text("")
+        ours, theirs = socket.socketpair()
+        with ours:
+            with theirs:
+                variables = {
+                    "DRILL_SOCKET": str(theirs.fileno()),
+                    "RAFTCTL_ENDPOINTS": node.cluster_address,
+                    "TMPDIR": str(root / "var/tmp"),
+                }
+                script = SHELL + self._localized(node, profile + commands)
+                shell = children.start(
+                    ["bash", "-c", script], log, cwd=root, env=self._environment | variables, pass_fds=[theirs.fileno()]
+                )
+            try:
+                self._serve(node, ours, on_index)
+                return shell.wait(), log.read_text()
+            except TimeoutError:
+                raise NodeFailure(f"{PAGE} hangs on {node.node_id}:\n{log.read_text()}") from None
+            finally:
+                if shell.returncode is None:
+                    with suppress(ProcessLookupError):
+                        os.killpg(shell.pid, signal.SIGKILL)
+                    shell.wait()
+
+    def _serve(self, node: Node, connection: socket.socket, on_index: Callable[[], None] | None) -> None:
+        """Handles the shell's requests until it exits."""
+        connection.settimeout(COMMAND_SECONDS)
+        with connection.makefile() as requests:
+            for request in requests:
+                if request != "index\n":
+                    self._systemctl(node, request.strip())
+                elif on_index is not None:
+                    on_index()
+                    on_index = None
+                connection.sendall(b"\n")
+
+    def _systemctl(self, node: Node, request: str) -> None:
+        if request not in ("start raftd", "stop raftd", "restart raftd"):
+            raise NodeFailure(f"the drill does not implement systemctl {request}")
+        if request != "start raftd" and node.is_running:
+            node.stop()
+        if request != "stop raftd" and not node.is_running:
+            self.cluster.start([node], timeout=COMMAND_SECONDS)
