@@ -167,6 +167,7 @@ let package = Package(
         .testTarget(
             name: "RaftctlTests", dependencies: ["raftctl", "Transport", "TLS", "HTTP", "Reactor", "Bytes"],
             swiftSettings: tests),
+        .testTarget(name: "BackupsTests", dependencies: ["Backups"], swiftSettings: tests),
         .testTarget(name: "HouseTests", swiftSettings: tests),
 
         // What must hold for any bytes from outside, and the bytes that were found to matter.
@@ -179,7 +180,8 @@ let package = Package(
 )
 
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
-    // `scripts/build` passes -Onone, for the dependencies, raftctl, Backups and Startup. These flags override it; a module that is emitted
+    // `scripts/build` passes -Onone, for the dependencies, raftctl, Backups and Startup. These flags override it; a
+    // module that is emitted
     // separately has no cross-module optimization (docs/decisions/0032-build-time.md).
     let optimized = ["raftctl", "Backups", "Startup"].contains(target.name) ? [] : ["-Xfrontend", "-O"]
     target.swiftSettings?.append(

@@ -15,7 +15,8 @@ public final class BackupFileReader {
     /// - Parameter name: for messages.
     /// - Complexity: memory for the state.
     public init(_ source: any ByteSource, name: String) throws {
-        (self.source, self.name) = (source, name)
+        self.source = source
+        self.name = name
         var decoder = SnapshotDecoder()
         decoder.isBackup = true
         var trailer = EtcdTrailer()
@@ -34,7 +35,8 @@ public final class BackupFileReader {
         } catch let failure as SnapshotFailure {
             throw BackupFailure("\(name): \(failure)")
         }
-        (hasContents, buffer) = (rest != nil, rest ?? [])
+        hasContents = rest != nil
+        buffer = rest ?? []
     }
 
     /// Calls `body` for each chunk of the state, with `nil` for one that is corrupt or cut off.

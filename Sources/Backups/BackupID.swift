@@ -11,7 +11,10 @@ public struct BackupID: Sendable, Hashable, Comparable, CustomStringConvertible 
     public let nonce: UInt64
 
     public init(time: UInt64, revision: UInt64, cluster: ClusterID, nonce: UInt64) {
-        (self.time, self.revision, self.cluster, self.nonce) = (time, revision, cluster, nonce)
+        self.time = time
+        self.revision = revision
+        self.cluster = cluster
+        self.nonce = nonce
     }
 
     /// - Returns: `nil` for any other spelling than ``description``.

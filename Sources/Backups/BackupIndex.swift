@@ -32,8 +32,8 @@ extension Chunk {
     public func matches(_ bytes: [UInt8]) -> Bool { bytes.count == size && SHA256.digest(bytes) == id.bytes }
 }
 
-/// The chunk objects that a backup needs: `RAFTDIX1`, then digest, writer (u64) and size (varint) of each, then the SHA-256
-/// of all that.
+/// The chunk objects that a backup needs: `RAFTDIX1`, then digest, writer (u64) and size (varint) of each, then the
+/// SHA-256 of all that.
 enum BackupIndex {
     private static let magic: [UInt8] = Array("RAFTDIX1".utf8)
 

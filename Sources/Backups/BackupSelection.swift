@@ -12,7 +12,9 @@ public struct BackupSelection: Sendable {
     ///   - backup: a backup's id or its beginning.
     ///   - before: Unix time in milliseconds, exclusive.
     public init(cluster: String? = nil, backup: String? = nil, before: UInt64? = nil) {
-        (self.cluster, self.backup, self.before) = (cluster?.lowercased() ?? "", backup?.lowercased() ?? "", before)
+        self.cluster = cluster?.lowercased() ?? ""
+        self.backup = backup?.lowercased() ?? ""
+        self.before = before
     }
 
     public func includes(_ id: BackupID) -> Bool { matchesNames(id) && id.time < before ?? .max }

@@ -40,8 +40,8 @@ public protocol PendingObject: ByteSink {
     func commit(as name: String, in folder: Folder) throws
 }
 
-/// A folder or a bucket. A listing must show every object that was stored before it began and is not deleted, and no object
-/// that was deleted before it began.
+/// A folder or a bucket. A listing must show every object that was stored before it began and is not deleted, and no
+/// object that was deleted before it began.
 public protocol ObjectStore: AnyObject {
     /// For messages; it has no credentials.
     var location: String { get }

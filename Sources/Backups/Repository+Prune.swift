@@ -22,7 +22,8 @@ extension Repository {
         -> PruneResult
     {
         progress("listing \(location)")
-        // In the reverse of the order in which a backup writes, so that all parts of a listed object's backup are listed.
+        // In the reverse of the order in which a backup writes, so that all parts of a listed object's backup are
+        // listed.
         let manifests: Listing = try store.list(.backups)
         let snapshots: Listing = try store.list(.snapshots)
         let lists: [String: [String]] = try deletionLists()
@@ -80,7 +81,8 @@ extension Repository {
         try store.remove(names, in: .snapshots)
     }
 
-    /// For each cluster with expired backups, the newest backup whose objects all exist. A newer one that lacks any does not replace it.
+    /// For each cluster with expired backups, the newest backup whose objects all exist. A newer one that lacks any
+    /// does not replace it.
     private func fallbacks(
         among backups: [BackupID], expired: Set<BackupID>, _ snapshots: Listing, _ stored: Set<ChunkObject>
     ) throws -> [BackupID] {

@@ -11,7 +11,10 @@ public struct DamagedObject: Error, Sendable, Hashable, CustomStringConvertible 
     public let path: String
     public let reason: Reason
 
-    init(_ folder: Folder, _ name: String, _ reason: Reason) { (path, self.reason) = ("\(folder)/\(name)", reason) }
+    init(_ folder: Folder, _ name: String, _ reason: Reason) {
+        path = "\(folder)/\(name)"
+        self.reason = reason
+    }
 
     public var description: String { "\(path) is \(reason)" }
 }
@@ -23,7 +26,8 @@ public struct Repository {
     let progress: (String) -> Void
 
     public init(_ store: any ObjectStore, progress: @escaping (String) -> Void = { _ in }) {
-        (self.store, self.progress) = (store, progress)
+        self.store = store
+        self.progress = progress
     }
 
     public var location: String { store.location }

@@ -11,7 +11,8 @@ public struct Retention: Sendable {
         self.days = UInt64(clamping: days ?? 0)
     }
 
-    /// An unfinished backup expires when it would have if it were complete, so it does not matter whether it is still running.
+    /// An unfinished backup expires when it would have if it were complete, so it does not matter whether it is still
+    /// running.
     /// - Parameter now: Unix time in milliseconds.
     func expired(complete: Set<BackupID>, unfinished: Set<BackupID>, now: UInt64) -> Set<BackupID> {
         var newer: [ClusterID: Int] = [:]

@@ -2,7 +2,7 @@
 public enum NodeDirectory {
     /// The file of the operator's token, relative to a data directory.
     public static let operatorToken: String = "operator-token"
-    /// Marks a restored directory until a node opens it, and holds that node's cluster address.
+    /// Marks a restored directory until a node opens it.
     public static let restoreMarker: String = "restored"
     /// With the node id, the name of a directory whose restore is running or has failed.
     public static let restoringPrefix: String = "restoring-"

@@ -3,8 +3,8 @@ public import StateMachine
 
 /// A new cluster of one node that continues with the state of another cluster: for restoring a backup, and for recovery without a majority.
 public struct SuccessorCluster {
-    /// The default distance of the new cluster's log from the last known entry. The old cluster may have used revisions beyond that
-    /// entry; a billion covers 11 days at 1,000 writes a second.
+    /// The default distance of the new cluster's log from the last known entry. The old cluster may have used revisions
+    /// beyond that entry; a billion covers 11 days at 1,000 writes a second.
     public static let defaultRevisionBump: LogIndex = 1_000_000_000
 
     public let clusterID: ClusterID

@@ -106,6 +106,10 @@ struct CommandTests {
         Command(.token(.open)),
         Command(.compareHashes),
         Command(.upgrade(to: .upgrades)),
+        Command(.backup(.begin(id: 1, interval: 2))), Command(.backup(.renew(id: 1, revision: nil))),
+        Command(.backup(.complete(id: 1, revision: 2, size: 3, location: "süß", isScheduled: true))),
+        Command(.backup(.cancel(id: .max))), Command(.backup(.expire(id: 1, renewedAt: 2))),
+        Command(.backup(.unschedule)),
         Command(
             .reportHash(HashReport(instance: request.instance, index: 9, hash: StateHash(high: .max, low: 1))),
             requestID: request),

@@ -22,7 +22,8 @@ extension ReplicaDriver {
 
     private var figures: NodeFigures {
         var figures = NodeFigures()
-        (figures.startedAt, figures.now) = (startedAt, WallClock.milliseconds)
+        figures.startedAt = startedAt
+        figures.now = WallClock.milliseconds
         figures.recentSyncs = disk.syncs.recent(now: loop.nowNanoseconds)
         figures.recentRequests = requests.recent(now: loop.nowNanoseconds)
         figures.requestCount = requests.all.count

@@ -5,7 +5,8 @@ import Startup
 import StateMachine
 import Transport
 
-/// One `GET /v1/backup`: streams a snapshot of the state, without the contents of heaps. A backup that ends early resets its connection.
+/// One `GET /v1/backup`: streams a snapshot of the state, without the contents of heaps. A backup that ends early
+/// resets its connection.
 final class Backup {
     private let openCalls: OpenCalls
     private var encoder: SnapshotEncoder

@@ -11,8 +11,8 @@ import Transport
 
 /// The transport Streamable HTTP of MCP: executes the requests to `/mcp`.
 ///
-/// Another node may have created or ended a session a moment ago. A read barrier therefore comes first if this node does not know the
-/// session, or if the call itself neither reads nor writes.
+/// Another node may have created or ended a session a moment ago. A read barrier therefore comes first if this node
+/// does not know the session, or if the call itself neither reads nor writes.
 final class StreamableHTTPTransport {
     private static let tooManySubscriptions = """
         too many: a session has \(MCPSession.maximumSubscriptions) subscriptions and \(MCPSession.maximumSubscriptionBytes) bytes of URIs \

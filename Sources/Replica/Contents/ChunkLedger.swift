@@ -95,7 +95,8 @@ struct ChunkLedger: Sendable {
     /// Assumes that any chunk was in use until `revision`: for entries that this process has not applied itself.
     private mutating func assumeUse(until revision: UInt64) {
         for place in entries.values.indices {
-            (entries.values[place].namedAt, entries.values[place].releasedAt) = (0, revision)
+            entries.values[place].namedAt = 0
+            entries.values[place].releasedAt = revision
         }
     }
 
@@ -120,7 +121,8 @@ struct ChunkLedger: Sendable {
         for id in garbage { mark(id, sweep) }
     }
 
-    /// The one rule for removal: no heap names the chunk, two sweeps have come since its mark, and no backup may need it.
+    /// The one rule for removal: no heap names the chunk, two sweeps have come since its mark, and no backup may need
+    /// it.
     func isRemovable(_ id: Chunk.ID, at sweep: UInt64, holds: [BackupState.Hold]) -> Bool {
         guard let entry = entries[id], entry.isGarbage, !entry.isBeingWritten, sweep >= entry.mark + 2 else {
             return false

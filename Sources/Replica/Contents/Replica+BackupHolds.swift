@@ -1,7 +1,8 @@
 import Raft
 import StateMachine
 
-/// The expiry of a backup's hold by this node's monotonic clock. Every member keeps one, so a leader change does not restart it.
+/// The expiry of a backup's hold by this node's monotonic clock. Every member keeps one, so a leader change does not
+/// restart it.
 struct HoldTimer {
     /// The index of the renewal that it counts from, which identifies the hold.
     let renewedAt: UInt64

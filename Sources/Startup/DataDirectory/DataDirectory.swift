@@ -39,7 +39,8 @@ public final class DataDirectory {
         if let variable = options.unknownVariables.first(where: \.isCritical), try !Self.hasData(at: path) {
             throw StartFailure("\(variable) Correct or unset it; \(path) was not created", status: .usage)
         }
-        if try !Self.hasData(at: path) { try PendingRestore.check(beside: path, options) }
+        // discarded: `DataFolder` explains a path that cannot be examined
+        if (try? Self.hasData(at: path)) == false { try PendingRestore.check(beside: path, options) }
         let folder = try DataFolder(making: path)
         let isMember = options.cluster != nil
         // Another process may briefly test a member's lock; the last standalone node may still be stopping.

@@ -1,11 +1,10 @@
 import Bytes
 import Glibc
 import HTTP
-import Raft
 import Storage
 
-/// Stops a node from starting empty beside a restore that failed, or that no node has opened yet. It would form a new cluster
-/// without data or tokens, and report it as healthy.
+/// Stops a node from starting empty beside a restore that failed, or that no node has opened yet. It would form a new
+/// cluster without data or tokens, and report it as healthy.
 enum PendingRestore {
     /// - Parameter path: the node's data directory, which has no data yet.
     static func check(beside path: String, _ options: Options) throws(StartFailure) {
@@ -24,13 +23,14 @@ enum PendingRestore {
                     "a restore into \(neighbour) has failed or is still running, and this node would start empty: run raftctl restore again, or remove that directory"
                 )
             }
-            guard let nodeID = NodeDirectory.memberID(inName: name), let address = address(in: "\(parent)/\(name)"),
-                options.cluster?.peers.contains(where: { $0.nodeID == nodeID || $0.address == address }) != true
+            guard let nodeID = NodeDirectory.memberID(inName: name),
+                access("\(parent)/\(name)/\(NodeDirectory.restoreMarker)", F_OK) == 0
             else { continue }
             throw StartFailure(
                 """
                 \(neighbour) has restored data that no node has opened, and this node would start empty in \(Printable.text(path)): start it with \
-                --cluster-port and --node-id \(Printable.text(nodeID)), or remove that directory and restore again with --node-id \(options.nodeID)
+                --cluster-port and --node-id \(Printable.text(nodeID)), or remove that directory and restore again with --node-id \(options.nodeID). \
+                A further member needs --join
                 """)
         }
     }
@@ -40,13 +40,5 @@ enum PendingRestore {
         let marker: String = "\(path)/\(NodeDirectory.restoreMarker)"
         guard unlink(marker) != 0 else { return try PrivateFolder.sync(path) }
         guard errno == ENOENT else { throw DiskFailure(operation: "remove", path: marker, code: errno) }
-    }
-
-    /// The cluster address in a directory's marker; `nil` without one.
-    private static func address(in directory: String) -> String? {
-        // discarded: most directories have no marker
-        let bytes: [UInt8]? = try? FileReader.contents(
-            of: "\(directory)/\(NodeDirectory.restoreMarker)", maximumSize: 1024)
-        return bytes.map { String(decoding: $0, as: UTF8.self) }
     }
 }

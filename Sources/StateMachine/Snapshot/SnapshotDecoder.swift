@@ -41,7 +41,8 @@ public struct SnapshotDecoder: Sendable {
             let frame = pending[start..<end]
             if hasPrologue {
                 if isBackup, markerSize == 0, frame.elementsEqual(BackupFraming.contentsMarker) {
-                    (markerSize, start) = (UInt64(frame.count), end)
+                    markerSize = UInt64(frame.count)
+                    start = end
                     continue
                 }
                 if hasHead, offset > outlineThreshold, !loader.isOutline { loader.reduceToOutline() }
@@ -139,7 +140,8 @@ public struct SnapshotDecoder: Sendable {
         switch kind {
         case SnapshotFormat.head:
             try loader.restoreHead(from: &reader)
-            (hasHead, keyCount) = (true, loader.keyCount)
+            hasHead = true
+            keyCount = loader.keyCount
         case SnapshotFormat.end:
             let size = try reader.readUInt64()
             let whole = try reader.readUInt32()
@@ -156,11 +158,13 @@ public struct SnapshotDecoder: Sendable {
     }
 }
 
-/// Reads the outline of a snapshot in bounded memory. It verifies all checksums, and the state hash of a small snapshot.
+/// Reads the outline of a snapshot in bounded memory. It verifies all checksums, and the state hash of a small
+/// snapshot.
 public struct SnapshotScanner: Sendable {
     private var decoder: SnapshotDecoder = SnapshotDecoder()
 
-    /// - Parameter decodedBytes: the size up to which the whole state is decoded. It takes up to ten times as much memory.
+    /// - Parameter decodedBytes: the size up to which the whole state is decoded. It takes up to ten times as much
+    ///   memory.
     public init(decodedBytes: UInt64 = 8 << 20) { decoder.outlineThreshold = decodedBytes }
 
     public mutating func add(_ bytes: ArraySlice<UInt8>) throws(SnapshotFailure) { try decoder.add(bytes) }

@@ -1,7 +1,7 @@
 import Bytes
 public import Raft
 
-/// What a backup needs to know about a snapshot.
+/// The facts about a snapshot that a backup needs.
 public struct SnapshotOutline: Sendable {
     public let clusterID: ClusterID
     public let revision: UInt64
@@ -11,8 +11,10 @@ public struct SnapshotOutline: Sendable {
     public init(_ state: StateMachine) { self.init(state, keyCount: state.count) }
 
     init(_ state: StateMachine, keyCount: Int) {
-        (clusterID, revision) = (state.configuration.clusterID, state.lastApplied)
-        (self.keyCount, contents) = (keyCount, state.contents)
+        clusterID = state.configuration.clusterID
+        revision = state.lastApplied
+        self.keyCount = keyCount
+        contents = state.contents
     }
 
     /// The number of heaps that have contents.

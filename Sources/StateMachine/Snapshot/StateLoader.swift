@@ -73,7 +73,8 @@ struct StateLoader: Sendable {
         reduced.state.position = state.position
         reduced.state.configuration = state.configuration
         reduced.state.contents = state.contents
-        (reduced.counts, reduced.isOutline) = (counts, true)
+        reduced.counts = counts
+        reduced.isOutline = true
         self = reduced
     }
 

@@ -56,7 +56,8 @@ struct RepositoryDestination: BackupDestination {
     private let retention: Retention?
 
     init(_ repository: Repository, retention: Retention?) {
-        (self.repository, self.retention) = (repository, retention)
+        self.repository = repository
+        self.retention = retention
     }
 
     func write(from source: BackupSource) throws -> BackupReport {
@@ -116,7 +117,9 @@ final class FileDestination: BackupDestination {
 
     init(_ path: String, contents: String?, omitsContents: Bool) throws {
         if let contents { try PrivateFolder.makeAll(contents) }
-        (self.path, self.omitsContents, folder) = (path, omitsContents, try contents.map(ChunkFolder.init))
+        self.path = path
+        self.omitsContents = omitsContents
+        folder = try contents.map(ChunkFolder.init)
         file = path == "-" ? nil : try NewFile(path)
     }
 

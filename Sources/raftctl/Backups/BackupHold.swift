@@ -49,7 +49,9 @@ final class BackupHold {
     }
 
     private init(_ client: ClusterClient, path: String, isScheduled: Bool) {
-        (self.client, self.path, self.isScheduled) = (client, path, isScheduled)
+        self.client = client
+        self.path = path
+        self.isScheduled = isScheduled
     }
 
     /// Limits the hold to the chunks of one revision, so that later garbage is collected.
@@ -112,7 +114,8 @@ final class BackupHold {
         private let request: HTTPClientRequest
 
         init(_ client: ClusterClient, path: String, revision: UInt64?) {
-            (access, endpoints) = (client.nodes.access, client.endpoints)
+            access = client.nodes.access
+            endpoints = client.endpoints
             var body = JSONObject()
             body["revision"] = revision.map { JSONValue($0) }
             request = .json(.post, "\(path)/renew", JSONValue.object(body).encoded)

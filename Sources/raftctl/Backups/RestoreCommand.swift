@@ -128,7 +128,7 @@ struct RestoreCommand: ParsableCommand {
         try checkIsNew()
         do {
             let incompleteHeaps: Int = try fill(try SuccessorCluster.prepare(unfinished), from: source)
-            try NewFile.write(Array(address.utf8), to: "\(unfinished)/\(NodeDirectory.restoreMarker)")
+            try NewFile.write([], to: "\(unfinished)/\(NodeDirectory.restoreMarker)")
             try cluster.finish(unfinished)
             try PrivateFolder.rename(unfinished, to: path)
             return incompleteHeaps

@@ -33,9 +33,12 @@ struct RepositoryBackup: RestoreSource {
     private var damage: [DamagedObject] = []
     private let salvages: Bool
 
-    /// - Parameter salvages: true to go on without the manifest and the index, and to look for other copies of damaged chunks.
+    /// - Parameter salvages: true to go on without the manifest and the index, and to look for other copies of damaged
+    ///   chunks.
     init(_ id: BackupID, in repository: Repository, salvages: Bool) throws {
-        (self.id, self.repository, self.salvages) = (id, repository, salvages)
+        self.id = id
+        self.repository = repository
+        self.salvages = salvages
         var found: [DamagedObject] = []
         let manifest: BackupManifest? = try Repository.noting(&found) { try repository.manifest(of: id) }
         index = try Repository.noting(&found) { try repository.index(of: id) } ?? []

@@ -17,10 +17,11 @@ import Testing
         var settings = SimulationSettings()
         settings.publishesAttributes = true
         settings.replica.contents.inlineBytes = 0
+        settings.replica.contents.backupHoldMilliseconds = 20_000
         let simulation = try Simulation.formed(settings)
         try #require(
             simulation.run(withinMilliseconds: 5000) {
-                simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .upgrades) == true }
+                simulation.nodes.allSatisfy { $0.replica?.mayLog(format: .newest) == true }
             })
         let roles = try simulation.roles()
         (self.simulation, leader, follower, other) = (simulation, roles.leader, roles.followers[0], roles.followers[1])
@@ -101,6 +102,54 @@ import Testing
         try sweep(3)
         #expect(copies == 1)
         try expect(.contents(.read(id)), at: other, "[1, 2, 3]")
+    }
+
+    private func deleteHeap() throws {
+        try expect(.write(.contents(.delete(heap: [97], .none))), at: leader, "deleted")
+    }
+
+    private func backup(_ command: BackupCommand) throws { try expect(.write(.backup(command)), at: follower, "done") }
+
+    @Test func aBackupKeepsItsChunksThroughSweepsAndARestart() throws {
+        try store(at: leader)
+        try backup(.begin(id: 1, interval: nil))
+        let revision = try simulation.replica(leader).stateMachine.lastApplied
+        try deleteHeap()
+        try sweep(3)
+        try backup(.renew(id: 1, revision: revision))
+        simulation.crash(other)
+        simulation.start(other)
+        try simulation.converge()
+        try sweep(3)
+        #expect(copies == 3)
+        try backup(.cancel(id: 1))
+        try sweep(1)
+        #expect(copies == 0)
+    }
+
+    @Test(arguments: [false, true]) func aBackupDoesNotKeepOtherChunks(areOlder: Bool) throws {
+        for step in areOlder ? [0, 1] : [1, 0] {
+            if step == 0 {
+                try store(at: leader)
+                try deleteHeap()
+            } else {
+                try backup(.renew(id: 1, revision: try simulation.replica(leader).stateMachine.lastApplied))
+            }
+        }
+        try sweep(2)
+        #expect(copies == 0)
+    }
+
+    @Test func aHoldExpiresOnTimeDespiteALeaderChange() throws {
+        try backup(.begin(id: 1, interval: nil))
+        simulation.run(forMilliseconds: 10_000)
+        try backup(.renew(id: 1, revision: nil))
+        simulation.run(forMilliseconds: 12_000)
+        simulation.crash(leader)
+        simulation.run(forMilliseconds: 6_000)
+        #expect(try simulation.replica(other).stateMachine.backups.holds.count == 1)
+        simulation.run(forMilliseconds: 3_000)
+        #expect(try simulation.replica(other).stateMachine.backups.holds.isEmpty)
     }
 
     @Test func aFullNodePassesAnUploadOnAndAFullMajorityRefusesIt() throws {

@@ -8,11 +8,15 @@ final class FileSource: ByteSource {
     private let name: String
 
     init(_ path: String) throws(DiskFailure) {
-        (file, name) = (try OpenFile(path, fullPath: path, flags: O_RDONLY), path)
+        file = try OpenFile(path, fullPath: path, flags: O_RDONLY)
+        name = path
     }
 
     /// Standard input.
-    init() { (file, name) = (nil, "standard input") }
+    init() {
+        file = nil
+        name = "standard input"
+    }
 
     /// - Returns: `nil` if the file does not exist.
     static func existing(_ path: String) throws(DiskFailure) -> FileSource? {
@@ -128,7 +132,8 @@ final class StagedObject: PendingObject {
     private let publish: (FileSink, _ name: String, Folder) throws -> Void
 
     init(in staging: StagingFolder, publish: @escaping (FileSink, _ name: String, Folder) throws -> Void) throws {
-        (sink, self.publish) = (try FileSink(staging.newPath()), publish)
+        sink = try FileSink(staging.newPath())
+        self.publish = publish
     }
 
     deinit { unlink(sink.path) }

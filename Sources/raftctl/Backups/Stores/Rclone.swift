@@ -27,7 +27,10 @@ final class Rclone {
 
     /// - Parameter action: what the command does, for messages, such as `list`.
     init(_ arguments: [String], to action: String, _ location: RepositoryLocation, _ staging: StagingFolder) throws {
-        (self.location, self.action, outputPath, errorPath) = (location, action, staging.newPath(), staging.newPath())
+        self.location = location
+        self.action = action
+        outputPath = staging.newPath()
+        errorPath = staging.newPath()
         var files = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&files)
         defer { posix_spawn_file_actions_destroy(&files) }

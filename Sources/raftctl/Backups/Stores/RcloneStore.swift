@@ -1,7 +1,8 @@
 import Backups
 import Storage
 
-/// A repository on an rclone remote. Objects pass through a temporary folder in batches, of which at most two exist at a time.
+/// A repository on an rclone remote. Objects pass through a temporary folder in batches, of which at most two exist at
+/// a time.
 final class RcloneStore: ObjectStore {
     private let remote: RepositoryLocation
     private let staging: StagingFolder

@@ -1,0 +1,71 @@
+import Backups
+import Raft
+import StateMachine
+import TLS
+
+/// A cluster whose heaps each consist of one chunk, named by a number.
+final class Source {
+    private(set) var state = StateMachine()
+    private let instance: InstanceID
+
+    init(cluster: UInt64 = 1) {
+        instance = InstanceID(high: cluster << 60, low: 1)
+        let member = Member(number: 1, nodeID: "n1", address: "n:1", instance: instance, isLearner: false)
+        let configuration = ConfigurationCodec.encode(Configuration(clusterID: instance, members: [member]))
+        state.apply(LogEntry(term: 1, index: 1, kind: .configuration, payload: configuration))
+    }
+
+    static func bytes(_ number: UInt8) -> [UInt8] { Array(repeating: number, count: 10 + Int(number)) }
+
+    static func chunk(_ number: UInt8) -> Chunk {
+        guard let id = Chunk.ID(bytes: SHA256.digest(bytes(number))) else {
+            preconditionFailure("a digest has 32 bytes")
+        }
+        return Chunk(id: id, size: bytes(number).count)
+    }
+
+    /// Replaces all heaps.
+    func set(_ numbers: [UInt8]) {
+        for (heap, _) in state.contents.all { apply(.contents(.delete(heap: heap, .none))) }
+        for (place, number) in numbers.enumerated() {
+            let manifest = Manifest(chunks: [Source.chunk(number)])
+            apply(.contents(.put(heap: Array("h\(place)".utf8), manifest, .none, .init(holders: [instance]))))
+        }
+        apply(.put(key: [0x6B], value: numbers, condition: .none))
+    }
+
+    var snapshot: [UInt8] {
+        var encoder = SnapshotEncoder(state)
+        var bytes: [UInt8] = []
+        while let frame = encoder.next() { bytes += frame }
+        return bytes
+    }
+
+    @discardableResult
+    func backUp(_ numbers: [UInt8], to repository: Repository, time: UInt64 = 1000) throws -> (
+        manifest: BackupManifest, uploadedBytes: UInt64
+    ) {
+        try repository.backUp { sink in
+            set(numbers)
+            let receiver = try SnapshotReceiver(sink)
+            try receiver.add(snapshot)
+            return try receiver.finish(time: time)
+        } fetch: { chunks, body in
+            for chunk in chunks { try body(chunk, Source.bytes(UInt8(chunk.size - 10))) }
+        }
+    }
+
+    private func apply(_ operation: Operation) {
+        let payload = Command.payload(timestamp: 1, commandBytes: Command(operation).encode())
+        state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+    }
+}
+
+extension Repository {
+    @discardableResult
+    func prune(keeping count: Int?, days: Int? = nil, now: UInt64 = 1000) throws -> PruneResult {
+        try prune(Retention(count: count, days: days), of: BackupSelection(), now: now)
+    }
+
+    var damage: [String] { get throws { try verify(BackupSelection()).backups.flatMap(\.damage).map(\.description) } }
+}

@@ -1,0 +1,21 @@
+import Bytes
+import Testing
+
+@Suite struct UTCTimeTests {
+    @Test(arguments: [
+        ("2024-02-29", "2024-02-29T00:00:00.000Z"), ("2026-12-24 18:05", "2026-12-24T18:05:00.000Z"),
+        ("2026-01-01T00:30:09.1239+01:00", "2025-12-31T23:30:09.123Z"),
+        ("1970-01-01t00:00:00.5z", "1970-01-01T00:00:00.500Z"),
+        ("2026-12-24T18:00-05:30", "2026-12-24T23:30:00.000Z"),
+    ])
+    func timesAreParsed(text: String, expected: String) {
+        #expect(UTCTime.milliseconds(text).map(UTCTime.text(milliseconds:)) == expected)
+    }
+
+    @Test(arguments: [
+        "", "2026-02-29", "2026-00-10", "2026-13-01", "2026-01-00", "1969-12-31", "0000-01-01", "2026-12-24T24:00",
+        "2026-12-24T",
+        "2026-12-24T18:00Z1", "2026-12-24T18:00+1", "24.12.2026", "1970-01-01T00:00+01:00",
+    ])
+    func otherTextIsRejected(text: String) { #expect(UTCTime.milliseconds(text) == nil) }
+}
