@@ -135,7 +135,8 @@ class BackgroundWriter:
         for step in range(1, steps + 1):
             if connection.read(f"/v1/kv/busy/{step}") != b"%d" % step:
                 yield f"/v1/kv/busy/{step} differs"
-        if connection.read(self.HEAP) not in map(self._contents, range(steps, self.acknowledged + 1)):
+        versions = [self._contents(step) for step in range(steps, self.acknowledged + 1)]
+        if connection.read(self.HEAP) not in versions:
             yield f"{self.HEAP} has no version from {steps} on"
 
     def _run(self) -> None:
