@@ -52,7 +52,7 @@ def test_a_restored_snapshot_goes_on_at_higher_revisions(programs, member, tmp_p
     member.start()
     eventually("the node to be ready", lambda: member.is_ready)
     found = json.loads(output_of(*ctl, "get", "key", "-w", "json"))
-    assert found["header"]["revision"] > 1_000_000 and found["kvs"][0]["mod_revision"] == 2
+    assert found["header"]["revision"] > 1_000_000_000 and found["kvs"][0]["mod_revision"] == 2
     assert b"has been compacted" in call(api(member), "kv/range", key=b"key", revision=2).body
 
 

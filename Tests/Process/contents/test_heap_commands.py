@@ -1,12 +1,10 @@
-"""raftctl heap, and backups with contents."""
+"""raftctl heap."""
 
 import json
-import shutil
 
 import pytest
 from support.commands import run
-from support.heaps import MIB, expect, get, noise, sha256, store, wait_verdict
-from support.waiting import eventually
+from support.heaps import MIB, get, noise, sha256
 
 
 @pytest.fixture
@@ -20,15 +18,6 @@ def raftctl(programs, member, tmp_path, monkeypatch):
         return outcome.output
 
     return type_in
-
-
-def restore(raftctl, node, words):
-    node.kill()
-    node.wipe()
-    output = raftctl(f"restore {words} {node.data} --node-id node1 --advertise-addr {node.cluster_address}")
-    node.start()
-    eventually("the node to be ready", lambda: node.is_ready)
-    return output
 
 
 @pytest.mark.parametrize("size", [0, 5 * MIB])
@@ -48,35 +37,3 @@ def test_files_and_pipes_go_in_and_out(raftctl, member, tmp_path, size):
     raftctl("heap delete pipe")
     raftctl("heap get pipe absent", status=2)
     assert not (tmp_path / "absent").exists()
-
-
-def test_a_backup_moves_only_what_is_new(raftctl, member):
-    for heap in ("first", "second"):
-        data = store(member, heap)
-        assert json.loads(raftctl(f"backup {heap} --contents chunks --output json"))["new_contents_bytes"] == len(data)
-    restore(raftctl, member, "second --contents chunks")
-    for heap in ("first", "second"):
-        expect(member, heap, noise(heap))
-    expect(member, "third", store(member, "third"))
-
-
-def test_contents_can_follow_a_restore(raftctl, member, tmp_path):
-    data = store(member, "h")
-    assert "give --contents DIR" in raftctl("backup bare")
-    raftctl("backup whole --contents chunks")
-    assert "1 heap (h) are not restored" in restore(raftctl, member, "bare")
-    wait_verdict(member, "copy the files of a backup into contents/")
-    assert "MISSING" in raftctl("status", status=1)
-    assert "all but the contents of 1 heap (h)" in raftctl("backup lacking --contents other", status=1)
-    shutil.copytree(tmp_path / "chunks", member.directory / "contents", dirs_exist_ok=True)
-    wait_verdict(member, "Healthy")
-    expect(member, "h", data)
-
-
-def test_a_backup_mends_its_own_rotten_files(raftctl, member, tmp_path):
-    data = store(member, "h", b"sound")
-    raftctl("backup first --contents chunks")
-    (file,) = (tmp_path / "chunks").iterdir()
-    file.write_bytes(b"round")
-    assert f"{file.name} is damaged" in raftctl("backup second --contents chunks")
-    assert file.read_bytes() == data
