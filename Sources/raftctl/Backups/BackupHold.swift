@@ -30,8 +30,11 @@ final class BackupHold {
         let path: String = "/v1/backups/\(Hex.encode(UInt64.random(in: 0 ... .max)))"
         var body = JSONObject()
         body["interval"] = interval.map { JSONValue($0) }
+        let hold = BackupHold(client, path: path, isScheduled: interval != nil)
         let response: HTTPClientResponse
         do throws(ToolFailure) {
+            // With nothing to protect, no entry precedes the snapshot, whose revision is then that of the last write.
+            if interval == nil, try hasNoContents(client) { return .held(hold) }
             response = try client.send(.json(.put, path, JSONValue.object(body).encoded), effect: .once)
         } catch {
             guard error.status != ToolExit.accessDenied, try !client.findClientAddresses().isEmpty else { throw error }
@@ -43,9 +46,14 @@ final class BackupHold {
             if ["not_due", "already_running"].contains(error.code) { return .skipped(error.message) }
             return .unavailable(response.status == .notFound ? "it runs a release before 0.5" : error.message)
         }
-        let hold = BackupHold(client, path: path, isScheduled: interval != nil)
         try hold.startRenewing(revision: nil)
         return .held(hold)
+    }
+
+    private static func hasNoContents(_ client: ClusterClient) throws(ToolFailure) -> Bool {
+        let response = try client.send(HTTPClientRequest(.get, "/v1/heaps?contents=true&limit=1"), effect: .none)
+        try client.learnEndpoints()
+        return response.status == .ok && JSONObject(reading: response.body)?["heaps"]?.array?.isEmpty == true
     }
 
     private init(_ client: ClusterClient, path: String, isScheduled: Bool) {
@@ -54,7 +62,7 @@ final class BackupHold {
         self.isScheduled = isScheduled
     }
 
-    /// Limits the hold to the chunks of one revision, so that later garbage is collected.
+    /// Limits the hold to the chunks of one revision, so that later garbage is collected. Takes it if necessary.
     func narrow(to revision: UInt64) throws {
         stopRenewing()
         Renewal(client, path: path, revision: revision).send(with: client)
@@ -69,8 +77,9 @@ final class BackupHold {
             "location": .string(Printable.clipped(location, toBytes: BackupState.maximumLocationBytes - 3)),
         ]
         do throws(ToolFailure) {
-            // discarded: only the status matters
-            _ = try client.send(.json(.post, "\(path)/complete", body.encoded), effect: .once).document()
+            let response = try client.send(.json(.post, "\(path)/complete", body.encoded), effect: .once)
+            // A release before 0.5 keeps no record.
+            guard response.status == .ok || response.status == .notFound else { throw ServerError(response).failure }
         } catch {
             Console.complain("the backup is complete, but the cluster may not have recorded it: \(error.message)")
         }
@@ -78,6 +87,7 @@ final class BackupHold {
 
     /// Releases the hold without a record.
     func cancel() {
+        guard renewer != nil else { return }
         stopRenewing()
         // discarded: the hold expires by itself
         _ = try? client.send(HTTPClientRequest(.delete, path), effect: .once)

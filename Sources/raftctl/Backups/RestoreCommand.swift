@@ -82,11 +82,14 @@ struct RestoreCommand: ParsableCommand {
 
     private var address: String { advertiseAddr ?? clusterPort.map { "\(nodeID):\($0)" } ?? "" }
     private var dir: String { StandardIO.resolved(paths[paths.count - 1]) }
+    private var unfinished: String { "\(dir)/\(NodeDirectory.restoringPrefix)\(nodeID)" }
     private var path: String { "\(dir)/\(NodeDirectory.name(memberID: nodeID))" }
 
     func run() throws {
         try ToolFailure.reported {
             try checkIsNew()
+            // Before anything can fail: its presence stops a node from starting empty here.
+            if StandardIO.exists(dir) { try PrivateFolder.make(unfinished) }
             let source: any RestoreSource = try openSource()
             let cluster = SuccessorCluster(
                 of: nodeID, at: address, continuing: source.state, after: source.state.position,
@@ -116,10 +119,9 @@ struct RestoreCommand: ParsableCommand {
         return try RepositoryBackup(id, in: repository, salvages: allowMissingContents)
     }
 
-    /// After a failure only an empty directory remains, which stops a node from starting empty beside it.
+    /// After a failure only the empty directory `unfinished` remains.
     /// - Returns: the number of heaps without all their contents.
     private func write(_ cluster: SuccessorCluster, from source: any RestoreSource) throws -> Int {
-        let unfinished: String = "\(dir)/\(NodeDirectory.restoringPrefix)\(nodeID)"
         try PrivateFolder.makeAll(dir)
         // Restores into one directory take turns.
         let lock: OpenFile = try OpenFile(dir, fullPath: dir, flags: O_RDONLY | O_DIRECTORY)

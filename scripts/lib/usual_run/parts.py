@@ -47,6 +47,8 @@ PARTS = [
     Part("contents", Lane.BUSY, "prove/contents --uploads 30 --mb 3 --large-mb 30"),
     Part("fleet", Lane.BUSY, "prove/fleet"),
     Part("langgraph-fleet", Lane.BUSY, "prove/langgraph-fleet --seconds 15"),
+    Part("backups", Lane.BUSY, "prove/processes backups"),
+    Part("backup-drill", Lane.BUSY, "prove/backup-drill"),
     Part("torture", Lane.BUSY, "prove/processes long/test_torture.py"),
     Part("mutants", Lane.BACKGROUND, "prove/processes long/test_mutants.py"),
 ]
@@ -56,9 +58,11 @@ DEBIAN_PACKAGES = [
     "e2fsprogs",
     "etcd-client",
     "iproute2",
+    "jq",
     "nginx",
     "nodejs",
     "prometheus",
+    "rclone",
     "strace",
     "valgrind",
 ]
@@ -69,5 +73,6 @@ ENVIRONMENTS = {
     "mcp-sdk": "Tests/SDK",
     "javascript": "clients/javascript",
     "python-client": "clients/python",
+    "s3": "scripts/lib/s3",
 }
 """With the folders of their requirements. Each part installs what it needs; a whole run does so during the build."""
