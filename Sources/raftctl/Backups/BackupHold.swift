@@ -53,7 +53,7 @@ final class BackupHold {
     private static func hasNoContents(_ client: ClusterClient) throws(ToolFailure) -> Bool {
         let response = try client.send(HTTPClientRequest(.get, "/v1/heaps?contents=true&limit=1"), effect: .none)
         try client.learnEndpoints()
-        return response.status == .ok && JSONObject(reading: response.body)?["heaps"]?.array?.isEmpty == true
+        return response.status == .ok && JSONObject(reading: response.body)?["results"]?.array?.isEmpty == true
     }
 
     private init(_ client: ClusterClient, path: String, isScheduled: Bool) {
