@@ -142,6 +142,7 @@ def test_a_damaged_object_is_named_and_fails_restore(raftctl, saved, tmp_path, f
     if (folder, damage) == ("backups", "missing"):
         # Without its manifest a backup cannot be distinguished from an interrupted one.
         assert ids(raftctl.json("backups", "--repo", "repo")["unfinished"]) == ids(saved.backups[2:])
+        assert f"{name} is missing" in raftctl("verify", "--repo", "repo").errors
         assert f"{name} is missing" in raftctl("restore", "--repo", "repo", "older", "--cluster-port", 1).errors
         raftctl.restore_fails("--repo", "repo", "--backup", saved.backups[2]["backup"])
         return
