@@ -16,7 +16,7 @@ import Testing
             .corrupt(instance), .statesDiffer, .stateFills(percent: 85), .stateFills(percent: 100),
             .diskFull(instance), .diskFills(instance, mebibytes: 90), .diskHangs(instance),
             .diskSlow(instance, milliseconds: 120),
-            .notCompacted(instance, reason: "no space"),
+            .notCompacted(instance, reason: "no space"), .backupOverdue(since: 0, interval: 3_600_000),
         ]
         for trouble in troubles { #expect(rules.contains(trouble.cure), "\(trouble)") }
     }

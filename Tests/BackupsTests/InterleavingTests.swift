@@ -101,10 +101,12 @@ private final class Command: @unchecked Sendable {
 
     @Test func aSecondPruneDoesNotReviveWhatAPausedOneDeletes() throws {
         try prepare()
+        // The backup plans to reuse chunk 1, which keeps the second prune from deleting it.
+        let backup = Command(bucket) { try source.backUp([1], to: $0) }
+        backup.run(until: "write indexes")
         let paused = Command(bucket) { try $0.prune(keeping: 1) }
         paused.run(until: "remove chunks")
-        let backup = Command(bucket) { try source.backUp([1], to: $0) }
-        backup.run(until: "write chunks")
+        backup.run(until: "list deletions")
         try repository.prune(keeping: 1)
         backup.run()
         paused.run()

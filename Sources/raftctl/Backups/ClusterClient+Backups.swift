@@ -82,7 +82,14 @@ extension ClusterClient {
     private func retry(_ chunk: Chunk, of outline: SnapshotOutline) throws -> [UInt8] {
         for attempt in 0..<4 {
             if attempt > 0 { nodes.pause(milliseconds: 1_000) }
-            let response: HTTPClientResponse = try send(chunk.request, effect: .none)
+            let response: HTTPClientResponse
+            do throws(ToolFailure) {
+                response = try send(chunk.request, effect: .none)
+            } catch {
+                // Once more after a timeout, which a pause of this process also causes.
+                guard error.status == ToolExit.unavailable, attempt == 0 else { throw error }
+                continue
+            }
             if try response.confirms(Absence(.chunk, Array("\(chunk.id)".utf8))) { continue }
             guard response.status == .ok else { throw ServerError(response).failure }
             if chunk.matches(response.body) { return response.body }
