@@ -98,7 +98,8 @@ struct VerifyCommand: ParsableCommand {
             Console.say("\(Printable.size(result.verifiedBytes)) verified")
         }
         for id in try repository.unfinishedBackups().filter(selection.selection.includes).sorted() {
-            Console.complain("not verified: \(Folder.backups)/\(id) is missing, so that backup is running or was interrupted")
+            Console.complain(
+                "not verified: \(Folder.backups)/\(id) is missing, so that backup is running or was interrupted")
         }
         guard damagedCount > 0 else { return }
         throw ToolFailure(
