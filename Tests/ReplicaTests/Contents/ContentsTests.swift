@@ -104,6 +104,25 @@ import Testing
         try expect(.contents(.read(id)), at: other, "[1, 2, 3]")
     }
 
+    /// The files of a sweep are removed in several jobs, the smallest id last.
+    @Test func aSweptChunkThatIsPromisedAgainBeforeItsRemovalStays() throws {
+        let all: [[UInt8]] = (0..<3 * UInt8(ChunkWriter.maximumFiles)).map { [$0] }
+        for bytes in all {
+            #expect("\(try simulation.ask(.contents(.add(bytes, to: 1)), at: leader))".contains("done"))
+        }
+        try expect(.contents(.end(1)), at: leader, "done")
+        let last = try #require(all.min { Chunk.ID.simulated($0) < .simulated($1) })
+        try sweep(1)
+        simulation.nodes[other].diskMicroseconds = 200_000...200_000
+        _ = simulation.submit(.write(.contents(.sweep(after: 1))), to: leader)
+        let replica = try simulation.replica(other)
+        try #require(simulation.run(withinMilliseconds: 2000) { replica.contents.writer.job != nil })
+        try #require(simulation.nodes[other].disk.holds(.simulated(last)))
+        try expect(.contents(.add(last, to: 2)), at: other, "done")
+        simulation.run(forMilliseconds: 2000)
+        #expect(all.filter { simulation.nodes[other].disk.holds(.simulated($0)) } == [last])
+    }
+
     private func deleteHeap() throws {
         try expect(.write(.contents(.delete(heap: [97], .none))), at: leader, "deleted")
     }
