@@ -3,7 +3,7 @@ public import Raft
 
 /// The identity of a backup. Its text, `TIME_REVISION_CLUSTER_NONCE`, names the manifest, the snapshot and the index.
 public struct BackupID: Sendable, Hashable, Comparable, CustomStringConvertible {
-    /// When the snapshot was taken, in Unix milliseconds by the clock of the machine that ran the backup.
+    /// The time of the snapshot, in Unix milliseconds by the clock of the machine that ran the backup.
     public let time: UInt64
     public let revision: UInt64
     public let cluster: ClusterID

@@ -1,4 +1,4 @@
-/// Where a repository is: an rclone remote if a colon comes before the first slash, else a local folder.
+/// The location of a repository: an rclone remote if a colon comes before the first slash, else a local folder.
 public enum RepositoryLocation: Sendable, Equatable, CustomStringConvertible {
     case folder(String)
     /// `name:path` or `:backend,option=value:path`. It may contain credentials.

@@ -1,6 +1,6 @@
 import Raft
 
-/// Which backups a prune keeps, for each cluster: the newest `count`, and all that are younger than `days`.
+/// The backups that a prune keeps, for each cluster: the newest `count`, and all that are younger than `days`.
 public struct Retention: Sendable {
     private let count: Int
     private let days: UInt64

@@ -4,7 +4,7 @@ import TLS
 /// A snapshot that was received whole and verified.
 public struct ReceivedSnapshot: Sendable {
     public let outline: SnapshotOutline
-    /// When it was taken, in Unix milliseconds.
+    /// The time at which it was taken, in Unix milliseconds.
     public let time: UInt64
     public let size: UInt64
     let digest: [UInt8]

@@ -27,7 +27,7 @@ public struct BackupState: Sendable, Equatable {
     public struct Schedule: Sendable, Equatable {
         /// In milliseconds.
         public fileprivate(set) var interval: UInt64
-        /// When the last successful scheduled backup began; before there is one, when the schedule was set.
+        /// The start of the last successful scheduled backup; before there is one, the creation of the schedule.
         public fileprivate(set) var since: UInt64
         public fileprivate(set) var hasSucceeded: Bool
 
