@@ -1,0 +1,1 @@
+"""The generator of expensive legal requests behind scripts/prove/stalls."""

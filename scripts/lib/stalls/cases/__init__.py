@@ -1,0 +1,24 @@
+"""All cases. A case registers itself with `@case`, and is named after its module and its function."""
+
+from ..case import CASES
+from . import (
+    bodies,
+    cluster,
+    connections,
+    heaps,
+    keys,
+    leases,
+    locks,
+    mcp,
+    mixed,
+    ranges,
+    sessions,
+    tokens,
+    txn,
+    watches,
+)
+
+MODULES = (ranges, txn, watches, leases, locks, keys, sessions, bodies, mcp, connections, mixed, tokens, cluster, heaps)
+"""In the order in which they run. The last case of `heaps` deletes the heaps of the state."""
+
+ALL = sorted(CASES, key=lambda case: [module.__name__ for module in MODULES].index(case.body.__module__))
