@@ -8,12 +8,14 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from pathlib import Path
 
+from mutants.repository import REPOSITORY
 from mutants.workshop import Workshop
 
 SEEDS = 15
 SEED_SECONDS = 120
 TEST_SECONDS = 300
 CRASH_POINT_SECONDS = 300
+STALLS_SECONDS = 1200
 # A bug may take all memory there is.
 MEMORY_BYTES = 8 << 30
 
@@ -32,6 +34,9 @@ class Finding:
 
 class Catcher(ABC):
     """One line `catch: …`."""
+
+    needs_release = False
+    """It runs the release binaries, instead of the simulator and the tests."""
 
     def __init__(self, text: str):
         self.text = text
@@ -91,17 +96,31 @@ class Tests(Catcher):
         return Finding(evidence is not None, evidence or "")
 
 
+class Stalls(Catcher):
+    """Runs the generator of expensive requests against real nodes."""
+
+    needs_release = True
+
+    def look(self, workshop: Workshop) -> Finding:
+        script = REPOSITORY / "scripts" / "prove" / "stalls"
+        command = ["env", f"RAFTD_BIN_DIR={workshop.release_programs}", script, *self.text.split()[1:]]
+        evidence = failure(command, STALLS_SECONDS)
+        return Finding(evidence is not None, evidence or "")
+
+
 def catcher(line: str, path: Path) -> Catcher:
-    """The catcher that `sim [SEEDS]`, `crash-points [ARGUMENTS]` or `test PATTERN` names."""
+    """The catcher that `sim [SEEDS]`, `crash-points [ARGUMENTS]`, `stalls ARGUMENTS` or `test PATTERN` names."""
     kind, *rest = line.split()
     match kind, rest:
         case "test", [pattern]:
             return Tests(line, pattern)
         case "crash-points", _:
             return CrashPoints(line)
+        case "stalls", [_, *_]:
+            return Stalls(line)
         case "sim", [] | [_] if all(word.isdecimal() for word in rest):
             return Seeds(line, int(rest[0]) if rest else SEEDS)
-    raise SystemExit(f"{path}: catch: {line!r} is none of sim [SEEDS], crash-points […], test PATTERN")
+    raise SystemExit(f"{path}: catch: {line!r} is none of sim [SEEDS], crash-points […], stalls …, test PATTERN")
 
 
 def failure(command: list, limit: float, must_match: str = "") -> str | None:

@@ -58,7 +58,8 @@ def chosen(mutants: list[Mutant], names: list[str]) -> list[Mutant]:
 
 
 def rotated(mutants: list[Mutant], count: int, commit: str) -> list[Mutant]:
-    """So many of them, others for every commit."""
+    """So many of them, others for every commit. None that needs a release build, which takes minutes."""
+    mutants = [mutant for mutant in mutants if not any(each.needs_release for each in mutant.catchers)] or mutants
     count = min(count, len(mutants))
     start = int(commit[:8], 16) % len(mutants)
     return [mutants[(start + place) % len(mutants)] for place in range(count)]

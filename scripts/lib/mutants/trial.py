@@ -36,11 +36,17 @@ class Trial:
         result = self.state.results.get(mutant.name)
         return result is not None and result.digest == mutant.digest and result.code == self.code
 
+    def build(self, mutants: list[Mutant]) -> str | None:
+        """Builds what their catchers run. Returns why it cannot."""
+        needs_release = [catcher.needs_release for mutant in mutants for catcher in mutant.catchers]
+        error = None if all(needs_release) else self.workshop.build()
+        return error or (self.workshop.build_release() if any(needs_release) else None)
+
     def check_baseline(self, mutants: list[Mutant]) -> None:
         """Runs each catcher where no bug was put in: else to be caught would say nothing."""
         self.workshop.restore(self.commit, self.targets)
         began = time.monotonic()
-        error = self.workshop.build()
+        error = self.build(mutants)
         if error is not None:
             raise SystemExit(f"scripts/prove/mutants: commit {self.commit[:10]} does not build: {error}")
         print(f"commit {self.commit[:10]} built in {time.monotonic() - began:.0f} s", flush=True)
@@ -64,7 +70,7 @@ class Trial:
         if error is not None:
             result.verdict, result.evidence = DOES_NOT_APPLY, error
             return result
-        error = self.workshop.build()
+        error = self.build([mutant])
         result.build_seconds = round(time.monotonic() - began, 1)
         if error is not None:
             result.verdict, result.evidence = DOES_NOT_BUILD, error

@@ -26,10 +26,17 @@ class Workshop:
     def __init__(self, folder: Path):
         self.tree = folder.resolve() / "tree"
         self.build_folder = folder.resolve() / "build"
+        self._release_tree = folder.resolve() / "release-tree"
+        self._release_folder = folder.resolve() / "release-build"
+        self._release_manifest = b""
 
     @property
     def simulator(self) -> Path:
         return self.build_folder / "debug" / "raftsim"
+
+    @property
+    def release_programs(self) -> Path:
+        return self._release_folder / "release"
 
     @property
     def test_command(self) -> list[str]:
@@ -47,16 +54,10 @@ class Workshop:
             for member in archive:
                 if member.isfile() and (file := archive.extractfile(member)):
                     wanted[member.name] = file.read()
+        self._release_manifest = wanted["Package.swift"]
         manifest = wanted["Package.swift"].decode().replace(CHOSEN_TARGETS, f'Optional("{names}")')
         wanted["Package.swift"] = (manifest + MANIFEST_TAIL).encode()
-        for path in self.tree.rglob("*"):
-            if path.is_file() and str(path.relative_to(self.tree)) not in wanted:
-                path.unlink()
-        for name, contents in wanted.items():
-            path = self.tree / name
-            if not path.is_file() or path.read_bytes() != contents:
-                path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_bytes(contents)
+        write_tree(self.tree, wanted)
 
     def apply(self, patch: Path) -> str | None:
         """Puts a bug in. Returns why it cannot."""
@@ -73,20 +74,40 @@ class Workshop:
 
     def build(self) -> str | None:
         """Builds simulator and tests. Returns why it cannot."""
-        try:
-            done = subprocess.run(
-                ["swift", "build", "--build-tests", "-debug-info-format", "none", *self._paths],
-                timeout=BUILD_SECONDS,
-                stdout=subprocess.PIPE,
-                stderr=subprocess.STDOUT,
-                text=True,
-            )
-        except subprocess.TimeoutExpired:
-            return f"not built in {BUILD_SECONDS} s"
-        if done.returncode == 0:
-            return None
-        errors = [line for line in done.stdout.splitlines() if "error:" in line]
-        return (errors or done.stdout.splitlines()[-1:] or ["no reason given"])[0].replace(f"{self.tree}/", "")
+        return build_error(["swift", "build", "--build-tests", "-debug-info-format", "none", *self._paths], self.tree)
+
+    def build_release(self) -> str | None:
+        """Builds raftd and raftctl as they ship, for catchers that measure CPU time. Returns why it cannot."""
+        files = [path for path in (self.tree / "Sources").rglob("*") if path.is_file()]
+        wanted = {str(path.relative_to(self.tree)): path.read_bytes() for path in files}
+        write_tree(self._release_tree, wanted | {"Package.swift": self._release_manifest})
+        paths = ["--package-path", str(self._release_tree), "--scratch-path", str(self._release_folder)]
+        return build_error([str(REPOSITORY / "scripts" / "build"), *paths], self._release_tree)
+
+
+def write_tree(tree: Path, wanted: dict[str, bytes]) -> None:
+    """Writes only the files that differ, and removes all others but the resolved dependencies."""
+    for path in tree.rglob("*"):
+        if path.is_file() and path.name != "Package.resolved" and str(path.relative_to(tree)) not in wanted:
+            path.unlink()
+    for name, contents in wanted.items():
+        path = tree / name
+        if not path.is_file() or path.read_bytes() != contents:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_bytes(contents)
+
+
+def build_error(command: list[str], tree: Path) -> str | None:
+    try:
+        done = subprocess.run(
+            command, timeout=BUILD_SECONDS, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        )
+    except subprocess.TimeoutExpired:
+        return f"not built in {BUILD_SECONDS} s"
+    if done.returncode == 0:
+        return None
+    errors = [line for line in done.stdout.splitlines() if "error:" in line]
+    return (errors or done.stdout.splitlines()[-1:] or ["no reason given"])[0].replace(f"{tree}/", "")
 
 
 def unappliable(patch: Path) -> str | None:
