@@ -9,7 +9,7 @@ from .outcomes import OK, OPEN, expect, require, until
 from .wire import etcd, mcp
 from .wire.etcd import Message
 from .wire.grpc import Call, Channel
-from .wire.http import Connection, Request, Response, with_json
+from .wire.http import JSON, Connection, Request, Response
 
 WATCH_CANCELED = 4
 
@@ -52,10 +52,12 @@ class Client:
         requests: Iterable[Request],
         expected: str = OK,
         tolerated: str | None = None,
-        connections: int = 32,
+        connections: int = 128,
         depth: int = 32,
     ) -> list[Response]:
-        """Sends on all connections at once, with up to `depth` pipelined on each. The responses are in order."""
+        """Sends on all connections at once, with up to `depth` pipelined on each. The responses are in order.
+
+        A node executes the writes of a connection one after the other."""
         pending = list(requests)
         opened = await asyncio.gather(*(self.connection() for _ in range(min(connections, len(pending)))))
         responses: dict[int, Response] = {}
@@ -161,8 +163,7 @@ class Client:
 
 def gateway_request(method: str, *messages: Message, version: str = "v3", marker: bytes = b"") -> Request:
     body = b"".join(message.json for message in messages)
-    plain = with_json("POST", f"/{version}/{tables.etcd_methods()[method][0]}", body)
-    return Request(plain.method, plain.target, plain.body, plain.headers, marker)
+    return Request("POST", f"/{version}/{tables.etcd_methods()[method][0]}", body, JSON, marker)
 
 
 async def marks(streams: Sequence[Call | Response], count: int) -> None:

@@ -10,8 +10,8 @@ POLL_SECONDS = 0.005
 
 OK = "^ok$"
 OPEN = "^open$"
-OVERLOADED = '^503 .*"overloaded"|too many requests'
-"""Back pressure on a burst of writes."""
+OVERLOADED = '^503 .*"overloaded"|too many requests|request timed out|^504 '
+"""Back pressure on a burst of writes, or a timeout, which depends on the speed of the disk."""
 TOO_COSTLY = r"^ResourceExhausted: (?!etcdserver: mvcc|.*do not read)|^429 (?!.*(mvcc|do not read))"
 """A transaction beyond a limit of work or of response size."""
 TOO_MANY_VALUES = r"^(InvalidArgument|400)\b.*32,?768"

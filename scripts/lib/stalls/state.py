@@ -81,15 +81,18 @@ async def fill_sessions(client: Client) -> None:
 
 async def fill_heaps(client: Client, scale: Scale) -> None:
     uploaded = range(scale.uploads)
-    await client.http((Request("PUT", f"/v1/heaps/{heap(at)}", b"%d" % at) for at in uploaded), connections=64, depth=4)
+    await client.http((Request("PUT", f"/v1/heaps/{heap(at)}", b"%d" % at) for at in uploaded), depth=4)
     # A query for two of these tags finds long lists that have no heap in common.
     await client.http(
         with_json("PUT", f"/v1/heaps/{heap(at)}/tags", {"all": "1", "odd" if at % 2 else "even": "1"})
         for at in uploaded
     )
     await client.http(
-        with_json("POST", f"/v1/heaps/{heap(at)}/compose", {"parts": [heap(at % scale.uploads)]})
-        for at in range(scale.uploads, scale.heaps)
+        (
+            with_json("POST", f"/v1/heaps/{heap(at)}/compose", {"parts": [heap(at % scale.uploads)]})
+            for at in range(scale.uploads, scale.heaps)
+        ),
+        connections=512,
     )
 
 

@@ -1,15 +1,18 @@
 """JSON bodies that are expensive to parse, sent to each kind of parser."""
 
+from dataclasses import replace
+
 from ..case import Bench, case
 from ..outcomes import OK, OVERLOADED, TOO_MANY_VALUES
 from ..state import MIB
 from ..wire import mcp
-from ..wire.http import Request, delete, encode, with_json
+from ..wire.http import delete, encode, with_json
 
 BODY_BYTES = 2 * MIB + (64 << 10)
 """The limit, less some room for the envelope."""
 MOST_VALUES = 32_000
 """The same."""
+ENTRY_TOO_LARGE = r"the entry has \d+ bytes"
 PLACE = "<payload>"
 
 
@@ -21,27 +24,32 @@ def members(count: int, stem: bytes = b"") -> bytes:
     return b"{%b}" % b",".join(b'"%b%x":0' % (stem, at) for at in range(count))
 
 
-async def send(bench: Bench, payload: bytes, expected: str = OK) -> None:
+async def send(bench: Bench, payload: bytes, expected: str = OK, at_gateway: str | None = None) -> None:
     """The payload is the metadata of a session entry over REST and MCP, and an unknown field for the gateway."""
     entry = {"code": "", "output_heap": "h", "meta": {"data": PLACE}}
     envelopes = [
-        with_json("POST", f"/v1/sessions/{bench.name}/entries", entry),
-        mcp.request(mcp.tool("append_session_entry", session=bench.name, **entry)),
-        with_json("POST", "/v3/kv/range", {"key": "AA==", "data": PLACE}),
+        (with_json("POST", f"/v1/sessions/{bench.name}/entries", entry), expected),
+        (mcp.request(mcp.tool("append_session_entry", session=bench.name, **entry)), expected),
+        (with_json("POST", "/v3/kv/range", {"key": "AA==", "data": PLACE}), at_gateway or expected),
     ]
-    for each in envelopes:
-        request = Request(
-            each.method, each.target, each.body.replace(encode(PLACE), payload), each.headers, rows=each.rows
-        )
-        await bench.client.http([request] * (4 if bench.scale.is_short else 16), expected, OVERLOADED)
+    for envelope, outcome in envelopes:
+        request = replace(envelope, body=envelope.body.replace(encode(PLACE), payload))
+        await bench.client.http([request] * (4 if bench.scale.is_short else 16), outcome, OVERLOADED)
     await bench.client.one(delete(f"/v1/sessions/{bench.name}"))
 
 
 @case()
 async def too_many_values(bench: Bench, _: int) -> None:
-    for element in b"0", b"{}", b'""', b"1.5e-300":
-        await send(bench, array(element, BODY_BYTES // (len(element) + 1)), TOO_MANY_VALUES)
-    await send(bench, members(BODY_BYTES // 10), TOO_MANY_VALUES)
+    """Bodies of the largest size."""
+    payloads = [array(element, BODY_BYTES // (len(element) + 1)) for element in (b"0", b"{}", b'""', b"1.5e-300")]
+    for payload in *payloads, members(BODY_BYTES // 10):
+        await send(bench, payload, f"{ENTRY_TOO_LARGE}|{TOO_MANY_VALUES}", at_gateway=TOO_MANY_VALUES)
+
+
+@case(sizes=(500_000, 500_000), grows=True)
+async def largest_entry(bench: Bench, count: int) -> None:
+    """The most values that fit into a session entry."""
+    await send(bench, array(b"0", count), f"{OK}|{TOO_MANY_VALUES}", at_gateway=TOO_MANY_VALUES)
 
 
 @case(sizes=(MOST_VALUES, MOST_VALUES), grows=True)

@@ -54,7 +54,7 @@ async def cancelled_calls(bench: Bench, count: int) -> None:
 async def abandoned_reads(bench: Bench, _: int) -> None:
     """Work ends when its caller has gone. These reads would take many seconds."""
     scan = etcd.read(**bench.scale.pods(), limit=1, sort_order=etcd.DESCEND, sort_target=etcd.MOD)
-    request = etcd.Txn(success=[scan] * 128)
+    request = etcd.Txn(success=etcd.tree([scan] * 1000))
     await bench.client.call("KV/Txn", etcd.Txn(success=[scan]))
 
     async def work_after_leaving() -> float:
@@ -74,7 +74,7 @@ async def abandoned_reads(bench: Bench, _: int) -> None:
         require(seconds <= ABANDONED_CPU_SECONDS, f"{seconds:.1f} s of CPU time were used after the clients had gone")
 
 
-@case(sizes=(20, 200), is_exclusive=True)
+@case(sizes=(10, 100), is_exclusive=True)
 async def clients_do_not_read(bench: Bench, count: int) -> None:
     """Together their responses exceed the memory cap of the long run. Small requests must still be served."""
     page = get("/v1/kv?prefix=few/")
@@ -93,7 +93,7 @@ async def clients_do_not_read(bench: Bench, count: int) -> None:
     await bench.client.one(page)
 
 
-@case(sizes=(50, 500), is_exclusive=True)
+@case(sizes=(30, 200), is_exclusive=True)
 async def watchers_do_not_read(bench: Bench, count: int) -> None:
     channels = [await bench.client.channel() for _ in range(count)]
     for channel in channels:

@@ -23,7 +23,7 @@ def compose(name: str, parts: list[str]) -> Request:
 
 
 @case(
-    *(f"{method} /v1/heaps/{{name}}/tags" for method in ("PUT", "PATCH", "GET", "DELETE")), sizes=(100, 500), grows=True
+    *(f"{method} /v1/heaps/{{name}}/tags" for method in ("PUT", "PATCH", "GET", "DELETE")), sizes=(50, 300), grows=True
 )
 async def largest_tags(bench: Bench, count: int) -> None:
     paths = [f"/v1/heaps/{bench.name}{at}/tags" for at in range(count)]

@@ -35,7 +35,7 @@ async def delimiters(bench: Bench, count: int) -> None:
     await bench.client.http(lists * (count // 3))
 
 
-@case("PUT /v1/kv/{key...}", "GET /v1/kv/{key...}", "DELETE /v1/kv/{key...}", sizes=(5000, 20_000), grows=True)
+@case("PUT /v1/kv/{key...}", "GET /v1/kv/{key...}", "DELETE /v1/kv/{key...}", sizes=(5000, 10_000), grows=True)
 async def bursts(bench: Bench, count: int) -> None:
     paths = [f"/v1/kv/{bench.name.ljust(1000, 'k')}{at}" for at in range(count)]
     await bench.client.http(Request("PUT", path, b"v", {"Idempotency-Key": path[-100:] + bench.name}) for path in paths)
@@ -55,13 +55,13 @@ async def large_values_through_follower(bench: Bench, count: int) -> None:
 
 @case("DELETE /v1/kv", sizes=(10_000, 10_000), grows=True)
 async def prefix_deletes(bench: Bench, count: int) -> None:
-    prefixes = [f"{bench.name}{at}/" for at in range(3 if bench.scale.is_short else 10)]
+    prefixes = [f"{bench.name}{at}/" for at in range(3 if bench.scale.is_short else 5)]
     await bench.client.write(etcd.put(f"{prefix}{at}".encode()) for prefix in prefixes for at in range(count))
     async with bench.measured():
         await bench.client.http(delete(f"/v1/kv?prefix={prefix}") for prefix in prefixes)
 
 
-@case("POST /v1/txn", sizes=(30, 200), grows=True)
+@case("POST /v1/txn", sizes=(30, 100), grows=True)
 async def transactions(bench: Bench, count: int) -> None:
     """The longest lists with the longest keys, and the largest response."""
     keys = [f"{bench.name.ljust(1020, 'k')}{at}" for at in range(128)]

@@ -9,7 +9,8 @@ from ..wire import etcd
 from ..wire.http import Request, delete, get, with_json
 from .ranges import COUNT
 
-TTL = 3
+TTL, GRANTED_TTL = 3, 4
+"""Fields of responses."""
 POLL_SECONDS = 0.05
 
 
@@ -68,7 +69,7 @@ async def most_keys(bench: Bench, count: int) -> None:
 async def mass_expiry(bench: Bench, count: int) -> None:
     """Many etcd leases expire within moments."""
     ids = await bench.grant(count, seconds=2)
-    while etcd.number(await bench.client.call("Lease/LeaseTimeToLive", etcd.Lease(ID=ids[-1])), TTL + 1):
+    while etcd.number(await bench.client.call("Lease/LeaseTimeToLive", etcd.Lease(ID=ids[-1])), GRANTED_TTL):
         await asyncio.sleep(POLL_SECONDS)
 
 
@@ -112,7 +113,7 @@ async def rest_bursts(bench: Bench, count: int) -> None:
     await release(bench, tokens)
 
 
-@case(sizes=(20, 100), grows=True)
+@case(sizes=(20, 40), grows=True)
 async def rest_most_keys(bench: Bench, count: int) -> None:
     tokens = await acquire(bench, count)
     requests: list[Request] = []

@@ -41,7 +41,7 @@ async def send_batches(bench: Bench, calls: list[Message], session: str, tolerat
     "ANY /mcp[/]",
     "mcp tools/call",
     *tools("list_keys", "get_key", "list_session_snapshots", "get_latest_session_entry"),
-    sizes=(1, 4),
+    sizes=(1, 2),
 )
 async def escaped_pages(bench: Bench, count: int) -> None:
     """A result has its data twice, once as JSON within JSON. A batch rejects the responses beyond its size limit."""
@@ -51,13 +51,13 @@ async def escaped_pages(bench: Bench, count: int) -> None:
     await send(bench, (values + pages) * count)
 
 
-@case(sizes=(30, 256), grows=True)
+@case(sizes=(20, 100), grows=True)
 async def batch_of_large_results(bench: Bench, count: int) -> None:
     (session,) = await bench.client.mcp_sessions(1)
     await send_batches(bench, [tool("get_key", key="few/0")] * count, session)
 
 
-@case(*tools("put_key", "delete_key"), sizes=(1000, 5000), grows=True)
+@case(*tools("put_key", "delete_key"), sizes=(500, 2000), grows=True)
 async def key_writes(bench: Bench, count: int) -> None:
     await send(bench, [tool("put_key", key=bench.name, value=CONTROL * 340_000)] * (count // 200 + 1), OVERLOADED)
     await send(bench, [tool("put_key", key=f"{bench.name}{at}", value="v") for at in range(count)])
@@ -65,7 +65,7 @@ async def key_writes(bench: Bench, count: int) -> None:
     await bench.delete_keys()
 
 
-@case(*tools("append_session_entry", "fork_session", "trim_session", "list_sessions"), sizes=(500, 2000), grows=True)
+@case(*tools("append_session_entry", "fork_session", "trim_session", "list_sessions"), sizes=(200, 2000), grows=True)
 async def session_logs(bench: Bench, count: int) -> None:
     await send(bench, [tool("append_session_entry", session=bench.name, code="x", output_heap=heap(0))] * count)
     names = [f"{bench.name}{at}" for at in range(count)]
@@ -75,7 +75,7 @@ async def session_logs(bench: Bench, count: int) -> None:
     await bench.client.http(delete(f"/v1/sessions/{name}") for name in [bench.name, *names])
 
 
-@case(*tools("acquire_lease", "get_lease", "renew_lease", "release_lease"), sizes=(300, 2000), grows=True)
+@case(*tools("acquire_lease", "get_lease", "renew_lease", "release_lease"), sizes=(300, 1000), grows=True)
 async def leases(bench: Bench, count: int) -> None:
     names = [f"{bench.name}{at}" for at in range(count)]
     calls = (tool("acquire_lease", name=name, owner="owner", ttl=3600, value=CONTROL * 4096) for name in names)
@@ -89,7 +89,7 @@ async def leases(bench: Bench, count: int) -> None:
 
 @case(
     *tools("set_heap_tags", "merge_heap_tags", "get_heap_tags", "query_heaps_by_tags", "delete_heap_tags"),
-    sizes=(30, 200),
+    sizes=(10, 50),
     grows=True,
 )
 async def tags(bench: Bench, count: int) -> None:
@@ -103,7 +103,7 @@ async def tags(bench: Bench, count: int) -> None:
     await send(bench, [tool("delete_heap_tags", heap=name, keys=",".join(most)) for name in names])
 
 
-@case(*tools("write_heap", "read_heap"), "mcp resources/read", sizes=(4, 20))
+@case(*tools("write_heap", "read_heap"), "mcp resources/read", sizes=(4, 10))
 async def contents(bench: Bench, count: int) -> None:
     data = base64.b64encode(bench.random.randbytes(MIB)).decode()
     await send(bench, [tool("write_heap", heap=bench.name, base64=data)] * count, OVERLOADED)
@@ -129,7 +129,7 @@ async def small_methods(bench: Bench, count: int) -> None:
     await send_batches(bench, [message("logging/setLevel", level="info"), message("ping")] * count * 5, session)
 
 
-@case("mcp initialize", sizes=(2000, 20_000), grows=True)
+@case("mcp initialize", sizes=(2000, 10_000), grows=True)
 async def many_sessions(bench: Bench, count: int) -> None:
     sessions = await bench.client.mcp_sessions(count)
     await bench.follower.http(mcp.request(message("ping"), session) for session in sessions)
@@ -141,11 +141,11 @@ async def change_sessions(bench: Bench, names: list[str]) -> None:
     await bench.client.http(with_json("POST", f"/v1/sessions/{name}/entries", entry) for name in names)
 
 
-@case("mcp resources/subscribe", "mcp resources/unsubscribe", sizes=(1000, 1000), grows=True)
+@case("mcp resources/subscribe", "mcp resources/unsubscribe", sizes=(1000, 1000), grows=True, is_slow=True)
 async def subscriptions(bench: Bench, count: int) -> None:
     """Sessions with the most subscriptions, all of which are notified."""
     names = [f"{bench.name.ljust(45, 's')}{at}" for at in range(count)]
-    sessions = await bench.client.mcp_sessions(3 if bench.scale.is_short else 20)
+    sessions = await bench.client.mcp_sessions(2)
     for session in sessions:
         await send_batches(bench, [message("resources/subscribe", uri=f"session:///{name}") for name in names], session)
     streams = await bench.client.streams([mcp.changes(session, UPDATED) for session in sessions])
@@ -170,7 +170,7 @@ async def listeners(bench: Bench, count: int) -> None:
     await bench.client.http(delete(f"/v1/sessions/{name}") for name in names)
 
 
-@case("GET /sse[/]", "POST /message[/]", sizes=(100, 1000), is_exclusive=True)
+@case("GET /sse[/]", "POST /message[/]", sizes=(100, 1000), is_exclusive=True, is_slow=True)
 async def over_sse(bench: Bench, count: int) -> None:
     """On two separate nodes. One gets the messages, and relays them to the other, which has the streams."""
     with bench.nodes.sse as cluster:

@@ -9,6 +9,7 @@ from ..wire import etcd
 
 ALL_KEYS = (30_000, 150_000)
 COUNT = 4
+"""A field of the response to a range."""
 
 
 async def churn(bench: Bench, changes: int) -> int:

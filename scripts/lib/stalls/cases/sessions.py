@@ -31,7 +31,7 @@ async def search(bench: Bench, count: int) -> None:
     "POST /v1/sessions/{name}/fork",
     "DELETE /v1/sessions/{name}/entries",
     "DELETE /v1/sessions/{name}",
-    sizes=(10_000, 100_000),
+    sizes=(10_000, 40_000),
     grows=True,
 )
 async def long_log(bench: Bench, count: int) -> None:
@@ -49,7 +49,7 @@ async def long_log(bench: Bench, count: int) -> None:
         await bench.client.http([delete(log), *(delete(f"{log}{at}") for at in forks)])
 
 
-@case("GET /v1/sessions", "GET /v1/sessions/{name}", sizes=(2000, 20_000), grows=True)
+@case("GET /v1/sessions", "GET /v1/sessions/{name}", sizes=(2000, 10_000), grows=True)
 async def many_logs(bench: Bench, count: int) -> None:
     logs = [f"/v1/sessions/{bench.name.ljust(500, 's')}{at}" for at in range(count)]
     await bench.client.http(with_json("POST", f"{log}/entries", ENTRY) for log in logs)

@@ -72,7 +72,7 @@ async def sorts_with_put(bench: Bench, count: int) -> None:
 
 @case()
 async def costliest_writes(bench: Bench, _: int) -> None:
-    """Doubles the keys that a write examines until it is rejected, wherever the limit is."""
+    """Increases the keys that a write examines until it is rejected, wherever the limit is."""
     shapes: list[dict[str, int]] = [
         {"limit": 1, "min_mod_revision": 1 << 40},
         {"keys_only": True},
@@ -82,10 +82,12 @@ async def costliest_writes(bench: Bench, _: int) -> None:
         {"keys_only": True, "sort_order": etcd.ASCEND, "sort_target": etcd.MOD},
     ]
     for shape in shapes:
-        scan = etcd.read(**bench.scale.pods(1900), **shape)
-        for count in 1, 2, 4, 8, 16, 32, 64, 127:
+        for step in range(21):
+            total = int(100 * 1.5**step)
+            count = min(127, total // bench.scale.keys + 1)
+            scan = etcd.read(**bench.scale.pods(total // count), **shape)
             request = etcd.Txn(success=[etcd.put(bench.key(0)), *[scan] * count])
-            (call,) = await bench.client.grpc("KV/Txn", [request], OK if count == 1 else OK_OR_TOO_COSTLY)
+            (call,) = await bench.client.grpc("KV/Txn", [request], OK_OR_TOO_COSTLY if step else OK)
             if call.outcome != "ok":
                 break
     await bench.delete_keys()

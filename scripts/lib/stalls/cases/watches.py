@@ -8,6 +8,7 @@ from .ranges import churn
 
 MOST_DELETED = (25_000, 25_000)
 WATCH_ID, CREATED = 2, 3
+"""Fields of responses."""
 
 
 @case("etcd Watch/Watch", sizes=MOST_DELETED, grows=True, is_exclusive=True)
@@ -28,11 +29,11 @@ async def delete_with_previous(bench: Bench, count: int) -> None:
 async def delete_under_narrow_watches(bench: Bench, count: int) -> None:
     """Each watch gets one event of a large revision. A third each are of a key, a prefix and a range."""
     await bench.put_keys(count)
-    ends = [b"", None, b"-"]
     requests = []
     for at in range(0, count, 5):
-        key, end = bench.key(at), ends[at % 3]
-        requests.append(etcd.watch(**etcd.under(key) if end is None else {"key": key, "range_end": end and key + end}))
+        key = bench.key(at)
+        shapes = [{"key": key}, etcd.under(key), {"key": key, "range_end": key + b"-"}]
+        requests.append(etcd.watch(**shapes[at % 3]))
     calls = await bench.client.watch(requests, 20, bench.prefix)
     async with bench.measured():
         await bench.delete_keys()
