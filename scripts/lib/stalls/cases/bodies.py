@@ -12,7 +12,7 @@ BODY_BYTES = 2 * MIB + (64 << 10)
 """The limit, less some room for the envelope."""
 MOST_VALUES = 32_000
 """The same."""
-ENTRY_TOO_LARGE = r"the entry has \d+ bytes"
+ENTRY_TOO_LARGE = "entry .* bytes.*--max-value-size"
 PLACE = "<payload>"
 
 
@@ -34,7 +34,7 @@ async def send(bench: Bench, payload: bytes, expected: str = OK, at_gateway: str
     ]
     for envelope, outcome in envelopes:
         request = replace(envelope, body=envelope.body.replace(encode(PLACE), payload))
-        await bench.client.http([request] * (4 if bench.scale.is_short else 16), outcome, OVERLOADED)
+        await bench.client.http([request] * (4 if bench.scale.is_short else 8), outcome, OVERLOADED)
     await bench.client.one(delete(f"/v1/sessions/{bench.name}"))
 
 

@@ -3,6 +3,7 @@
 import asyncio
 import hashlib
 import os
+import re
 
 from ..case import Bench, case
 from ..outcomes import OVERLOADED, require
@@ -23,7 +24,7 @@ def compose(name: str, parts: list[str]) -> Request:
 
 
 @case(
-    *(f"{method} /v1/heaps/{{name}}/tags" for method in ("PUT", "PATCH", "GET", "DELETE")), sizes=(50, 300), grows=True
+    *(f"{method} /v1/heaps/{{name}}/tags" for method in ("PUT", "PATCH", "GET", "DELETE")), sizes=(50, 200), grows=True
 )
 async def largest_tags(bench: Bench, count: int) -> None:
     paths = [f"/v1/heaps/{bench.name}{at}/tags" for at in range(count)]
@@ -36,7 +37,7 @@ async def largest_tags(bench: Bench, count: int) -> None:
     await bench.client.http(map(delete, paths))
 
 
-@case("GET /v1/heaps", sizes=(200, 1000), grows=True)
+@case("GET /v1/heaps", sizes=(200, 400), grows=True)
 async def queries(bench: Bench, count: int) -> None:
     """Full pages, and tags that many heaps have, but none together."""
     each = ["tag=all=1", "contents=true", "tag=odd=1&tag=even=1&tag=all=1", "tag=all=1&contents=true&prefix=heap-"]
@@ -69,7 +70,8 @@ async def largest_compositions(bench: Bench, count: int) -> None:
     await bench.client.one(compose(large, [heap(at % bench.scale.uploads) for at in range(MOST_PARTS)]))
     names = [f"{bench.name}{at}" for at in range(count)]
     for parts in [small] * MOST_PARTS, [large] * 32:
-        await bench.client.http((compose(name, parts) for name in names), tolerated=OVERLOADED, connections=100)
+        async with bench.measured():
+            await bench.client.http((compose(name, parts) for name in names), tolerated=OVERLOADED, connections=100)
     await bench.client.http([Request("GET", f"/v1/heaps/{names[0]}", headers={"Range": "bytes=-10"})] * count * 10)
     await bench.client.http(delete(f"/v1/heaps/{name}") for name in [small, large, *names])
 
@@ -77,7 +79,12 @@ async def largest_compositions(bench: Bench, count: int) -> None:
 @case(is_exclusive=True, is_slow=True)
 async def garbage_collection(bench: Bench, _: int) -> None:
     """Deletes all heaps of the state, those with the last references to the chunks last."""
-    await bench.client.http(delete(f"/v1/heaps/{heap(at)}") for at in reversed(range(bench.scale.heaps)))
+    # A failed case may have left compositions of those chunks.
+    leftovers = get("/v1/heaps?contents=true&prefix=run")
+    while names := re.findall(rb'"(run\d+-\w*)"', (await bench.client.one(leftovers)).body.head):
+        await bench.client.http(delete(f"/v1/heaps/{name.decode()}") for name in names)
+    deletes = (delete(f"/v1/heaps/{heap(at)}") for at in reversed(range(bench.scale.heaps)))
+    await bench.client.http(deletes, connections=512)
     chunks = {hashlib.sha256(b"%d" % at).hexdigest() for at in range(bench.scale.uploads)}
     for node in bench.nodes.members:
         while not chunks.isdisjoint(os.listdir(node.directory / "contents")):

@@ -98,7 +98,8 @@ async def tags(bench: Bench, count: int) -> None:
     for name in "set_heap_tags", "merge_heap_tags":
         await send(bench, [tool(name, heap=each, tags=most) for each in names], OVERLOADED)
     await send(bench, [tool("get_heap_tags", heap=name) for name in names])
-    await send(bench, [tool("query_heaps_by_tags", tags=dict(list(most.items())[:32]), limit=1000)])
+    # A longer page would exceed the response limit of a batch.
+    await send(bench, [tool("query_heaps_by_tags", tags=dict(list(most.items())[:32]), limit=40)])
     await send(bench, [tool("query_heaps_by_tags", tags={"odd": "1", "even": "1"})] * count)
     await send(bench, [tool("delete_heap_tags", heap=name, keys=",".join(most)) for name in names])
 
