@@ -49,6 +49,7 @@ PARTS = [
     Part("langgraph-fleet", Lane.BUSY, "prove/langgraph-fleet --seconds 15"),
     Part("backups", Lane.BUSY, "prove/processes backups"),
     Part("backup-drill", Lane.BUSY, "prove/backup-drill"),
+    Part("stalls", Lane.BUSY, "prove/stalls --short --seed 1"),
     Part("torture", Lane.BUSY, "prove/processes long/test_torture.py"),
     Part("mutants", Lane.BACKGROUND, "prove/processes long/test_mutants.py"),
 ]
