@@ -76,9 +76,9 @@ let package = Package(
         .systemLibrary(name: "CLibSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
         .target(name: "TLS", dependencies: ["CLibSSL"], swiftSettings: strict),
         .systemLibrary(name: "CNGHTTP2", pkgConfig: "libnghttp2", providers: [.apt(["libnghttp2-dev"])]),
-        .target(name: "HTTP2", dependencies: ["CNGHTTP2"], swiftSettings: strict),
-        .target(name: "Reactor", dependencies: ["CLibUV", "TLS"], swiftSettings: strict),
-        .target(name: "Transport", dependencies: ["HTTP", "HTTP2", "Reactor", "TLS"], swiftSettings: strict),
+        .target(name: "HTTP2", dependencies: ["Bytes", "CNGHTTP2"], swiftSettings: strict),
+        .target(name: "Reactor", dependencies: ["Bytes", "CLibUV", "TLS"], swiftSettings: strict),
+        .target(name: "Transport", dependencies: ["Bytes", "HTTP", "HTTP2", "Reactor", "TLS"], swiftSettings: strict),
         .target(name: "CWriteback"),
         .target(name: "Storage", dependencies: ["Raft", "StateMachine", "CWriteback"], swiftSettings: strict),
         .target(

@@ -39,7 +39,7 @@ enum Heaps {
             try request.limit(), PageLimit.maxBytes)
         return APICall(.read(.heap(query), try request.consistency())) { answer in
             guard case .heap(.heaps(let heaps, let next)) = answer else { return answer.refusal }
-            return .object(reserving: heaps.count * 128 + 64) { json in
+            return .object(reserving: 64 + answer.byteCount) { json in
                 json.list("results", heaps: heaps)
                 json.pair("next", optional: next)
             }

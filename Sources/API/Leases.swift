@@ -35,7 +35,7 @@ enum Leases {
             limit: try request.limit(), maxBytes: PageLimit.maxBytes)
         return APICall(.read(.lease(query), try request.consistency())) { answer in
             guard case .lease(.page(let leases, let next)) = answer else { return answer.refusal }
-            return .object(reserving: 64 + leases.count * 256) { json in
+            return .object(reserving: 64 + answer.byteCount) { json in
                 json.list("leases", leases) { named, json in
                     json.pair("name", utf8: named.name)
                     json.pairs(of: named.lease)

@@ -92,7 +92,7 @@ public struct Routes: Sendable {
     ///   - clock: tells the Unix time in milliseconds.
     /// - Throws: 404, 405, or 400 for an unknown query parameter.
     public func admit(
-        _ request: HTTPRequest, by caller: Caller, clock: @escaping () -> UInt64
+        _ request: HTTPRequest, by caller: Caller, clock: @escaping @Sendable () -> UInt64
     ) throws(APIError) -> (Route, APIRequest) {
         guard let route = request.route.map({ routes[$0] }) else { throw notFound(request) }
         guard route.takes(request.method) else { throw .methodNotAllowed(methods(of: request)) }

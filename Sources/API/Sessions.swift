@@ -22,7 +22,7 @@ enum Sessions {
                     json.pair("next", optional: next)
                 }
             case .session(.summaries(let logs, let next)):
-                .object(reserving: logs.count * 256 + 64) { json in
+                .object(reserving: 64 + answer.byteCount) { json in
                     json.list("sessions", logs) { log, json in
                         json.pair("name", utf8: log.name)
                         write(log.summary, to: &json)

@@ -50,7 +50,7 @@ public enum Transactions {
     @Sendable private static func response(to answer: Answer) -> HTTPResponse {
         switch answer {
         case .outcome(.transaction(let revision, let succeeded, let results)):
-            return .object(reserving: 64 + 64 * results.count) { json in
+            return .object(reserving: 64 + answer.byteCount) { json in
                 json.pair("succeeded", succeeded)
                 json.pair("revision", revision)
                 json.list("results", results, write)

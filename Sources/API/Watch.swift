@@ -95,10 +95,27 @@ public final class Watch: EventSource {
             return .end(ServerSentEvents.error(Watch.belowFloor(floor, revision: state.lastApplied)))
         case .page(let events, let next):
             position = max(position, next)
-            var text: [UInt8] = []
-            for event in events { Watch.append(event, to: &text) }
-            return .events(text, then: position < end ? .more : .nothing)
+            let byteCount: Int = events.reduce(0) { $0 + Watch.payloadBytes(of: $1.content) }
+            guard byteCount <= 2 * Watch.maxBytes else {
+                return .largeEvents(byteCount: byteCount) { Watch.text(of: events) }
+            }
+            return .events(Watch.text(of: events), then: position < end ? .more : .nothing)
         }
+    }
+
+    private static func payloadBytes(of content: FeedEvent.Content) -> Int {
+        switch content {
+        case .key(_, .put(let value)): value.count
+        case .entry(_, _, let entry): entry?.entry.byteCount ?? 0
+        case .tags(_, let tags): tags?.reduce(0) { $0 + $1.byteCount } ?? 0
+        default: 0
+        }
+    }
+
+    private static func text(of events: [FeedEvent]) -> [UInt8] {
+        var text: [UInt8] = []
+        for event in events { append(event, to: &text) }
+        return text
     }
 
     static func append(_ event: FeedEvent, to text: inout [UInt8]) {

@@ -22,17 +22,23 @@ public struct JSONParser {
     /// The number of containers that may still be begun inside the present one.
     private var depthLeft: Int
 
-    private init(_ bytes: [UInt8], maxDepth: Int) {
+    private let maxValues: Int
+    private var valueCount: Int = 0
+
+    private init(_ bytes: [UInt8], maxDepth: Int, maxValues: Int) {
+        self.maxValues = maxValues
         self.bytes = bytes
         depthLeft = maxDepth
     }
 
     /// Reads a whole document.
-    /// - Parameter maxDepth: how many arrays and objects may be open at once.
+    /// - Parameters:
+    ///   - maxDepth: how many arrays and objects may be open at once.
+    ///   - maxValues: how many values it may have, at any depth.
     /// - Throws: the first thing that is wrong and where.
     /// - Complexity: O(n)
-    public static func parse(_ bytes: [UInt8], maxDepth: Int = 64) throws(Failure) -> JSONValue {
-        var parser = JSONParser(bytes, maxDepth: maxDepth)
+    public static func parse(_ bytes: [UInt8], maxDepth: Int = 64, maxValues: Int = .max) throws(Failure) -> JSONValue {
+        var parser = JSONParser(bytes, maxDepth: maxDepth, maxValues: maxValues)
         parser.skipWhiteSpace()
         let value = try parser.parseValue()
         parser.skipWhiteSpace()
@@ -49,6 +55,8 @@ public struct JSONParser {
 
     private mutating func parseValue() throws(Failure) -> JSONValue {
         guard let first = peek else { throw failure("the document ends where a value should stand") }
+        valueCount += 1
+        guard valueCount <= maxValues else { throw failure("the limit of \(maxValues) values is exceeded") }
         switch first {
         case UInt8(ascii: "{"): return .object(try nested { parser throws(Failure) in try parser.parseObject() })
         case UInt8(ascii: "["): return .array(try nested { parser throws(Failure) in try parser.parseArray() })
@@ -187,13 +195,13 @@ extension JSONParser {
         case UInt8(ascii: "n"): content.append(0x0A)
         case UInt8(ascii: "r"): content.append(0x0D)
         case UInt8(ascii: "t"): content.append(0x09)
-        case UInt8(ascii: "u"): content.append(contentsOf: String(try parseScalar(from: start)).utf8)
+        case UInt8(ascii: "u"): content.append(contentsOf: try parseScalar(from: start).utf8)
         default: throw Failure(offset: start, reason: "no such escape")
         }
     }
 
     /// Reads the digits after `\u` and, if they are a high surrogate, the low one that must follow.
-    private mutating func parseScalar(from start: Int) throws(Failure) -> Character {
+    private mutating func parseScalar(from start: Int) throws(Failure) -> Unicode.Scalar {
         let first = try parseFourDigits()
         var code = UInt32(first)
         if UTF16.isLeadSurrogate(first) {
@@ -209,7 +217,7 @@ extension JSONParser {
         guard let scalar = Unicode.Scalar(code) else {
             throw Failure(offset: start, reason: "a surrogate stands alone")
         }
-        return Character(scalar)
+        return scalar
     }
 
     private mutating func parseFourDigits() throws(Failure) -> UInt16 {

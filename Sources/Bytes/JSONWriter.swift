@@ -187,7 +187,7 @@ extension [UInt8] {
         for index in text.indices {
             let byte = text[index]
             guard byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") else { continue }
-            append(text, from: runStart, to: index)
+            if runStart < index { append(text, from: runStart, to: index) }
             appendJSONEscape(of: byte)
             runStart = index + 1
         }
@@ -211,7 +211,9 @@ extension [UInt8] {
         case 0x0C: append(UInt8(ascii: "f"))
         case 0x0D: append(UInt8(ascii: "r"))
         default:
-            append(contentsOf: "u00".utf8)
+            append(UInt8(ascii: "u"))
+            append(UInt8(ascii: "0"))
+            append(UInt8(ascii: "0"))
             Hex.append(byte, to: &self)
         }
     }

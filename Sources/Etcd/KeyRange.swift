@@ -1,3 +1,5 @@
+import Bytes
+
 /// The keys that `key` and `range_end` of a request mean.
 public struct KeyRange: Sendable, Equatable {
     public let key: [UInt8]
@@ -16,16 +18,15 @@ public struct KeyRange: Sendable, Equatable {
     public var isEmpty: Bool { !contains(key) }
 
     public func contains(_ other: [UInt8]) -> Bool {
-        isSingle
-            ? other == key
-            : !other.lexicographicallyPrecedes(key) && (isOpenEnded || other.lexicographicallyPrecedes(rangeEnd))
+        guard !isSingle else { return other.count == key.count && KeyOrder.sharedPrefixCount(other, key) == key.count }
+        return !KeyOrder.precedes(other, key) && (isOpenEnded || KeyOrder.precedes(other, rangeEnd))
     }
 
     /// Bytes that all its keys begin with: the prefix itself for the range of one, and for a later page of that.
     public var commonPrefix: [UInt8] {
         guard !isSingle else { return key }
         guard !isOpenEnded else { return Array(key.prefix { $0 == .max }) }
-        let shared = zip(key, rangeEnd).prefix { $0 == $1 }.count
+        let shared: Int = KeyOrder.sharedPrefixCount(key, rangeEnd)
         let endsBehindNextByte =
             rangeEnd.count == shared + 1 && key.count > shared && Int(key[shared]) + 1 == rangeEnd[shared]
         return Array(key.prefix(endsBehindNextByte ? shared + 1 : shared))

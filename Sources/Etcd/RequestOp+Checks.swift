@@ -1,3 +1,5 @@
+import Bytes
+
 // What can be said of an operation without a look at the keys.
 extension RequestOp {
     /// The most comparisons, and operations of a branch, along any path through nested transactions.
@@ -18,6 +20,15 @@ extension RequestOp {
         contains { $0.range != nil } && !contains { $0.range?.serializable == false } && !mayWrite
     }
 
+    /// The most transactions within each other in a write: a log entry adds two levels to the 64 of a message.
+    public static let maximumWriteDepth: Int = 30
+
+    /// The number of transactions within each other.
+    public var depth: Int {
+        guard case .txn(let txn) = self else { return 0 }
+        return 1 + txn.failure.reduce(txn.success.reduce(0) { max($0, $1.depth) }) { max($0, $1.depth) }
+    }
+
     /// About the bytes of its keys and values.
     public var byteCount: Int {
         switch self {
@@ -26,7 +37,7 @@ extension RequestOp {
         case .deleteRange(let delete): delete.key.count + delete.rangeEnd.count
         case .txn(let txn):
             txn.compare.reduce(0) { $0 + $1.key.count + $1.value.count }
-                + (txn.success + txn.failure).reduce(0) { $0 + $1.byteCount }
+                + txn.success.reduce(0) { $0 + $1.byteCount } + txn.failure.reduce(0) { $0 + $1.byteCount }
         case .empty, .ambiguous: 0
         }
     }
@@ -63,9 +74,10 @@ extension RequestOp {
 
 /// The keys that a branch may write. A key is put once, and not both put and deleted; the two branches of a transaction exclude each other.
 private struct Writes {
-    /// The most of them in one branch with all that is nested in it: each is compared with each.
+    /// The most of them in one branch with all that is nested in it.
     private static let maximumCount = 1024
 
+    /// Ascending.
     var puts: [[UInt8]] = []
     var deletes: [KeyRange] = []
 
@@ -76,16 +88,33 @@ private struct Writes {
             )
             if let txn = operation.txn {
                 let (success, failure) = (try Writes(txn.success), try Writes(txn.failure))
-                (newPuts, newDeletes) = (success.puts + failure.puts, success.deletes + failure.deletes)
+                newPuts = success.puts.merged(with: failure.puts)
+                newDeletes = success.deletes + failure.deletes
             }
             guard puts.count + deletes.count + newPuts.count + newDeletes.count <= Writes.maximumCount else {
                 throw .tooManyOperations
             }
-            guard !newPuts.contains(where: { key in puts.contains(key) || deletes.contains { $0.contains(key) } }),
-                !newDeletes.contains(where: { puts.contains(where: $0.contains) })
+            guard !newPuts.contains(where: { puts.hasKey(in: KeyRange($0)) }),
+                newPuts.isEmpty || !deletes.contains(where: newPuts.hasKey), !newDeletes.contains(where: puts.hasKey)
             else { throw .duplicateKey }
-            puts += newPuts
+            puts = puts.merged(with: newPuts)
             deletes += newDeletes
         }
+    }
+}
+
+// Keys in ascending order.
+extension [[UInt8]] {
+    fileprivate func hasKey(in range: KeyRange) -> Bool {
+        let first: Int = partitionPoint { !KeyOrder.precedes($0, range.key) }
+        return first < count && range.contains(self[first])
+    }
+
+    /// - Complexity: O(log n) comparisons for each key of the shorter list.
+    fileprivate func merged(with other: [[UInt8]]) -> [[UInt8]] {
+        guard other.count <= count else { return other.merged(with: self) }
+        var all: [[UInt8]] = self
+        for key in other { all.insert(key, at: all.partitionPoint { KeyOrder.precedes(key, $0) }) }
+        return all
     }
 }

@@ -58,13 +58,8 @@ final class ContenderDriver {
     private func receive(_ answer: Answer, to request: Contender.Request) {
         switch (answer, request) {
         case (.outcome(.etcd(let result)), _): handle(.response(result))
-        case (.keyspace, .read(let operation)):
-            server.finishRead(operation, answer) { [self] result in
-                switch result {
-                case .success(let result): handle(.response(result))
-                case .failure(let error): handle(.failure(error, mayHaveTakenEffect: false))
-                }
-            }
+        case (.keyspace(let keyspace), .read(let operation)):
+            LongRead(operation, in: keyspace, for: call, outlivesCall: true).start { self.handle(.response($0)) }
         case (.failed(let failure), _):
             let event = Contender.Event.failure(
                 EtcdError(failure, server.standing), mayHaveTakenEffect: failure.mayHaveTakenEffect)

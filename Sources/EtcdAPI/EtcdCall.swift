@@ -1,24 +1,12 @@
 public import API
+import Bytes
 public import Etcd
-
-/// The way on which a call has come: gRPC, or the JSON gateway.
-public protocol EtcdChannel: AnyObject {
-    var encoding: Encoding { get }
-    /// True if the call shares its connection with others.
-    var isMultiplexed: Bool { get }
-    /// True if few bytes wait for the client.
-    var isWritable: Bool { get }
-    /// True if the client has hung up, and no event has told that.
-    var hasClientLeft: Bool { get }
-    /// - Returns: false if too much waits for clients that do not read; then nothing is sent.
-    func send(_ message: [UInt8]) -> Bool
-    func finish(_ error: EtcdError?)
-}
+import HTTP
 
 /// One call of etcd's API, from its head to its status. Its requests are handled one after the other.
 public final class EtcdCall {
     /// The most requests of a stream that wait for their turn, or for their client to read.
-    private static let maximumWaiting = 100_000
+    public static let maximumWaiting: Int = 100_000
     /// The size from which on a request is taken only from a caller with rights, in bytes.
     private static let largeBytes = 64 << 10
 
@@ -36,6 +24,12 @@ public final class EtcdCall {
     var caller = Caller.nobody { didSet { registration?.caller = caller } }
     /// The watches of a call that has any.
     var watches: WatchStream?
+    /// The renewals of a stream of keep-alives.
+    var renewals: LeaseRenewals?
+    /// Room for its next large response; see `EtcdCall+Responses.swift`.
+    var permit: ResponseBudget.Permit?
+    /// True while a response waits for room or is being encoded. Nothing may overtake it.
+    var isBlocked: Bool = false
     /// Called when more should be sent.
     var onWritable: (() -> Void)?
     /// Called once when the call is over, in whatever way.
@@ -52,8 +46,10 @@ public final class EtcdCall {
     /// The size of the request that is being handled, and how much of that the budget counts.
     private var (handledBytes, heldBytes): (Int, Int) = (0, 0)
     /// `nil` once the call is over.
-    private var channel: (any EtcdChannel)?
-    private var waiting: ArraySlice<ArraySlice<UInt8>> = []
+    private(set) var channel: (any EtcdChannel)?
+    /// True once the call is over, and its status waits for a later turn.
+    private var isEnding: Bool = false
+    private var waiting: FIFO<ArraySlice<UInt8>> = FIFO()
     private var isHandling = false
     private var isInLoop = false
     private var hasAllRequests = false
@@ -73,9 +69,9 @@ public final class EtcdCall {
     /// True if it fails at once without a leader. A bidirectional call outlasts an election: the watches of a dead leader come back
     /// during one, and kube-apiserver drops its cache if they are refused.
     var isImpatient: Bool { requiresLeader && method.shape != .bidirectional }
-    public var isOpen: Bool { channel != nil }
+    public var isOpen: Bool { channel != nil && !isEnding }
     var hasClientLeft: Bool { channel?.hasClientLeft ?? true }
-    var isWritable: Bool { channel?.isWritable ?? false }
+    var isWritable: Bool { isOpen && !isBlocked && (permit != nil || channel?.isWritable == true) }
 
     // MARK: From the channel
 
@@ -130,10 +126,12 @@ public final class EtcdCall {
     /// Ends the call without a word: its client is gone, or has cancelled it.
     public func close() {
         guard channel.take() != nil else { return }
-        for message in waiting { budget.bytes -= message.count + 64 }
+        for message in waiting.removeAll() { budget.bytes -= message.count + 64 }
         releasePart()
         releaseRequest()
-        (waiting, onWritable) = ([], nil)
+        onWritable = nil
+        permit = nil
+        renewals = nil
         server.untrack(self)
         onEnd.take()?()
     }
@@ -167,12 +165,16 @@ public final class EtcdCall {
         while !isHandling, isWritable, let message = waiting.popFirst() {
             budget.bytes -= message.count + 64
             handle(message)
+            guard !waiting.isEmpty, !isHandling, server.environment.shouldYield else { continue }
+            isHandling = true
+            server.environment.deferLong(handled)
         }
-        if hasAllRequests, waiting.isEmpty, !isHandling, watches == nil { finish() }
+        if hasAllRequests, waiting.isEmpty, !isHandling, watches == nil, renewals?.isIdle ?? true { finish() }
     }
 
     private func handle(_ message: ArraySlice<UInt8>) {
         (isHandling, handledBytes) = (true, message.count)
+        server.environment.begin(method.name)
         attempt { () throws(EtcdError) in try method.handle(message, self) }
     }
 
@@ -183,28 +185,18 @@ public final class EtcdCall {
         do { try step() } catch { finish(error) }
     }
 
-    /// - Parameter revision: of its header; that of this node's state by default.
-    func send(_ response: consuming some Response, revision: Int64? = nil) {
-        response.header = server.header(revision: revision)
-        send(encoded: encoding.encode(response))
-    }
-
-    @inline(never)
-    func send(encoded message: [UInt8]) {
-        // The code leaves open whether a write has happened.
-        if channel?.send(message) == false {
-            finish(EtcdError(.unavailable, "too many answers wait for clients that do not read them"))
+    /// Ends the call as one of many. It sends nothing more, but its status may wait for a later turn.
+    func finishSoon(_ error: EtcdError) {
+        guard isOpen, server.environment.shouldYield else { return isOpen ? finish(error) : () }
+        isEnding = true
+        server.environment.deferLong { [self] in
+            isEnding = false
+            finish(error)
         }
     }
 
-    /// Sends the one response of a call.
-    func reply(_ response: some Response, revision: Int64? = nil) {
-        send(response, revision: revision)
-        finish()
-    }
-
     public func finish(_ error: EtcdError? = nil) {
-        guard let channel else { return }
+        guard let channel, !isEnding else { return }
         server.count(error)
         channel.finish(error)
         close()

@@ -1,26 +1,38 @@
+/// Spreads long work over turns and threads: docs/decisions/0035-bounded-turns.md.
+public protocol Scheduler: AnyObject {
+    /// True if the current turn has done enough.
+    var shouldYield: Bool { get }
+
+    /// Runs a slice of long work after other clients have had their turn.
+    func deferLong(_ work: @escaping () -> Void)
+
+    /// Runs `work` on a worker, and `completion` on the loop afterwards. Both are skipped once `isWanted` is false.
+    func offload<Output: Sendable>(
+        _ lane: WorkerLane, while isWanted: @escaping () -> Bool, _ work: @escaping @Sendable () -> Output,
+        then completion: @escaping (Output) -> Void)
+
+    /// Names the work that begins now, for the report of a long turn.
+    func begin(_ activity: String)
+}
+
+/// Short jobs never wait for long ones.
+public enum WorkerLane: Sendable {
+    case short, long
+}
+
 /// The effects that ``EtcdServer`` needs beside the replica. The daemon, the simulator and the tests each supply them.
-public protocol EtcdEnvironment: AnyObject {
+public protocol EtcdEnvironment: Scheduler {
     /// A monotonic clock.
     var nowNanoseconds: UInt64 { get }
-    /// The number of offloaded reads that run or wait.
-    var pendingReads: Int { get }
 
     /// Runs `work` once the current event is handled.
     func `defer`(_ work: @escaping () -> Void)
-    /// Runs a slice of long work after other clients have had their turn.
-    func deferLong(_ work: @escaping () -> Void)
+
     func startTimer(everyMilliseconds interval: UInt64, _ tick: @escaping () -> Void)
     func stopTimer()
-    /// Runs `work` on a worker, and `completion` on the loop afterwards.
-    func offload<Output: Sendable>(
-        _ job: EtcdJob, _ work: @escaping @Sendable () -> Output, then completion: @escaping (Output) -> Void)
+
     func random(in range: ClosedRange<Int64>) -> Int64
     func makeSHA256() -> (add: ([UInt8]) -> Void, finish: () -> [UInt8])
-}
-
-/// The kinds of offloaded work. Neither waits for the other.
-public enum EtcdJob: Sendable {
-    case read, encoding
 }
 
 /// The flags that etcd's API depends on.

@@ -18,6 +18,9 @@ public final class EtcdMethod: @unchecked Sendable {
         case everybody, permitted, administrator
     }
 
+    /// The size beyond which a request in JSON is decoded on a worker.
+    private static let inlineJSONBytes: Int = 64 << 10
+
     let name: String
     let paths: [String]
     public let shape: Shape
@@ -32,14 +35,18 @@ public final class EtcdMethod: @unchecked Sendable {
     ) {
         (self.name, self.paths, self.shape) = (name.contains(".") ? "/\(name)" : "/etcdserverpb.\(name)", paths, shape)
         handle = { (bytes, call) throws(EtcdError) in
-            let request: Request
-            do throws(MalformedMessage) {
-                request = try call.encoding.decode(bytes)
-            } catch {
-                throw EtcdError(.invalidArgument, "the request cannot be read: \(error)")
+            let serve: (Request) throws(EtcdError) -> Void = { (request) throws(EtcdError) in
+                try call.server.identify(call, for: access, isLocal: isLocal(request)) { () throws(EtcdError) in
+                    try handler(call.server)(request, call)
+                }
             }
-            try call.server.identify(call, for: access, isLocal: isLocal(request)) { () throws(EtcdError) in
-                try handler(call.server)(request, call)
+            guard call.encoding == .json, bytes.count > EtcdMethod.inlineJSONBytes else {
+                return try serve(try call.encoding.request(from: bytes))
+            }
+            call.server.environment.offload(.short, while: { call.isOpen }) {
+                Result { () throws(EtcdError) -> Request in try Encoding.json.request(from: bytes) }
+            } then: { result in
+                call.attempt { () throws(EtcdError) in try serve(try result.get()) }
             }
         }
     }
@@ -120,5 +127,15 @@ public final class EtcdMethod: @unchecked Sendable {
 
     public static func at(_ path: ArraySlice<UInt8>) -> EtcdMethod {
         byPath[String(decoding: path, as: UTF8.self)] ?? (path.starts(with: "auth/".utf8) ? users : unknown)
+    }
+}
+
+extension Encoding {
+    fileprivate func request<Request: Message>(from bytes: ArraySlice<UInt8>) throws(EtcdError) -> Request {
+        do {
+            return try decode(bytes, isRequest: true)
+        } catch {
+            throw error.limitError ?? EtcdError(.invalidArgument, "the request cannot be read: \(error)")
+        }
     }
 }

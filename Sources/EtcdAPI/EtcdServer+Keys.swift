@@ -5,9 +5,6 @@ import StateMachine
 
 // The services KV and Watch.
 extension EtcdServer {
-    /// The size from which on an answer is encoded on a worker, in bytes.
-    private static let largeBytes = 256 << 10
-
     func range(_ request: RangeRequest, _ call: EtcdCall) throws(EtcdError) {
         try answer(.range(request), call) { $0.range }
     }
@@ -34,14 +31,15 @@ extension EtcdServer {
     private func answer<Reply: Response>(
         _ operation: RequestOp, _ call: EtcdCall, _ part: @escaping (ResponseOp) -> Reply?
     ) throws(EtcdError) {
-        try perform(operation, for: call) { [self] result in
-            var reply = result.response.flatMap(part) ?? Reply()
-            guard result.byteCount >= EtcdServer.largeBytes else { return call.reply(reply, revision: result.revision) }
-            reply.header = header(revision: result.revision)
-            environment.offload(.encoding, { [reply, encoding = call.encoding] in encoding.encode(reply) }) { bytes in
-                call.send(encoded: bytes)
-                call.finish()
-            }
+        // A read that has to wait for room is executed again; the response to a write is kept.
+        let retry: () -> Void = { [self] in
+            call.attempt { () throws(EtcdError) in try answer(operation, call, part) }
+        }
+        let measured: (Int) -> Void = { if call.makeRoom(for: $0, orRetry: retry) { retry() } }
+        try perform(operation, for: call, measured: measured) { [self] result in
+            let byteCount: Int = result.byteCount
+            guard call.makeRoom(for: operation.mayWrite ? 0 : byteCount, orRetry: retry) else { return track(call) }
+            call.reply(result.response.flatMap(part) ?? Reply(), byteCount: byteCount, revision: result.revision)
         }
     }
 
@@ -51,7 +49,7 @@ extension EtcdServer {
         // It waits for the election. If none succeeds, `checkDeadlines` ends the call.
         if call.requiresLeader, !standing.hasLeader { return later(call) { self.watch(request, call) } }
         let stream =
-            call.watches ?? openWatches(of: call) { [unowned call] in call.send($0, revision: $0.header?.revision) }
+            call.watches ?? openWatches(of: call, to: call)
         countRevisions(for: call) { [self] in
             switch request {
             case .create(let creation): create(creation, on: stream, call)
@@ -86,9 +84,8 @@ extension EtcdServer {
     }
 
     /// Gives a call a stream of watches, which ends with it.
-    func openWatches(of call: EtcdCall, _ send: @escaping (WatchResponse) -> Void) -> WatchStream {
-        let stream = WatchStream(
-            fragmentBytes: maximumMessageBytes, isWritable: { [unowned call] in call.isWritable }, send: send)
+    func openWatches(of call: EtcdCall, to output: any WatchOutput) -> WatchStream {
+        let stream: WatchStream = WatchStream(fragmentBytes: maximumMessageBytes, output: output)
         call.watches = stream
         call.onWritable = { [hub] in hub.wake(stream) }
         return stream

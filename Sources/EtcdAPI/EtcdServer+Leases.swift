@@ -1,4 +1,5 @@
 import API
+import Bytes
 import Etcd
 import Replica
 import StateMachine
@@ -33,23 +34,9 @@ extension EtcdServer {
             try permit(call.caller.requireEtcdLeases)
             try keys(of: request, for: call, toWrite: true)
         }
-        renew(request.id, call, isCurrent: false)
-    }
-
-    /// A lease that is not known here may have been granted a moment ago: only after a look at the present is it called gone, by a time of 0.
-    private func renew(_ id: Int64, _ call: EtcdCall, isCurrent: Bool) {
-        let answer = { [self] (milliseconds: UInt64?) in
-            guard milliseconds != nil || isCurrent else {
-                return readBarrier(for: call) { self.renew(id, call, isCurrent: true) }
-            }
-            call.send(LeaseResponse.with { ($0.id, $0.ttl) = (id, Int64((milliseconds ?? 0) / 1000)) })
-            call.handled()
-        }
-        let name = EtcdLease.name(id)
-        guard let lease = replica.stateMachine.lease(name) else { return answer(nil) }
-        ask(.read(.renew([LeaseClaim(name: name, token: lease.token)]), .linearizable), for: call, by: .nodeOperator) {
-            if case .renewed(let times) = $0 { answer(times[0]) }
-        }
+        let renewals: LeaseRenewals = call.renewals ?? LeaseRenewals(of: call)
+        call.renewals = renewals
+        renewals.add(request.id)
     }
 
     func timeToLive(_ request: LeaseRequest, _ call: EtcdCall) {
@@ -62,18 +49,28 @@ extension EtcdServer {
             if request.keys { response.keys = try keys(of: request, for: call, toWrite: false) }
             ask(.read(.leaseTime(lease.token), .linearizable), for: call, by: call.caller) { answer in
                 if case .leaseTime(let left) = answer { response.ttl = Int64(min(left, lease.milliseconds - 1) / 1000) }
-                call.reply(response)
+                call.reply(response, byteCount: response.keys.byteCount)
             }
         }
     }
 
     func leases(_: EmptyRequest, _ call: EtcdCall) throws(EtcdError) {
         try permit { try call.caller.require(KeyRange(prefix: []), toWrite: false) }
-        readBarrier(for: call) { [self] in
-            call.reply(
-                LeaseLeasesResponse.with {
-                    $0.leases = replica.stateMachine.etcdLeases.map { id in .with { $0.id = id } }
-                })
+        readBarrier(for: call) { self.listLeases(for: call) }
+    }
+
+    private func listLeases(for call: EtcdCall) {
+        let state: StateMachine = replica.stateMachine
+        // Sorting a lease takes about as long as encoding this many bytes.
+        let byteCount: Int = 64 * state.leaseCount
+        guard call.makeRoom(for: byteCount, orRetry: { self.listLeases(for: call) }) else { return }
+        let header: ResponseHeader = header(revision: nil)
+        call.send(byteCount: byteCount, then: { call.finish() }) { encoding in
+            let response: LeaseLeasesResponse = .with {
+                $0.header = header
+                $0.leases = state.etcdLeases.map { id in .with { $0.id = id } }
+            }
+            return [encoding.encodeInPieces(response)]
         }
     }
 

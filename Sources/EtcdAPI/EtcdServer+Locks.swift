@@ -35,7 +35,7 @@ extension EtcdServer {
     func leader(_ request: CampaignRequest, _ call: EtcdCall) throws(EtcdError) {
         try perform(.oldestContender(for: request.name), for: call) { (result) throws(EtcdError) in
             guard let first = result.response?.range?.kvs.first else { throw .nobodyElected }
-            call.reply(LeaderResponse.with { $0.kv = first }, revision: result.revision)
+            call.reply(LeaderResponse.with { $0.kv = first }, byteCount: first.byteCount, revision: result.revision)
         }
     }
 
@@ -50,12 +50,24 @@ extension EtcdServer {
         try perform(.oldestContender(for: name, at: revision), for: call) { [self] result in
             let revision = revision == 0 ? result.revision : revision
             let first = result.response?.range?.kvs.first
-            if let first, first != told { call.send(LeaderResponse.with { $0.kv = first }, revision: revision) }
-            awaitChange(of: [first.map { KeyRange($0.key) } ?? .contenders(for: name)], after: revision, call) {
-                (changed) throws(EtcdError) in
-                try self.tellLeader(of: name, at: changed, call, unless: first)
+            let proceed: () -> Void = { [self] in
+                awaitChange(of: [first.map { KeyRange($0.key) } ?? .contenders(for: name)], after: revision, call) {
+                    (changed) throws(EtcdError) in
+                    try self.tellLeader(of: name, at: changed, call, unless: first)
+                }
             }
+            guard let first, first != told else { return proceed() }
+            tell(LeaderResponse.with { $0.kv = first }, at: revision, call, then: proceed)
         }
+    }
+
+    private func tell(_ response: LeaderResponse, at revision: Int64, _ call: EtcdCall, then sent: @escaping () -> Void)
+    {
+        let byteCount: Int = response.kv?.byteCount ?? 0
+        guard call.makeRoom(for: byteCount, orRetry: { self.tell(response, at: revision, call, then: sent) }) else {
+            return
+        }
+        call.send([response], byteCount: byteCount, revision: revision, then: sent)
     }
 
     // MARK: Waiting
@@ -79,12 +91,13 @@ extension EtcdServer {
         then step: @escaping (Int64) throws(EtcdError) -> Void
     ) {
         guard call.isOpen else { return }
-        let stream = openWatches(of: call) { [self] response in
+        let output: WatchListener = WatchListener(while: { call.isWritable }) { [self] response in
             guard !response.created else { return response.canceled ? call.finish(.tooManyRequests) : () }
             if let stream = call.watches.take() { hub.close(stream) }
             let changed = response.events.first?.kv?.modRevision ?? 0
             environment.defer { call.attempt { () throws(EtcdError) in try step(changed) } }
         }
+        let stream: WatchStream = openWatches(of: call, to: output)
         for range in ranges where call.watches === stream {
             hub.create(.with { ($0.keys, $0.startRevision) = (range, revision + 1) }, on: stream)
         }

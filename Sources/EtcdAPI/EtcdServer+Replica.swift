@@ -5,9 +5,6 @@ import StateMachine
 
 // The requests that calls send to the replica. Not inlined: every handler would get a copy of the retry logic.
 extension EtcdServer {
-    /// The most long reads that wait for the worker.
-    private static let maximumPendingReads = 4096
-
     /// Sends a request, and continues with its answer. A transient failure is retried; any other ends the call.
     @inline(never)
     func ask(
@@ -42,35 +39,42 @@ extension EtcdServer {
     }
 
     /// Validates and executes an operation. One that cannot write stays out of the log.
+    /// - Parameter measured: gets the size of a large response instead, if the call has no room for that yet.
     @inline(never)
     func perform(
-        _ operation: RequestOp, for call: EtcdCall, then step: @escaping (EtcdResult) throws(EtcdError) -> Void
+        _ operation: RequestOp, for call: EtcdCall, measured: ((Int) -> Void)? = nil,
+        then step: @escaping (EtcdResult) throws(EtcdError) -> Void
     ) throws(EtcdError) {
         try validate(operation)
-        guard !operation.mayWrite else { return write(.operation(operation), for: call, then: step) }
+        guard !operation.mayWrite else {
+            if operation.put == nil { try checkWrite(operation) }
+            return write(.operation(operation), for: call, then: step)
+        }
         let read = ClientRequest.Body.read(.etcd(operation), operation.isSerializable ? .stale : .linearizable)
         ask(read, for: call, by: call.caller) { [self] (answer) throws(EtcdError) in
             if case .outcome(.etcd(let result)) = answer { return try step(result.checked()) }
-            finishRead(operation, answer) { result in
-                call.attempt { () throws(EtcdError) in try step(result.get().checked()) }
+            guard case .keyspace(let keyspace) = answer else { throw EtcdError(answer, standing) }
+            if measured != nil { try LongRead.checkLimit(of: self) }
+            track(call)
+            LongRead(operation, in: keyspace, for: call, measured: measured).start { result in
+                call.attempt { () throws(EtcdError) in try step(result.checked()) }
             }
         }
+    }
+
+    private func checkWrite(_ operation: RequestOp) throws(EtcdError) {
+        guard operation.depth <= RequestOp.maximumWriteDepth else {
+            throw EtcdError(
+                .invalidArgument,
+                "the request may write, and exceeds the limit of \(RequestOp.maximumWriteDepth) nested transactions. Nothing was changed"
+            )
+        }
+        try replica.stateMachine.checkCostBeforeLogging(of: operation)
     }
 
     func validate(_ operation: RequestOp) throws(EtcdError) {
         try operation.validate(longestKey: Key.maximumCount)
         guard operation.byteCount <= maximumRequestBytes else { throw .requestTooLarge }
-    }
-
-    /// Executes a long read on the worker, on the keyspace that the replica has answered with.
-    func finishRead(
-        _ operation: RequestOp, _ answer: Answer, then completion: @escaping (Result<EtcdResult, EtcdError>) -> Void
-    ) {
-        guard case .keyspace(let keyspace) = answer else { return completion(.failure(EtcdError(answer, standing))) }
-        guard environment.pendingReads < EtcdServer.maximumPendingReads else {
-            return completion(.failure(.tooManyRequests))
-        }
-        environment.offload(.read, { keyspace.read(operation) }) { completion(.success($0)) }
     }
 }
 

@@ -22,6 +22,9 @@ public final class EtcdServer {
     let unauthenticatedBudget = RequestBudget(bytes: 16 << 20)
     /// The node's address for clients.
     public var clientAddress: String?
+    /// The reads that run on workers, or wait for one.
+    var longReadCount: Int = 0
+
     private let openCalls: OpenCalls
     /// The calls that have ended, by their status code.
     private var endedCalls = [UInt64](repeating: 0, count: 17)
@@ -47,7 +50,7 @@ public final class EtcdServer {
         self.openCalls = openCalls
         self.environment = environment
         self.settings = settings
-        hub = WatchHub(keyspace: { replica.stateMachine.keyspace }, later: { environment.deferLong($0) })
+        hub = WatchHub(keyspace: { replica.stateMachine.keyspace }, scheduler: environment)
     }
 
     /// The keys and values of one request may have one and a half times `--max-value-size`: by default what etcd takes.
@@ -116,7 +119,7 @@ public final class EtcdServer {
                 kind ?? call.method.shape.kind,
                 over: call.isMultiplexed ? .multiplexed(isAuthenticated: call.isAuthenticated) : .connection,
                 by: call.caller === Caller.nobody ? nil : call.caller
-            ) { call.finish(EtcdError($0)) }
+            ) { call.finishSoon(EtcdError($0)) }
         } catch {
             return call.finish(EtcdError(error))
         }
@@ -163,6 +166,7 @@ public final class EtcdServer {
     }
 
     private func tick() {
+        environment.begin("deadlines and retries of etcd calls")
         ticks += 1
         leaderlessTicks = standing.hasLeader ? 0 : leaderlessTicks + 1
         // The more calls there are, the less often.
@@ -172,7 +176,7 @@ public final class EtcdServer {
         }
         let steps = nextTick
         nextTick = []
-        for step in steps { step() }
+        for step in steps { if environment.shouldYield { environment.deferLong(step) } else { step() } }
         if tracked.isEmpty, nextTick.isEmpty { stopTicking() }
     }
 
@@ -180,11 +184,11 @@ public final class EtcdServer {
         let isLeaderless = leaderlessTicks * EtcdServer.tickMilliseconds >= 3 * settings.electionTimeoutMilliseconds
         for call in tracked.elements {
             if call.hasClientLeft || milliseconds(since: call.begunAt) >= call.timeoutMilliseconds ?? .max {
-                call.finish(.deadlineExceeded)
+                call.finishSoon(.deadlineExceeded)
             } else if let since = call.awaitsBytesSince, milliseconds(since: since) >= EtcdServer.silenceMilliseconds {
-                call.finish(EtcdError(.deadlineExceeded, "the rest of the request has not come: send it again"))
+                call.finishSoon(EtcdError(.deadlineExceeded, "the rest of the request has not come: send it again"))
             } else if call.requiresLeader, isLeaderless {
-                call.finish(.noLeader)
+                call.finishSoon(.noLeader)
             }
         }
     }

@@ -14,6 +14,14 @@ public enum GRPC {
         return writer.bytes
     }
 
+    /// The bytes that precede a message of this size.
+    public static func prefix(byteCount: Int) -> [UInt8] {
+        var writer: ByteWriter = ByteWriter(reserving: prefixBytes)
+        writer.append(0 as UInt8)
+        writer.append(UInt32(byteCount).byteSwapped)
+        return writer.bytes
+    }
+
     /// Takes the first message off the bytes that have come; `nil` if it is not whole yet.
     /// - Throws: as soon as its prefix shows that it cannot be taken.
     public static func takeMessage(from bytes: inout ArraySlice<UInt8>, maximumSize: Int) throws(EtcdError)

@@ -103,7 +103,7 @@ extension HTTP2Connection {
         guard let stream = streams.removeValue(forKey: id) else { return 0 }
         pendingBytes -= stream.pendingBytes
         if stream.trailers != nil { finishingStreams -= 1 }
-        (stream.body, stream.sent, stream.isClosed) = ([], 0, true)
+        stream.close()
         events.append(.closed(stream))
         return 0
     }
@@ -112,11 +112,9 @@ extension HTTP2Connection {
     /// - Returns: its size, or that there is none for now.
     private func fill(_ buffer: UnsafeMutableBufferPointer<UInt8>, of id: Int32, flags: inout UInt32) -> Int32 {
         guard let stream = stream(id) else { return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue }
-        let count = buffer.update(fromContentsOf: stream.body[stream.sent...].prefix(buffer.count))
-        stream.sent += count
+        let count: Int = stream.take(into: buffer)
         pendingBytes -= count
         guard stream.pendingBytes == 0 else { return Int32(count) }
-        (stream.body, stream.sent) = ([], 0)
         if let trailers = stream.trailers {
             // The trailers end the stream, not this frame.
             flags |= NGHTTP2_DATA_FLAG_EOF.rawValue | NGHTTP2_DATA_FLAG_NO_END_STREAM.rawValue

@@ -107,8 +107,7 @@ public final class HTTP2Connection {
     public func write(_ bytes: consuming [UInt8], to stream: HTTP2Stream, head: HTTP2Fields) {
         guard !stream.isClosed, stream.trailers == nil else { return }
         pendingBytes += bytes.count
-        if stream.sent > stream.pendingBytes { (stream.body, stream.sent) = (Array(stream.body[stream.sent...]), 0) }
-        if stream.body.isEmpty { stream.body = bytes } else { stream.body += bytes }
+        stream.append(bytes)
         guard !stream.hasResponded else { return resume(stream) }
         stream.hasResponded = true
         earnResets(1)
@@ -123,6 +122,17 @@ public final class HTTP2Connection {
         finishingStreams += 1
         guard !stream.hasResponded else { return resume(stream) }
         check(nghttp2_submit_response(session, stream.id, trailers.pairs, trailers.pairs.count, nil))
+    }
+
+    /// Drops the responses of a connection that has closed.
+    public func discardOutput() {
+        for stream in streams.values { stream.close() }
+        pendingBytes = 0
+    }
+
+    /// Ends a stream without completing its response.
+    public func reset(_ stream: HTTP2Stream) {
+        check(nghttp2_submit_rst_stream(session, 0, stream.id, NGHTTP2_CANCEL.rawValue))
     }
 
     private func resume(_ stream: HTTP2Stream) {

@@ -1,3 +1,5 @@
+import Bytes
+
 /// A header field. Names are in lower case.
 public typealias HTTP2Field = (name: String, value: String)
 
@@ -14,6 +16,8 @@ public final class HTTP2Stream {
     /// The part of the response's body from `sent` on waits for the client's window.
     var body: [UInt8] = []
     var sent = 0
+    /// The pieces of the body that follow `body`.
+    var pieces: FIFO<[UInt8]> = FIFO()
     /// Set once the response is complete; they follow the body.
     var trailers: HTTP2Fields?
     var hasResponded = false
@@ -26,5 +30,40 @@ public final class HTTP2Stream {
     }
 
     /// The bytes of the response that are not framed yet.
-    public var pendingBytes: Int { body.count - sent }
+    public internal(set) var pendingBytes: Int = 0
+
+    /// Appends to the body. Only small pieces are copied.
+    func append(_ bytes: consuming [UInt8]) {
+        guard !bytes.isEmpty else { return }
+        pendingBytes += bytes.count
+        if body.isEmpty {
+            body = bytes
+        } else if pieces.isEmpty, body.count + bytes.count <= 64 << 10 {
+            body += bytes
+        } else {
+            pieces.append(bytes)
+        }
+    }
+
+    /// Moves the next bytes of the body to `buffer`, and returns their number.
+    func take(into buffer: UnsafeMutableBufferPointer<UInt8>) -> Int {
+        var count: Int = 0
+        while count < buffer.count, !body.isEmpty {
+            let end: Int = buffer[count...].update(fromContentsOf: body[sent...].prefix(buffer.count - count))
+            sent += end - count
+            count = end
+            guard sent == body.count else { break }
+            body = pieces.popFirst() ?? []
+            sent = 0
+        }
+        pendingBytes -= count
+        return count
+    }
+
+    func close() {
+        body = []
+        pieces = FIFO()
+        pendingBytes = 0
+        isClosed = true
+    }
 }

@@ -5,11 +5,11 @@ public import HTTP
 public import StateMachine
 
 /// The requests to `/mcp` (MCP, "Streamable HTTP"), parsed into calls.
-public struct MCPEndpoint {
+public struct MCPEndpoint: Sendable {
     static let sessionHeader = "Mcp-Session-Id"
 
     /// The content of a request to `/mcp`.
-    public enum Call {
+    public enum Call: Sendable {
         /// Nothing to do; the response is 202.
         case accepted
         /// A request without a session, which names its protocol revision itself.
@@ -20,7 +20,7 @@ public struct MCPEndpoint {
     }
 
     /// A request within an MCP session. The session determines the revision, and may have been created at another node.
-    public enum SessionCall {
+    public enum SessionCall: Sendable {
         /// - Parameter sessionLog: the session log that this request names.
         case message(RPCMessage, sessionLog: [UInt8]?)
         case batch([JSONValue], sessionLog: [UInt8]?)

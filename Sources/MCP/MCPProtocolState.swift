@@ -6,18 +6,12 @@ import Bytes
 /// One connection may mix revisions: a request with ``RequestMetadata`` names its revision, all others use the one negotiated by
 /// `initialize`.
 public struct MCPProtocolState: Sendable {
-    /// A request to execute.
-    public struct Call: Sendable {
-        public let request: RPCRequest
-        public let work: Work
-    }
-
     /// An action for the owner of the connection.
     public enum Step: Sendable {
         /// Send this message to the client.
         case send([UInt8])
-        case perform(Call)
-        case performAll(RPCBatch)
+        case perform(PreparedCall)
+        case performAll(PreparedBatch)
         /// The client no longer wants the response to this request.
         case cancel(RPCID)
         /// From now on, send notifications of changes.
@@ -53,13 +47,17 @@ public struct MCPProtocolState: Sendable {
             let document = try RPCText.document(text)
             if let messages = document.array {
                 guard let agreed else { throw RPCFailure(id: nil, .invalidRequest("a message is a JSON object")) }
-                return [.performAll(try RPCBatch(messages, agreed))]
+                let batch: PreparedBatch = PreparedBatch(try RPCBatch(messages, agreed)) {
+                    (request, count) throws(RPCError) in
+                    try work(for: request, sessionLog: named, among: count)
+                }
+                return [.performAll(batch)]
             }
             switch try RPCMessage(document) {
             case .request(let request):
                 do throws(RPCError) {
                     guard request.isInitialize, !RequestMetadata.isPresent(in: request) else {
-                        return [.perform(try call(request, sessionLog: named))]
+                        return [.perform(PreparedCall(request, try work(for: request, sessionLog: named)))]
                     }
                     let handshake = try handler.handshake(request)
                     agreed = handshake.revision
@@ -80,9 +78,9 @@ public struct MCPProtocolState: Sendable {
 
     /// The work for a request.
     /// - Parameter count: the number of requests in its batch, which share the size limit.
-    public func call(
-        _ request: RPCRequest, sessionLog named: [UInt8]? = nil, among count: Int = 1
-    ) throws(RPCError) -> Call {
+    private func work(
+        for request: RPCRequest, sessionLog named: [UInt8]? = nil, among count: Int = 1
+    ) throws(RPCError) -> Work {
         let revision: ProtocolRevision
         var log = named ?? sessionLog
         if RequestMetadata.isPresent(in: request) || request.method == "server/discover" {
@@ -92,13 +90,13 @@ public struct MCPProtocolState: Sendable {
             log = log ?? ownLog
         } else {
             // Clients may ping before they initialize.
-            if request.method == "ping" { return Call(request: request, work: .answer(.done)) }
+            if request.method == "ping" { return .answer(.done) }
             throw .invalidParams(
                 "say first what is spoken: `initialize`, or `\(RequestMetadata.protocolVersionKey)` in the request's params._meta"
             )
         }
         let context = RequestContext(
             revision: revision, sessionLog: log, pageBytes: pageBytes / count, caller: caller)
-        return Call(request: request, work: try handler.work(for: request, context))
+        return try handler.work(for: request, context)
     }
 }

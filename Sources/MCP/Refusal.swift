@@ -9,9 +9,13 @@ public enum Refusal {
     /// - Returns: `nil` if the text has no request, so that nothing waits for an answer.
     /// - Throws: if the text is no JSON.
     public static func answer(to text: [UInt8], _ error: RPCError) throws(RPCFailure) -> [UInt8]? {
-        let document = try RPCText.document(text)
+        // Parsing all of a large request would hold up the event loop, and only its id and method matter.
+        let skimmed: [UInt8]? = text.count > 64 << 10 ? RPCText.skim(text) : nil
+        let document = try RPCText.document(skimmed ?? text, maxValues: 65_536)
         // discarded: what is no message has no answer
-        let requests = (document.array ?? [document]).compactMap { (try? RPCMessage($0))?.request }
+        let requests = (document.array ?? [document]).prefix(RPCBatch.maximumCount).compactMap {
+            (try? RPCMessage($0))?.request
+        }
         let answers = requests.map { RPCText.answer($0.id, reply(to: $0, error)) }
         return document.array == nil || answers.isEmpty ? answers.first : RPCText.batch(answers)
     }

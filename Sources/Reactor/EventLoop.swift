@@ -1,3 +1,4 @@
+import Bytes
 import CLibUV
 import TLS
 
@@ -9,6 +10,8 @@ import TLS
 public final class EventLoop {
     /// Called at the end of each turn. What it writes to connections is sent in the same turn.
     public var onTurnEnd: (() -> Void)?
+    /// Called after each turn, before the loop waits.
+    public var onTurnMeasured: ((TurnCost) -> Void)?
 
     /// The number of handles (timers, sockets, watchers) whose closing is not complete.
     public internal(set) var openHandles = 0
@@ -24,11 +27,20 @@ public final class EventLoop {
     /// The closures to run at the end of the turn.
     var deferred: [() -> Void] = []
     var dirtyConnections: [TCPConnection] = []
-    /// The work passed to ``deferLong(isUrgent:_:)`` that no turn has done yet, in order.
-    private var longWork: [() -> Void] = []
-    /// True within work that was passed to ``deferLong(isUrgent:_:)``: what takes long and belongs to it need not be deferred again.
-    public private(set) var isDoingLongWork = false
-
+    /// Dirty connections that did not fit into the output slice of their turn.
+    var delayedConnections: FIFO<TCPConnection> = FIFO()
+    /// The work passed to ``deferLong(isUrgent:_:)`` and to ``deferFairly(_:)`` that no turn has done yet.
+    var longWork: FIFO<DeferredWork> = FIFO()
+    var fairWork: FIFO<DeferredWork> = FIFO()
+    /// The end of the slice for long work, in monotonic nanoseconds; `nil` outside of it.
+    var longWorkEnd: UInt64?
+    var inputSlice: TimeSlice = TimeSlice()
+    var outputSlice: TimeSlice = TimeSlice()
+    var meter: TurnMeter = TurnMeter()
+    /// The number of the current turn.
+    var turn: UInt64 = 0
+    /// Weak, since workers keep their loop.
+    private weak var sharedWorkers: Workers?
     /// The place where the threads of this loop leave their jobs.
     let finishedJobs: FinishedJobs
     /// The number of jobs that run on other threads. They keep the loop running.
@@ -72,7 +84,12 @@ public final class EventLoop {
         uv_prepare_init(pointer, prepare)
         uv_check_init(pointer, check)
         uv_idle_init(pointer, idle)
-        uv_prepare_start(prepare) { handle in withOwner(of: handle) { (loop: EventLoop) in loop.endTurn() } }
+        uv_prepare_start(prepare) { handle in
+            withOwner(of: handle) { (loop: EventLoop) in
+                loop.endTurn()
+                loop.beginNextTurn()
+            }
+        }
         uv_check_start(check) { handle in withOwner(of: handle) { (loop: EventLoop) in loop.endTurn() } }
         // The loop's own handles must not keep it running.
         for handle in ownHandles { uv_unref(handle) }
@@ -86,10 +103,18 @@ public final class EventLoop {
     /// Monotonic time in nanoseconds, read from the clock at each access.
     public var nowNanoseconds: UInt64 { uv_hrtime() }
 
+    /// The workers of this loop. Their threads last as long as somebody keeps the result.
+    public var workers: Workers {
+        let workers: Workers = sharedWorkers ?? Workers(on: self)
+        sharedWorkers = workers
+        return workers
+    }
+
     /// Runs until ``stop()`` is called, or nothing is left to wait for.
     public func run() {
         precondition(!isClosed && !isRunning, "run() on an event loop that is closed or already running")
         isRunning = true
+        meter.start(now: nowNanoseconds)
         endTurn()
         repeat {
             uv_run(pointer, UV_RUN_DEFAULT)
@@ -127,6 +152,7 @@ public final class EventLoop {
     private func completeJobs() {
         for job in finishedJobs.takeAll() {
             runningJobs -= 1
+            begin("the result of a worker")
             job.takeUnretainedValue().ended()
         }
     }
@@ -139,7 +165,9 @@ public final class EventLoop {
         isClosed = true
         deferred = []
         dirtyConnections = []
-        longWork = []
+        delayedConnections = FIFO()
+        longWork = FIFO()
+        fairWork = FIFO()
         for handle in ownHandles { uv_close(handle, nil) }
         uv_run(pointer, UV_RUN_NOWAIT)
         let status = uv_loop_close(pointer)
@@ -155,71 +183,5 @@ public final class EventLoop {
         pointer.deallocate()
         readBuffer.deallocate()
         plaintextBuffer.deallocate()
-    }
-}
-
-/// The end of a turn.
-extension EventLoop {
-    /// The number of rounds of deferred work in one turn, so that it cannot keep the loop from its sockets.
-    private static let maximumRounds = 8
-
-    /// Runs `work` at the end of this turn, before ``onTurnEnd``. For callbacks that must not run within the current call.
-    public func `defer`(_ work: @escaping () -> Void) {
-        deferred.append(work)
-    }
-
-    /// Runs `work` soon, which takes a fraction of a millisecond or more, such as a signature or a long text. Turns share it out, so that a storm of
-    /// it does not hold up all others, and the node's heartbeats.
-    /// - Parameter isUrgent: true if it comes before the others.
-    public func deferLong(isUrgent: Bool = false, _ work: @escaping () -> Void) {
-        // Removing and inserting is linear, and far cheaper than the work.
-        longWork.insert(work, at: isUrgent ? 0 : longWork.count)
-    }
-
-    /// Sends the connection's writes at the end of this turn. Must be called once per turn and connection.
-    func flushAtTurnEnd(_ connection: TCPConnection) {
-        dirtyConnections.append(connection)
-    }
-
-    /// The time after which a turn begins no more long work.
-    private static let longWorkNanoseconds: UInt64 = 1_000_000
-
-    var hasUnfinishedTurn: Bool { !deferred.isEmpty || !dirtyConnections.isEmpty || !longWork.isEmpty }
-
-    /// Does some of the long work, then runs the deferred work until there is no more.
-    func endTurn() {
-        if !longWork.isEmpty { doLongWork() }
-        for _ in 0..<Self.maximumRounds {
-            runDeferred()
-            onTurnEnd?()
-            flushConnections()
-            if deferred.isEmpty, dirtyConnections.isEmpty { break }
-        }
-        setWaiting(!hasUnfinishedTurn)
-    }
-
-    private func doLongWork() {
-        let end = nowNanoseconds + Self.longWorkNanoseconds
-        isDoingLongWork = true
-        defer { isDoingLongWork = false }
-        repeat {
-            longWork.removeFirst()()
-            // What it has written takes as long to send.
-            flushConnections()
-        } while !longWork.isEmpty && nowNanoseconds < end
-    }
-
-    private func runDeferred() {
-        guard !deferred.isEmpty else { return }
-        let batch = deferred
-        deferred = []
-        for work in batch { work() }
-    }
-
-    private func flushConnections() {
-        guard !dirtyConnections.isEmpty else { return }
-        let batch = dirtyConnections
-        dirtyConnections = []
-        for connection in batch { connection.flush() }
     }
 }

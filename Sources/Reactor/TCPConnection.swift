@@ -14,6 +14,8 @@ public final class TCPConnection {
     public internal(set) var remoteAddress: SocketAddress?
     /// True once the connection was closed or has failed.
     public private(set) var isClosed = false
+    /// True if reading and writing wait for a later turn once this one has used its time for them.
+    public var yields: Bool = false
 
     let loop: EventLoop
     let handle: Handle<uv_tcp_t>
@@ -27,6 +29,8 @@ public final class TCPConnection {
     /// True while the owner wants to read.
     private(set) var isReading = false
     private var hasReceivedEnd = false
+    /// True while a read waits for a later turn.
+    private var isReadDeferred: Bool = false
     /// The reason for closing; nil if this side closes on purpose.
     var closingError: ReactorError?
 
@@ -61,13 +65,36 @@ public final class TCPConnection {
 
     /// Reads from the socket if the owner wants it.
     func resumeReading() {
-        guard !isClosed, isReading else { return }
+        guard !isClosed, isReading, !isReadDeferred else { return }
         let status = uv_read_start(
-            clibuv_stream(handle.pointer), lendReadBuffer,
+            clibuv_stream(handle.pointer),
+            { handle, size, buffer in
+                lendReadBuffer(of: handle, size, buffer)
+                withOwner(of: handle) { (connection: TCPConnection) in
+                    // Without a buffer libuv reads nothing, and reports `UV_ENOBUFS`.
+                    if connection.yields, connection.loop.shouldYield { buffer?.pointee.len = 0 }
+                }
+            },
             { handle, count, _ in
                 withOwner(of: handle) { (connection: TCPConnection) in connection.read(count) }
             })
-        if status != 0 { fail(status, "read from") }
+        if status != 0, status != UV_EALREADY.rawValue { fail(status, "read from") }
+    }
+
+    /// Reads once in a later turn. epoll reports sockets in the same order each time, so waiting for the
+    /// next report would starve the last ones.
+    private func deferRead() {
+        isReadDeferred = true
+        pauseReading()
+        loop.deferFairly { [self] in
+            isReadDeferred = false
+            resumeReading()
+            guard !isClosed, isReading else { return }
+            let count: Int = Glibc.read(descriptor, loop.readBuffer.baseAddress, loop.readBuffer.count)
+            let code: Int32 = count < 0 ? errno : 0
+            guard code != EAGAIN, code != EINTR else { return }
+            read(count > 0 ? count : Int(count == 0 ? UV_EOF.rawValue : -code))
+        }
     }
 
     /// Stops reading, so that TCP slows the peer down.
@@ -128,6 +155,7 @@ public final class TCPConnection {
     }
 
     private func deliverClosed() {
+        loop.begin("closing a connection")
         let delegate = self.delegate
         self.delegate = nil
         delegate?.closed(self, error: closingError)
@@ -138,6 +166,7 @@ public final class TCPConnection {
     /// Handles the result of a read by libuv: a number of bytes, 0 for no data, or a negative error.
     private func read(_ count: Int) {
         if count > 0 {
+            loop.begin("reading from a connection")
             let bytes = UnsafeRawBufferPointer(rebasing: loop.readBuffer[..<count])
             // A connection that is about to close ignores its input.
             guard outgoing.ending != .close else { return }
@@ -145,6 +174,8 @@ public final class TCPConnection {
         } else if count == Int(UV_EOF.rawValue) {
             // Without the end that TLS announces, somebody else may have cut the connection (RFC 8446, section 6.1).
             if tls == nil { receivedEnd() } else { fail(-ECONNRESET, "read from") }
+        } else if count == Int(UV_ENOBUFS.rawValue) {
+            deferRead()
         } else if count < 0 {
             fail(Int32(count), "read from")
         }

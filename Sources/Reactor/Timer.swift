@@ -61,6 +61,7 @@ public final class Timer {
     private func fired() {
         // A copy: the closure may close the timer while it runs.
         let fire = self.fire
+        loop.begin("a timer")
         fire?()
     }
 }

@@ -17,6 +17,9 @@ public final class Replica {
     public internal(set) var raft: Raft
     public internal(set) var log: SegmentedLog
     public internal(set) var stateMachine: StateMachine
+    /// `nil` does all work at once.
+    public var budget: (any TurnBudget)?
+    var unapplied: ApplyQueue = ApplyQueue()
     var disk = DiskQueue()
     var storage: Storage
     var snapshots: Snapshots
@@ -75,7 +78,7 @@ public final class Replica {
     /// The limit of the state that this node sets; `nil` until it is known.
     var stateLimit: UInt64?
     /// True if an input since the last flush has work to follow; false if all were answered at once, or wait with others.
-    public private(set) var needsFlush = true
+    public internal(set) var needsFlush = true
     /// The time at which `Input.tick` is due.
     public internal(set) var deadline = Instant.zero
     /// True once the node is about to end.
@@ -163,6 +166,7 @@ public final class Replica {
         defer { effects = [] }
         guard needsFlush else { return effects }
         needsFlush = false
+        budget?.begin("replication")
         watchStorage(now: now)
         noteCorruptMembers(now: now)
         noteLaggingMembers(now: now)

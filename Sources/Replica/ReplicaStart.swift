@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 public import StateMachine
 

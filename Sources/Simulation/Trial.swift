@@ -41,6 +41,7 @@ public struct Trial {
         settings.replica.maxPendingBytes = random.pick([2 << 10, 64 << 20])
         settings.namesPeers = random.pick([true, false])
         settings.publishesAttributes = true
+        settings.hasShortTurns = seed.isMultiple(of: 3)
         if random.pick([true, false]) {
             (settings.replica.maxLagBytes, settings.replica.smallWriteBytes) = (2 << 10, 0)
             settings.replica.maxBacklogBytes = 1 << 10

@@ -43,7 +43,8 @@ extension StateMachine {
             case .beginCounting: break
             case .operation(let operation):
                 var plan = try plan(operation)
-                result.response = plan.run(operation) { perform($0) }
+                var known: ArraySlice<RangeResponse?> = plan.knownRanges
+                result.response = plan.run(operation) { perform($0, &known) }
             case .compaction(let compaction):
                 guard compaction.revision > history.revisions.compacted else { throw .compacted }
                 guard compaction.revision <= etcdRevision else { throw .futureRevision }
@@ -65,16 +66,42 @@ extension StateMachine {
 
     // MARK: Keys
 
+    /// Rejects a write that costs too much, as long as apply does not: members of release 0.4 would execute it.
+    public func checkCostBeforeLogging(of operation: RequestOp) throws(EtcdError) {
+        guard logContents < .backups else { return }
+        try checkCost(of: operation)
+        var plan: TransactionPlan = TransactionPlan(operation)
+        // discarded: other errors depend on the state at apply, which reports them
+        guard (try? plan.proceed(in: keyspace)) != nil else { return }
+        try plan.checkOutcome(in: keyspace, maximumBytes: TransactionPlan.maximumOutcomeBytes)
+    }
+
+    private func checkCost(of operation: RequestOp) throws(EtcdError) {
+        if case .put = operation { return }
+        let limit: Int = TransactionPlan.maximumCost
+        guard keyspace.cost(of: operation, limit: limit) > limit else { return }
+        throw EtcdError(
+            .resourceExhausted,
+            "the request may write, and exceeds the cost limit of \(limit) examined keys. Nothing was changed: use smaller ranges, or read in a request of its own"
+        )
+    }
+
     private func plan(_ operation: RequestOp) throws(EtcdError) -> TransactionPlan {
         try operation.validate(longestKey: Key.maximumCount)
         let keyspace = keyspace
-        let work = keyspace.work(of: operation)
-        guard work <= TransactionPlan.maximumWork else {
-            throw .beyondLimit("may write, and looks at \(work) keys", TransactionPlan.maximumWork)
+        if logContents >= .backups {
+            try checkCost(of: operation)
+        } else if case let work = keyspace.formerCost(of: operation), work > TransactionPlan.maximumCost {
+            throw .beyondLimit("may write, and looks at \(work) keys", TransactionPlan.maximumCost)
         }
-        let plan = try TransactionPlan(operation, in: keyspace)
+        var plan: TransactionPlan = TransactionPlan(operation)
+        try plan.proceed(in: keyspace)
         for step in plan.steps { if let put = step.put { try check(put) } }
-        try plan.checkSize(in: keyspace)
+        try plan.checkDeletes(in: keyspace)
+        try plan.checkOutcome(
+            in: keyspace,
+            maximumBytes: logContents >= .backups
+                ? TransactionPlan.maximumOutcomeBytes : TransactionPlan.formerOutcomeBytes)
         return plan
     }
 
@@ -89,13 +116,16 @@ extension StateMachine {
         }
     }
 
-    private mutating func perform(_ step: RequestOp) -> ResponseOp {
+    private mutating func perform(_ step: RequestOp, _ knownRanges: inout ArraySlice<RangeResponse?>) -> ResponseOp {
         switch step {
-        case .range(let request): .range(keyspace.range(request))
-        case .put(let request): .put(put(request))
-        case .deleteRange(let request): .deleteRange(delete(request))
+        case .range(let request):
+            var response: RangeResponse = knownRanges.removeFirst() ?? keyspace.range(request)
+            response.header = .at(etcdRevision)
+            return .range(response)
+        case .put(let request): return .put(put(request))
+        case .deleteRange(let request): return .deleteRange(delete(request))
         // A plan has no such step.
-        case .txn, .empty, .ambiguous: .empty
+        case .txn, .empty, .ambiguous: return .empty
         }
     }
 
@@ -112,11 +142,12 @@ extension StateMachine {
     }
 
     private mutating func delete(_ request: DeleteRangeRequest) -> DeleteRangeResponse {
-        let found = keyspace.range(.with { $0.keys = request.keys }).kvs
-        remove(found.map(\.key), isExpiry: false)
         var response = DeleteRangeResponse()
-        (response.header, response.deleted) = (.at(history.revisions.present), Int64(found.count))
-        if request.prevKV { response.prevKVs = found }
+        if request.prevKV { response.prevKVs = keyspace.range(.with { $0.keys = request.keys }).kvs }
+        let names: [[UInt8]] = keys.map.keys(from: request.key, count: keys.map.count(in: request.keys))
+        remove(names, isExpiry: false)
+        response.header = .at(history.revisions.present)
+        response.deleted = Int64(names.count)
         return response
     }
 

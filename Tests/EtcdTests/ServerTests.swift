@@ -103,13 +103,13 @@ import Testing
     }
 
     @Test func manyWatchesAreRemovedInSlices() {
-        var planned: [() -> Void] = []
-        let hub = WatchHub(keyspace: { node.store.state.keyspace }, later: { planned.append($0) })
-        let stream = WatchStream(fragmentBytes: 100, isWritable: { true }, send: { _ in })
+        let scheduler = ManualScheduler()
+        let hub = WatchHub(keyspace: { node.store.state.keyspace }, scheduler: scheduler)
+        let stream = WatchStream(fragmentBytes: 100, output: WatchListener(while: { true }) { _ in })
         for _ in 0..<2 * WatchHub.sliceRemovals { hub.create(.with { $0.key = [97] }, on: stream) }
         hub.close(stream)
         var counts: [Int] = []
-        while let work = planned.popLast() {
+        while let work = scheduler.planned.popLast() {
             work()
             counts.append(hub.count)
         }

@@ -17,15 +17,26 @@ final class ServerWorld: ReplicaClient, EtcdEnvironment {
         let hasClientLeft = false
         var isWritable = true
         var call: EtcdCall?
+        var account: ResponseBudget.Account?
+        /// Those of the messages that it has not read.
+        var permits: [ResponseBudget.Permit] = []
         private(set) var messages: [[UInt8]] = []
         private(set) var error: EtcdError?
         private(set) var isFinished = false
 
         var hasSucceeded: Bool { isFinished && error == nil && !messages.isEmpty }
 
-        func send(_ message: [UInt8]) -> Bool {
-            messages.append(message)
-            return true
+        func send(_ message: [UInt8]) { messages.append(message) }
+
+        func needsPermit(for _: Int) -> Bool { account != nil }
+
+        func reserve(_ byteCount: Int, then granted: @escaping (ResponseBudget.Permit) -> Void) {
+            account?.reserve(byteCount, while: { [self] in call?.isOpen == true }, then: granted)
+        }
+
+        func send(pieces: [[UInt8]], holding permit: ResponseBudget.Permit?) {
+            messages.append(Array(pieces.joined()))
+            if let permit { permits.append(permit) }
         }
 
         func finish(_ error: EtcdError?) {
@@ -41,6 +52,9 @@ final class ServerWorld: ReplicaClient, EtcdEnvironment {
     }
 
     let store: Store
+    var budget: ResponseBudget?
+    /// The jobs for workers, if the test runs them itself.
+    var jobs: [(lane: WorkerLane, run: () -> Void)]?
     private(set) lazy var tokens = TokenVerifier(
         self, wallClock: { [unowned self] in nowNanoseconds / 1_000_000 }, isOperatorToken: { _ in false },
         hasDigest: { _, _ in false })
@@ -63,6 +77,7 @@ final class ServerWorld: ReplicaClient, EtcdEnvironment {
             TokenVerifier.Credentials(authorization: .none, commonName: commonName), requiresLeader: requiresLeader,
             timeoutMilliseconds: timeout)
         client.call = call
+        client.account = budget.map(ResponseBudget.Account.init)
         server.begin(call)
         call.receive(Encoding.protobuf.encode(request)[...])
         return client
@@ -135,7 +150,9 @@ final class ServerWorld: ReplicaClient, EtcdEnvironment {
     // MARK: EtcdEnvironment
 
     private(set) var nowNanoseconds: UInt64 = 0
-    let pendingReads = 0
+    var shouldYield = false
+
+    func begin(_: String) {}
 
     func `defer`(_ work: @escaping () -> Void) { deferred.append(work) }
     func deferLong(_ work: @escaping () -> Void) { deferred.append(work) }
@@ -145,8 +162,33 @@ final class ServerWorld: ReplicaClient, EtcdEnvironment {
     func makeSHA256() -> (add: ([UInt8]) -> Void, finish: () -> [UInt8]) { ({ _ in }, { [0] }) }
 
     func offload<Output: Sendable>(
-        _: EtcdJob, _ work: @escaping @Sendable () -> Output, then completion: @escaping (Output) -> Void
+        _ lane: WorkerLane, while isWanted: @escaping () -> Bool, _ work: @escaping @Sendable () -> Output,
+        then completion: @escaping (Output) -> Void
     ) {
-        deferred.append { completion(work()) }
+        let run = { if isWanted() { completion(work()) } }
+        if jobs == nil { deferred.append(run) } else { jobs?.append((lane, run)) }
+    }
+}
+
+/// A scheduler whose work the test runs.
+final class ManualScheduler: Scheduler {
+    var shouldYield = false
+    var planned: [() -> Void] = []
+    private(set) var offloadCount = 0
+
+    func deferLong(_ work: @escaping () -> Void) { planned.append(work) }
+    func begin(_: String) {}
+
+    func offload<Output: Sendable>(
+        _: WorkerLane, while _: @escaping () -> Bool, _ work: @escaping @Sendable () -> Output,
+        then completion: @escaping (Output) -> Void
+    ) {
+        offloadCount += 1
+        planned.append { completion(work()) }
+    }
+
+    func runAll() {
+        for _ in 0..<100_000 where !planned.isEmpty { planned.removeFirst()() }
+        #expect(planned.isEmpty)
     }
 }

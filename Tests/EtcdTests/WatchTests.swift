@@ -7,13 +7,14 @@ import Testing
 /// The rules of watches. etcd's issues 15220, 15271, 17507, 17529, 18089, 19179 and 20221 are about breaches of them.
 @Suite final class WatchTests {
     private let store = Store()
-    private var planned: [() -> Void] = []
+    private let scheduler = ManualScheduler()
     private var sent: [WatchResponse] = []
     private var isWritable = true
     private lazy var hub = WatchHub(
-        keyspace: { [store] in store.state.keyspace }, later: { [unowned self] in planned.append($0) })
+        keyspace: { [store] in store.state.keyspace }, scheduler: scheduler)
     private lazy var stream = WatchStream(
-        fragmentBytes: 100, isWritable: { [unowned self] in isWritable }, send: { [unowned self] in sent.append($0) })
+        fragmentBytes: 100,
+        output: WatchListener(while: { [unowned self] in isWritable }) { [unowned self] in sent.append($0) })
 
     init() { store.write(.set("a")) }
 
@@ -29,7 +30,7 @@ import Testing
     private func heard() -> [String] {
         hub.wake(stream)
         hub.serve()
-        while let work = planned.popLast() { work() }
+        scheduler.runAll()
         defer { sent = [] }
         return sent.map { response in
             if response.canceled { return "canceled \(response.compactRevision)" }
@@ -49,6 +50,13 @@ import Testing
         isWritable = true
         hub.notifyProgress()
         #expect(heard() == ["put 3", "progress 3"])
+    }
+
+    @Test func progressWaitsForAllPagesOfAWatchThatCatchesUp() {
+        for _ in 0..<6 { store.write(.set("a", String(repeating: "x", count: 200_000))) }
+        watch(from: 3)
+        hub.requestProgress(on: stream)
+        #expect(heard() == ["created"] + (3...8).map { "put \($0)" } + ["progress 8"])
     }
 
     @Test func progressComesWithoutAnyEvent17507() {

@@ -23,9 +23,9 @@ import Testing
         "CLibSSL": [],
         "TLS": ["CLibSSL", "Glibc"],
         "CNGHTTP2": [],
-        "HTTP2": ["CNGHTTP2"],
-        "Reactor": ["CLibUV", "TLS", "Glibc", "Synchronization"],
-        "Transport": ["HTTP", "HTTP2", "Reactor", "TLS", "Glibc"],
+        "HTTP2": ["Bytes", "CNGHTTP2"],
+        "Reactor": ["Bytes", "CLibUV", "TLS", "Glibc", "Synchronization"],
+        "Transport": ["Bytes", "HTTP", "HTTP2", "Reactor", "TLS", "Glibc"],
         "CWriteback": [],
         "Storage": ["Raft", "StateMachine", "CWriteback", "Glibc", "Synchronization"],
         "Startup": [

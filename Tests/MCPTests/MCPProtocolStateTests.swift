@@ -146,13 +146,13 @@ import Testing
                 Issue.record("\(steps)")
                 return
             }
-            guard case .request(let ping) = requests.items[0], case .failure(let none) = requests.items[1],
+            guard case .success(let ping) = requests.items[0], case .failure(let none) = requests.items[1],
                 case .failure(let handshake) = requests.items[2]
             else {
                 Issue.record("\(requests)")
                 return
             }
-            #expect(ping.method == "ping" && none.id == nil && handshake.id?.value == "i")
+            #expect(ping.request.method == "ping" && none.id == nil && handshake.id?.value == "i")
             let many = "[" + Array(repeating: Self.request("ping"), count: 257).joined(separator: ",") + "]"
             #expect(Self.code(try Self.sent(protocolState.receive(Array(many.utf8)))) == -32600)
             #expect(Self.code(try Self.sent(protocolState.receive(Array("[]".utf8)))) == -32600)

@@ -285,35 +285,40 @@ struct HTTPServerTests {
         #expect(silent.receivedBytes > total + 10_000 && silent.receivedBytes < total + 20_000)
     }
 
-    @Test("answers that nobody takes do not fill the memory: beyond a limit large ones are refused")
-    func manySlowReaders() throws {
+    @Test(
+        "responses that nobody reads stay within the budget, and one that is read waits for room",
+        arguments: [false, true])
+    func manySlowReaders(isLate: Bool) throws {
         let bench = try TestBench()
         var options = HTTPServerOptions()
-        options.waitingBytes = 32 << 20
+        options.responsePoolBytes = 40 << 20
+        let body = [UInt8](repeating: 7, count: 16 << 20)
         let server = try bench.server(options: options) { _, handle in
-            handle.respond(HTTPResponse(.ok, body: [UInt8](repeating: 7, count: 8 << 20)))
+            handle.respond(isLate ? .json(.ok, late: { body }, byteCount: body.count) : HTTPResponse(.ok, body: body))
         }
         let silent = (0..<20).map { _ in SilentClient.connect(bench, to: server, writing: self.get) }
-        var statuses: [Int] = []
-        let areAnswered = Waiter(bench.loop) { server.counters.responsesByClass.reduce(0, +) == silent.count }
-        areAnswered.then {
-            #expect(server.counters.responsesByClass[4] >= 10)
-            for client in silent { client.connection?.close() }
-            let areClosed = Waiter(bench.loop) { server.openConnections == 0 }
-            areClosed.then {
-                var options = HTTPClientOptions()
-                options.limits.bodyBytes = 16 << 20
-                let client = bench.client(server.address.port, options: options)
-                client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 5_000) { result in
-                    if case .success(let response) = result { statuses.append(Int(response.status.code)) }
-                    client.close()
-                    server.close()
-                    bench.finish()
-                }
+        var bodies: [[UInt8]] = []
+        let areWaiting = Waiter(bench.loop) {
+            server.counters.requests == silent.count && server.counters.responsesByClass[1] >= 2
+        }
+        areWaiting.then {
+            var options = HTTPClientOptions()
+            options.limits.bodyBytes = body.count
+            let client = bench.client(server.address.port, options: options)
+            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
+                if case .success(let response) = result { bodies.append(response.body) }
+                client.close()
+                server.close()
+                bench.finish()
+            }
+            Waiter(bench.loop) { server.counters.requests > silent.count }.then {
+                #expect(
+                    server.counters.responsesByClass == [0, 2, 0, 0, 0] && server.budget.usedBytes == 2 * body.count)
+                for client in silent { client.connection?.close() }
             }
         }
         try bench.run()
-        #expect(statuses == [200], "there is room again")
+        #expect(bodies == [body])
     }
 
     @Test("a client that takes nothing is not read either, and is reset in the end")

@@ -24,7 +24,8 @@ public enum Gateway {
     public static func call(of request: APIRequest) -> ArraySlice<UInt8> { request.chosenPart ?? [] }
 
     /// The requests in the body of a stream: JSON objects, one after the other. What is none stays in one piece, for the parser to refuse.
-    public static func messages(in body: [UInt8]) -> [ArraySlice<UInt8>] {
+    /// - Parameter limit: the most that are split off.
+    public static func messages(in body: [UInt8], limit: Int = .max) -> [ArraySlice<UInt8>] {
         var (messages, start, depth): ([ArraySlice<UInt8>], Int, Int) = ([], 0, 0)
         var (isInString, isEscaped) = (false, false)
         for (place, byte) in body.enumerated() {
@@ -35,6 +36,7 @@ public enum Gateway {
             guard depth == 0 else { continue }
             messages.append(body[start...place])
             start = place + 1
+            if messages.count == limit { break }
         }
         return messages + (body[start...].allSatisfy { $0 <= UInt8(ascii: " ") } ? [] : [body[start...]])
     }
@@ -50,6 +52,11 @@ public enum Gateway {
         line.append(bytes: message)
         line.append(utf8: "}\n")
         return line.bytes
+    }
+
+    /// The same for a message in pieces.
+    public static func line(pieces: [[UInt8]]) -> [[UInt8]] {
+        [Array(#"{"result":"#.utf8)] + pieces + [Array("}\n".utf8)]
     }
 
     /// The last line of a stream that fails.

@@ -26,6 +26,7 @@ public enum TagArguments {
 
     /// The changes in an object, ascending by key.
     public static func changes(_ object: JSONObject) throws(ArgumentFailure) -> [TagChange] {
+        try checkChangeCount(object.members.count, of: "tags")
         var changes: [TagChange] = []
         for member in object.members {
             let key = Array(member.key.utf8)
@@ -37,6 +38,15 @@ public enum TagArguments {
             changes.append(TagChange(key: key, value: value))
         }
         return changes.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+    }
+
+    /// The most tags that one request sets or removes: 16 times what a heap may have.
+    private static let maximumChanges: Int = 16 * HeapTag.maximumCount
+
+    /// - Parameter argument: the name of the argument that lists the tags.
+    public static func checkChangeCount(_ count: Int, of argument: String) throws(ArgumentFailure) {
+        guard count > maximumChanges else { return }
+        throw ArgumentFailure(argument, "names \(count) tags, and the limit for one request is \(maximumChanges)")
     }
 
     public static let tooMany = """

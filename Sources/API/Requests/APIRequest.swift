@@ -4,7 +4,7 @@ import Replica
 public import StateMachine
 
 /// A request with its route, and parsers for what several routes read.
-public struct APIRequest {
+public struct APIRequest: Sendable {
     public let http: HTTPRequest
     let parameters: QueryParameters
     /// The variable part of the path, still percent-encoded; `nil` if the query has it as `name`.
@@ -15,7 +15,7 @@ public struct APIRequest {
     let maxHeapSize: UInt64
     public let caller: Caller
     /// Tells the Unix time in milliseconds.
-    let clock: () -> UInt64
+    let clock: @Sendable () -> UInt64
 
     // MARK: The path
 

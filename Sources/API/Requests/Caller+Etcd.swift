@@ -6,10 +6,10 @@ extension Caller {
     public func require(_ range: KeyRange, toWrite isWrite: Bool) throws(Forbidden) {
         guard !rules.isAdministrator else { return }
         let prefix = range.commonPrefix
-        let isAllowed = (isWrite ? rules.write : rules.write + rules.read).contains {
+        let covers: (AccessRules.Scope) -> Bool = {
             $0.resource == .keys && (range.isSingle ? $0.contains(prefix) : $0.contains(prefix: prefix))
         }
-        guard !isAllowed else { return }
+        guard !rules.write.contains(where: covers), isWrite || !rules.read.contains(where: covers) else { return }
         throw forbidden(
             "\(isWrite ? "write" : "read") \(AccessRules.Scope(resource: .keys, name: prefix, isPrefix: !range.isSingle).text)"
         )

@@ -52,6 +52,8 @@ public struct Interest: Sendable, Equatable {
 public enum EventStep {
     /// Events as text, maybe none.
     case events([UInt8], then: Rest)
+    /// Events of about this many bytes, which take too long to encode on the event loop. There may be more.
+    case largeEvents(byteCount: Int, encode: @Sendable () -> [UInt8])
     /// The stream cannot continue; the last text to send.
     case end([UInt8])
 

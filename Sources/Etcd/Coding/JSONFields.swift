@@ -4,6 +4,7 @@ public import Bytes
 
 public struct JSONFieldWriter: FieldVisitor {
     var output: [UInt8] = []
+    var cutter: PieceCutter = PieceCutter()
 
     init() { output.reserveCapacity(224) }
 
@@ -25,6 +26,7 @@ public struct JSONFieldWriter: FieldVisitor {
         for (place, value) in values.enumerated() {
             append(place == 0 ? "[" : ",")
             value.write(to: &self)
+            cutter.cut(&output)
         }
         append("]")
     }

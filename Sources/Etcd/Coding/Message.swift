@@ -52,7 +52,15 @@ public protocol Scalar: FieldValue {
 public struct MalformedMessage: Error, Equatable, CustomStringConvertible {
     public let description: String
 
+    /// The error for a request that is well-formed but beyond a limit.
+    public var limitError: EtcdError?
+
     init(_ description: String) { self.description = description }
+
+    init(_ error: EtcdError) {
+        description = error.message
+        limitError = error
+    }
 }
 
 /// The two forms in which messages travel: over gRPC and in the log, and through the JSON gateway.
@@ -72,15 +80,37 @@ public enum Encoding: Sendable {
         }
     }
 
+    /// Encodes a message of any size, without one long buffer.
+    public func encodeInPieces(_ message: some Message) -> [[UInt8]] {
+        switch self {
+        case .protobuf:
+            var writer: ProtobufWriter = ProtobufWriter(cutter: PieceCutter(isCutting: true))
+            message.write(to: &writer)
+            return writer.cutter.pieces + [writer.output.bytes]
+        case .json:
+            var writer: JSONFieldWriter = JSONFieldWriter()
+            writer.cutter = PieceCutter(isCutting: true)
+            message.write(to: &writer)
+            return writer.cutter.pieces + [writer.output]
+        }
+    }
+
+    /// The most fields of a client's request at all levels, or values of its JSON.
+    public static let maximumRequestFields: Int = 32_768
+
     /// Unknown fields are skipped, as both formats demand. No bytes are the empty message.
-    public func decode<Decoded: Message>(_ bytes: ArraySlice<UInt8>) throws(MalformedMessage) -> Decoded {
+    /// - Parameter isRequest: true to stop at the first limit that a client's request exceeds. Log entries may exceed
+    ///   them.
+    public func decode<Decoded: Message>(_ bytes: ArraySlice<UInt8>, isRequest: Bool = false) throws(MalformedMessage)
+        -> Decoded
+    {
         guard self == .json, !bytes.isEmpty else {
-            var reader = ProtobufReader(bytes)
+            var reader = ProtobufReader(bytes, isRequest: isRequest)
             return try Decoded(from: &reader)
         }
         let document: JSONValue
         do {
-            document = try JSONParser.parse(bytes)
+            document = try JSONParser.parse(Array(bytes), maxValues: isRequest ? Self.maximumRequestFields : .max)
         } catch {
             throw MalformedMessage("the body is not JSON: \(error)")
         }

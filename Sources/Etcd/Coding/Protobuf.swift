@@ -11,6 +11,7 @@ public enum WireType: UInt64, Sendable {
 
 public struct ProtobufWriter: FieldVisitor {
     var output = ByteWriter(reserving: 96)
+    var cutter: PieceCutter = PieceCutter()
 
     public mutating func field(_ number: Int, _ name: StaticString, _ value: inout some Scalar) {
         if !value.isDefault { write(number, value) }
@@ -21,7 +22,10 @@ public struct ProtobufWriter: FieldVisitor {
     }
 
     public mutating func field<Value: FieldValue>(_ number: Int, _ name: StaticString, _ values: inout [Value]) {
-        for value in values { write(number, value) }
+        for value in values {
+            write(number, value)
+            cutter.cut(&output.bytes)
+        }
     }
 
     private mutating func write<Value: FieldValue>(_ number: Int, _ value: Value) {
@@ -30,13 +34,23 @@ public struct ProtobufWriter: FieldVisitor {
         // Most lengths take one byte. Behind a longer one the value is moved.
         var place = output.count
         output.append(0 as UInt8)
+        let piece: Int = cutter.pieces.count
+        let start: Int = cutter.byteCount + output.count
         value.write(to: &self)
-        var length = output.count - place - 1
+        var length = cutter.byteCount + output.count - start
+        guard piece == cutter.pieces.count else { return setLength(length, at: place, inPiece: piece) }
         while length >= 0x80 {
             output.bytes.insert(UInt8(truncatingIfNeeded: length) | 0x80, at: place)
             (place, length) = (place + 1, length >> 7)
         }
         output.bytes[place] = UInt8(length)
+    }
+
+    @inline(never)
+    private mutating func setLength(_ length: Int, at offset: Int, inPiece piece: Int) {
+        var varint: ByteWriter = ByteWriter()
+        varint.appendVarint(UInt64(length))
+        cutter.replaceByte(at: offset, inPiece: piece, with: varint.bytes)
     }
 }
 
@@ -57,7 +71,15 @@ public struct ProtobufReader: FieldVisitor {
     private var type = WireType.varint
     private var failure: MalformedMessage?
 
-    init(_ bytes: ArraySlice<UInt8>) { (self.bytes, position, end) = (bytes, bytes.startIndex, bytes.endIndex) }
+    private let isRequest: Bool
+    private var fieldCount: Int = 0
+
+    init(_ bytes: ArraySlice<UInt8>, isRequest: Bool = false) {
+        self.bytes = bytes
+        position = bytes.startIndex
+        end = bytes.endIndex
+        self.isRequest = isRequest
+    }
 
     @inline(__always)
     public mutating func field<Value: Scalar>(_ number: Int, _ name: StaticString, _ value: inout Value) {
@@ -73,6 +95,10 @@ public struct ProtobufReader: FieldVisitor {
     public mutating func field<Value: FieldValue>(_ number: Int, _ name: StaticString, _ values: inout [Value]) {
         guard number == self.number else { return }
         elements += 1
+        // The only lists of messages in a request are those of a transaction.
+        if isRequest, Value.wireType == .lengthDelimited, values.count == RequestOp.maximumOperations {
+            return failure = MalformedMessage(.tooManyOperations)
+        }
         take(name, mayBePacked: true) { values.append($0) }
     }
 
@@ -88,10 +114,13 @@ public struct ProtobufReader: FieldVisitor {
             let outer = end
             end = try readEnd()
             if Value.wireType == .lengthDelimited { store(try Value(from: &self)) }
-            while position < end { store(try Value(from: &self)) }
+            while position < end {
+                try countField()
+                store(try Value(from: &self))
+            }
             end = outer
         } catch {
-            failure = MalformedMessage("\(name): \(error)")
+            failure = error.limitError == nil ? MalformedMessage("\(name): \(error)") : error
         }
     }
 
@@ -110,12 +139,18 @@ public struct ProtobufReader: FieldVisitor {
             throw MalformedMessage("it is nested too deeply, or has too many elements")
         }
         guard position < end else { return false }
+        try countField()
         let tag = try readVarint()
         guard let found = WireType(rawValue: tag & 7), tag >= 8 else {
             throw MalformedMessage("\(tag) is no tag of a field")
         }
         (number, type) = (Int(tag >> 3), found)
         return true
+    }
+
+    private mutating func countField() throws(MalformedMessage) {
+        fieldCount += 1
+        if isRequest, fieldCount > Encoding.maximumRequestFields { throw MalformedMessage(.tooManyFields) }
     }
 
     private mutating func skip() throws(MalformedMessage) {

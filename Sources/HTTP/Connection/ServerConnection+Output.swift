@@ -48,7 +48,7 @@ extension ServerConnection {
     public mutating func respond(_ id: RequestID, _ response: HTTPResponse, now: UInt64) -> Bool {
         guard let index = slotIndex(of: id), !slots[index].isBegun else { return false }
         if isReadingParts, index == slots.count - 1 { abandonBody() }
-        if index == 0, output.count < limits.outputBytes {
+        if index == 0, outputBytes < limits.outputBytes {
             emit(response, of: slots[0])
         } else {
             slots[index].response = response
@@ -96,7 +96,7 @@ extension ServerConnection {
     /// Encodes the responses whose turn has come, until `limits.outputBytes` are waiting to be sent.
     mutating func emit() {
         guard !isFinished else { return }
-        while output.count < limits.outputBytes, !slots.isEmpty {
+        while outputBytes < limits.outputBytes, !slots.isEmpty {
             if let response = slots[0].response {
                 unencodedBytes -= response.bodyByteCount
                 emit(response, of: slots[0])
@@ -121,8 +121,15 @@ extension ServerConnection {
         let closes = closes(slot, response)
         removeFirstSlot()
         let connection = closes ? .close : slot.goesOn
-        ResponseEncoder.append(
-            response, slot.headers, date, isHead: slot.isHead, connection: connection, to: &output)
+        if let body = response.pieces, response.status.allowsBody {
+            ResponseEncoder.appendHead(
+                response, slot.headers, date, length: response.bodyByteCount, isChunked: false, connection: connection,
+                to: &output)
+            if !slot.isHead { appendOutput(body) }
+        } else {
+            ResponseEncoder.append(
+                response, slot.headers, date, isHead: slot.isHead, connection: connection, to: &output)
+        }
         if closes { finish() }
     }
 

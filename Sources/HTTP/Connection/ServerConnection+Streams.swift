@@ -1,3 +1,5 @@
+import Bytes
+
 /// Streams: responses that are written in parts.
 extension ServerConnection {
     /// Answers a request with a stream: the head now, the body by `write`, the end by `endStream`. A body of unknown length is chunked (RFC 9112, section
@@ -34,6 +36,19 @@ extension ServerConnection {
         return true
     }
 
+    /// As ``write(_:_:)``, for one part in pieces, which are not copied.
+    @discardableResult
+    public mutating func write(_ id: RequestID, pieces: [[UInt8]]) -> Bool {
+        guard let index = openStream(id), slots[index].stream?.hasBegun == true, pieces.byteCount > 0 else {
+            return write(id, Array(pieces.joined()))
+        }
+        let isChunk: Bool = slots[index].isChunked
+        if isChunk { output += "\(String(pieces.byteCount, radix: 16))\r\n".utf8 }
+        appendOutput(pieces)
+        if isChunk { output += "\r\n".utf8 }
+        return true
+    }
+
     /// Ends a stream. The connection stays open, unless this was its last response.
     ///
     /// - Returns: false if the stream or its connection has ended; then nothing happens.
@@ -52,7 +67,7 @@ extension ServerConnection {
     /// True if all earlier responses are encoded and fewer than `limits.outputBytes` are waiting to be sent.
     public func isWritable(_ id: RequestID) -> Bool {
         guard let index = openStream(id) else { return false }
-        return slots[index].stream?.hasBegun ?? false && output.count < limits.outputBytes
+        return slots[index].stream?.hasBegun ?? false && outputBytes < limits.outputBytes
     }
 
     /// Encodes what is there of a stream that answers the first request.

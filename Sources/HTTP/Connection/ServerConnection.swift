@@ -1,3 +1,5 @@
+import Bytes
+
 /// The server side of one HTTP/1.1 connection, without I/O. It parses requests and encodes responses.
 ///
 /// Requests may be pipelined and answered in any order; responses are sent in the order of the requests (RFC 9112, section 9.3.2). The
@@ -44,6 +46,9 @@ public struct ServerConnection {
     /// Input that is not parsed yet, since no other request may run now.
     var heldInput: [UInt8] = []
     var output: [UInt8] = []
+    /// Output that precedes `output`, and its size: large bodies are not copied.
+    var pieces: FIFO<[UInt8]> = FIFO()
+    var pieceBytes: Int = 0
     /// The sum of `bodyByteCount` over the responses in `slots`.
     var unencodedBytes = 0
     var owesContinue = false
@@ -114,22 +119,47 @@ public struct ServerConnection {
 
     /// The number of encoded bytes that wait to be taken.
     @inline(__always)
-    public var outputBytes: Int { output.count }
+    public var outputBytes: Int { output.count + pieceBytes }
 
     /// The number of bytes of responses that the client has not taken yet, encoded or not.
     @inline(__always)
-    public var waitingBytes: Int { output.count + unencodedBytes }
+    public var waitingBytes: Int { outputBytes + unencodedBytes }
 
-    /// True if the request has a safe method (RFC 9110, section 9.2.1).
-    public func isSafe(_ id: RequestID) -> Bool { slotIndex(of: id).map { slots[$0].isSafe } ?? true }
+    /// The oldest request whose response is not complete.
+    public var firstUnanswered: RequestID? {
+        slots.firstIndex { !$0.isComplete }.map { RequestID(sequence: firstSequence + UInt64($0)) }
+    }
 
     /// Removes and returns the next bytes to send; empty if there are none. No more than about `limits.outputBytes` are encoded ahead, so
     /// that a client that does not read costs little memory.
     public mutating func takeOutput() -> [UInt8] {
         emit()
+        if let piece = pieces.popFirst() {
+            pieceBytes -= piece.count
+            // A copy, so that the socket's queue never has the last reference; see `ResponseBudget.Permit.keep`.
+            var copy: [UInt8] = []
+            copy.append(contentsOf: piece)
+            return copy
+        }
         var taken: [UInt8] = []
         swap(&taken, &output)
         return taken
+    }
+
+    /// Drops the output of a connection that has closed.
+    public mutating func discardOutput() {
+        finish()
+        pieces = FIFO()
+        pieceBytes = 0
+    }
+
+    /// Appends to the output without copying.
+    mutating func appendOutput(_ more: [[UInt8]]) {
+        for piece in [output] + more where !piece.isEmpty {
+            pieces.append(piece)
+            pieceBytes += piece.count
+        }
+        output = []
     }
 }
 

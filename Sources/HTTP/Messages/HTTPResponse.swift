@@ -5,6 +5,7 @@ public struct HTTPResponse: Sendable {
     private enum Content {
         case ready([UInt8])
         case late(@Sendable () -> [UInt8], byteCount: Int)
+        case pieces([[UInt8]])
     }
 
     public var status: HTTPStatus
@@ -20,6 +21,7 @@ public struct HTTPResponse: Sendable {
         switch content {
         case .ready(let bytes): bytes
         case .late(let make, _): make()
+        case .pieces(let pieces): Array(pieces.joined())
         }
     }
 
@@ -28,7 +30,26 @@ public struct HTTPResponse: Sendable {
         switch content {
         case .ready(let bytes): bytes.count
         case .late(_, let byteCount): byteCount
+        case .pieces(let pieces): pieces.byteCount
         }
+    }
+
+    /// True if the body has yet to be made.
+    public var isLate: Bool { if case .late = content { true } else { false } }
+
+    /// The body, if it is kept in pieces.
+    public var pieces: [[UInt8]]? { if case .pieces(let pieces) = content { pieces } else { nil } }
+
+    /// This response with its body made and cut into pieces, which are sent and freed one by one.
+    public func inPieces() -> HTTPResponse {
+        var response: HTTPResponse = HTTPResponse(status, contentType, headers, .pieces([[UInt8]](cutting: body)))
+        response.closesConnection = closesConnection
+        return response
+    }
+
+    /// A response whose body is JSON text in pieces.
+    public static func json(_ status: HTTPStatus, pieces: [[UInt8]]) -> HTTPResponse {
+        HTTPResponse(status, "application/json", [], .pieces(pieces))
     }
 
     public init(

@@ -6,7 +6,7 @@ public final class BatchAnswers {
     /// A request to execute, with the place of its response.
     public struct Request {
         let place: Int
-        public let request: RPCRequest
+        public let call: PreparedCall
     }
 
     public let requests: [Request]
@@ -19,14 +19,14 @@ public final class BatchAnswers {
     /// - Parameters:
     ///   - maximumBytes: the size limit of all responses together; one that exceeds it is replaced by an error.
     ///   - completion: called once with all responses in order, at once if there is no request to execute.
-    public init(_ batch: RPCBatch, maximumBytes: Int, completion: @escaping ([[UInt8]]) -> Void) {
+    public init(_ batch: PreparedBatch, maximumBytes: Int, completion: @escaping ([[UInt8]]) -> Void) {
         self.maximumBytes = maximumBytes
         self.completion = completion
         var requests: [Request] = []
         answers = batch.items.enumerated().map { place, item in
             switch item {
-            case .request(let request):
-                requests.append(Request(place: place, request: request))
+            case .success(let call):
+                requests.append(Request(place: place, call: call))
                 return nil
             case .failure(let failure): return RPCText.failure(failure.id, failure.error)
             }
@@ -42,7 +42,7 @@ public final class BatchAnswers {
             let isTooLong = bytes + answer.count > maximumBytes
             bytes += isTooLong ? 0 : answer.count
             answers[request.place] =
-                isTooLong ? RPCText.failure(request.request.id, .answerTooLong(answer.count)) : answer
+                isTooLong ? RPCText.failure(request.call.request.id, .answerTooLong(answer.count)) : answer
         }
         missing -= 1
         if missing == 0 { completion(answers.compactMap { $0 }) }

@@ -9,10 +9,11 @@ public enum RPCText {
 
     /// Parses the JSON of a client's message.
     /// - Throws: if it is not JSON.
-    public static func document(_ text: [UInt8]) throws(RPCFailure) -> JSONValue {
+    public static func document(_ text: [UInt8], maxValues: Int = .max) throws(RPCFailure) -> JSONValue {
         do {
             let isMarked = text.starts(with: byteOrderMark)
-            return try JSONParser.parse(isMarked ? Array(text.dropFirst(byteOrderMark.count)) : text)
+            return try JSONParser.parse(
+                isMarked ? Array(text.dropFirst(byteOrderMark.count)) : text, maxValues: maxValues)
         } catch {
             throw RPCFailure(id: id(in: text), .parseError("\(error)"))
         }
@@ -31,14 +32,25 @@ public enum RPCText {
         return { piece in
             scanner.read(piece)
             guard scanner.isFinished else { return nil }
-            return scanner.id.map { id in
-                .object { json in
-                    json.pair("jsonrpc", "2.0")
-                    json.key("id")
-                    id.value.write(to: &json)
-                    json.pair("method", scanner.method ?? "")
-                }
-            } ?? []
+            return request(foundBy: scanner) ?? []
+        }
+    }
+
+    /// A request with only the id and the method of this one; `nil` if it has no id.
+    static func skim(_ text: [UInt8]) -> [UInt8]? {
+        var scanner: RPCIDScanner = RPCIDScanner()
+        scanner.read(text)
+        return request(foundBy: scanner)
+    }
+
+    private static func request(foundBy scanner: RPCIDScanner) -> [UInt8]? {
+        scanner.id.map { id in
+            .object { json in
+                json.pair("jsonrpc", "2.0")
+                json.key("id")
+                id.value.write(to: &json)
+                json.pair("method", scanner.method ?? "")
+            }
         }
     }
 
@@ -79,7 +91,11 @@ public enum RPCText {
 
     /// The response to a batch.
     public static func batch(_ answers: [[UInt8]]) -> [UInt8] {
-        Array("[".utf8) + answers.joined(separator: ",".utf8) + Array("]".utf8)
+        var writer: JSONWriter = JSONWriter(reserving: answers.byteCount + answers.count + 2)
+        writer.beginArray()
+        for answer in answers { writer.value(json: answer) }
+        writer.endArray()
+        return writer.bytes
     }
 
     /// - Parameter params: a JSON object; `nil` omits it.

@@ -35,6 +35,7 @@ enum HeapTools {
 
     static func delete(_ call: ToolCall) throws(ArgumentFailure) -> Work {
         guard let list = try call.arguments.text("keys") else { return try write(.clear, call) }
+        try TagArguments.checkChangeCount(1 + list.count { $0 == UInt8(ascii: ",") }, of: "keys")
         var keys: Set<[UInt8]> = []
         for part in list.split(separator: UInt8(ascii: ",")) {
             let key = Array(part.drop { $0 == 0x20 }.reversed().drop { $0 == 0x20 }.reversed())

@@ -37,10 +37,10 @@ extension DiskRunner {
     }
 
     /// Reads and verifies a snapshot.
-    func load(_ path: String, completion: @escaping (Result<LoadedSnapshot, RecoveryFailure>) -> Void) {
+    func perform(_ load: SnapshotLoad, completion: @escaping (Result<PreparedSnapshot, RecoveryFailure>) -> Void) {
         let image = image
-        worker.submit(.bulk) { () -> Result<LoadedSnapshot, RecoveryFailure> in
-            Result { () throws(RecoveryFailure) in try LoadedSnapshot.read(path, from: image) }
+        worker.submit(.bulk) {
+            load.perform(on: image)
         } completion: { [self] result in
             if case .success = result { snapshots.loaded += 1 }
             completion(result)

@@ -13,7 +13,7 @@ extension ReplicaDriver {
         case .disk(let job): perform(job)
         case .readLog(let read, let member): self.read(read, for: member)
         case .writeSnapshot(let writer): write(writer)
-        case .loadSnapshot(let path, let id): load(path, id: id)
+        case .loadSnapshot(let load): perform(load)
         case .readSnapshot(let read): self.read(read)
         case .chunkJob(let job, let id): disk.perform(job) { [weak self] in self?.receive(.chunkJobDone(id: id, $0)) }
         case .send(let request, let address, let channel, let context):
@@ -21,7 +21,7 @@ extension ReplicaDriver {
         case .reply(let response, let token): answer(response, to: token)
         case .answer(let answer, let id): self.answer(answer, to: id)
         case .answerLater(let query, let id):
-            loop.deferLong { [weak self] in
+            loop.defer(isSmall: query.isPointLookup) { [weak self] in
                 guard let self else { return }
                 self.answer(replica.result(of: query), to: id)
             }
@@ -70,8 +70,8 @@ extension ReplicaDriver {
         }
     }
 
-    private func load(_ path: String, id: UInt64) {
-        disk.load(path) { [weak self] result in
+    private func perform(_ load: SnapshotLoad) {
+        disk.perform(load) { [weak self, id = load.id] result in
             guard let self else { return }
             // Once the snapshot is installed, the current state is no longer needed.
             retired = replica.stateMachine

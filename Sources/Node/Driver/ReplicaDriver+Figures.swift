@@ -32,6 +32,9 @@ extension ReplicaDriver {
         figures.troubles =
             replica.troubles
             + [replica.contentsTrouble(now: now), fillingDisk, lowInodes, slowDisk, overdueBackup].compactMap(\.self)
+        if let trouble = turns.trouble(of: replica.identity.nodeID, now: loop.nowNanoseconds) {
+            figures.troubles.append(trouble)
+        }
         figures.events = events
         return figures
     }
@@ -56,8 +59,7 @@ extension ReplicaDriver {
 
     /// Only the leader reports it, since a follower's state may be stale.
     private var overdueBackup: Trouble? {
-        replica.status(now: now).role == .leader
-            ? replica.stateMachine.backups.trouble(now: WallClock.milliseconds) : nil
+        replica.raft.isLeader ? replica.stateMachine.backups.trouble(now: WallClock.milliseconds) : nil
     }
 
     func checkBackups() {

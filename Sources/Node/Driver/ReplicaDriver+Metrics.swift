@@ -16,6 +16,7 @@ extension ReplicaDriver {
         addState(node.status, to: &document)
         addBackups(node.status.backups, now: node.figures.now, to: &document)
         document.add("raftd_http_request_seconds", "Time from a question to the replica to its answer.", requests.all)
+        document.add("raftd_loop_turn_cpu_seconds", "CPU time of each turn of the event loop.", turns.histogram)
         ProcessFigures.add(to: &document, startedAt: startedAt)
     }
 

@@ -44,6 +44,8 @@ final class ReplicaDriver: ReplicaAccess {
     private var logAttempts = RateLimit(perMilliseconds: 100)
     private var refusals = RateLimit(perMilliseconds: 1_000)
     var backupMonitor: BackupMonitor = BackupMonitor()
+    var turns: TurnMonitor
+    private var answerSlice: TimeSlice = TimeSlice()
     private var backupTimer: Timer?
     private var deadlineTimer: Timer?
     private var armedDeadline = Instant.never
@@ -62,6 +64,11 @@ final class ReplicaDriver: ReplicaAccess {
         self.replica = replica
         self.disk = disk
         self.log = log
+        let timing: RaftSettings = replica.settings.raft
+        turns = TurnMonitor(
+            slackMilliseconds: timing.electionTimeoutMinMilliseconds
+                - min(timing.heartbeatIntervalMilliseconds, timing.electionTimeoutMinMilliseconds / 2))
+        replica.budget = LoopBudget(on: loop)
         links = PeerLinks(on: loop, resolver: resolver, settings: replica.settings, random: random)
         survey = ClusterSurvey(on: loop, links)
         probe = LeaderProbe(
@@ -74,6 +81,7 @@ final class ReplicaDriver: ReplicaAccess {
             afterMilliseconds: BackupMonitor.intervalMilliseconds,
             repeatingMilliseconds: BackupMonitor.intervalMilliseconds)
         loop.onTurnEnd = { [unowned self] in turnEnded() }
+        loop.onTurnMeasured = { [unowned self] in record($0) }
         disk.onSlowSync = { [unowned self] in reportSlowSync(milliseconds: $0) }
         disk.onSpaceMeasured = { [unowned self] in reportFillingDisk() }
         disk.logReserve = {
@@ -125,7 +133,11 @@ final class ReplicaDriver: ReplicaAccess {
         switch answer {
         // Steps of a transfer are no requests.
         case .done, .bytes: break
-        default: requests.record(nanoseconds: now - start, now: now)
+        default:
+            requests.record(nanoseconds: now - start, now: now)
+            if !loop.isDoingLongWork, answerSlice.isSpent(on: loop) {
+                return loop.defer(isSmall: answer.isSmall) { pending.complete(answer) }
+            }
         }
         pending.complete(answer)
     }
@@ -178,13 +190,21 @@ final class ReplicaDriver: ReplicaAccess {
     private func turnEnded() {
         if log.isBehind, logAttempts.admit(at: loop.nowNanoseconds) != nil { log.catchUp() }
         let hasMoved = replica.needsFlush
-        for effect in replica.flush(now: now, wallClock: WallClock.milliseconds) { perform(effect) }
+        let effects: [Effect] = replica.flush(now: now, wallClock: WallClock.milliseconds)
+        if hasMoved { loop.begin("sending responses and messages") }
+        for effect in effects { perform(effect) }
         // An answer has led to the next request.
         if replica.needsFlush { loop.defer {} }
         guard hasMoved else { return }
         releaseRetired()
         armDeadline()
         onFlushed?()
+    }
+
+    private func record(_ cost: TurnCost) {
+        guard let (debug, warning) = turns.record(cost, now: loop.nowNanoseconds) else { return }
+        log.logger.debug("\(debug)")
+        if let warning { note(.warning, warning) }
     }
 
     private func deadlineReached() {
@@ -213,9 +233,23 @@ final class ReplicaDriver: ReplicaAccess {
     /// Closes the timer and the connections to other nodes.
     func close() {
         loop.onTurnEnd = nil
+        loop.onTurnMeasured = nil
         onFlushed = nil
         backupTimer?.close()
         deadlineTimer?.close()
         links.close()
+    }
+}
+
+extension Answer {
+    fileprivate var isSmall: Bool {
+        if case .outcome(.etcd(let result)) = self { result.byteCount <= 8 << 10 } else { byteCount <= 8 << 10 }
+    }
+}
+
+extension EventLoop {
+    /// Defers the rest of a request, so that small ones do not queue behind large ones.
+    func `defer`(isSmall: Bool, _ work: @escaping () -> Void) {
+        if isSmall { deferFairly(work) } else { deferLong(work) }
     }
 }

@@ -210,7 +210,7 @@ final class PeerLinks {
         switch lane {
         case .channel(.control): settings.raft.electionTimeoutMaxMilliseconds
         case .channel(.log): max(5_000, 4 * settings.raft.electionTimeoutMaxMilliseconds)
-        case .channel(.propose), .channel(.read): settings.requestTimeoutMilliseconds
+        case .channel(.propose), .channel(.proposeLarge), .channel(.read): settings.requestTimeoutMilliseconds
         // A chunk has to be transferred and written to a busy disk.
         case .channel(.bulk), .channel(.hold): 30_000
         case .channel(.fetch): 15_000

@@ -16,6 +16,7 @@ final class APIServer {
     private static let idleMilliseconds: UInt64 = 300
 
     private let loop: EventLoop
+    private let workers: Workers
     let replica: any ReplicaAccess
     private let options: Options
     private let connections: ConnectionLimit
@@ -48,6 +49,7 @@ final class APIServer {
     ) {
         self.servesAnybody = servesAnybody
         self.loop = loop
+        workers = loop.workers
         self.replica = replica
         self.options = options
         self.connections = connections
@@ -239,12 +241,21 @@ final class APIServer {
         _ request: HTTPRequest, by caller: Caller, _ handle: ResponseHandle, _ routes: Routes
     ) throws(APIError) {
         let (route, admitted) = try routes.admit(request, by: caller, clock: { WallClock.milliseconds })
+        loop.begin(route.path.text)
         switch route.action {
         case .ask(let read):
-            let call = try admitted.call(read)
-            if case .write(.token(.create), _) = call.question { try checkClusterPort() }
-            if let wait = call.wait { return leaseWaits.begin(call, wait, for: caller, handle) }
-            replica.submit(call.question, by: caller, for: .response(handle, call.respond))
+            guard route.body == .document, request.body.count > ResponseHandle.largeBytes else {
+                return try submit(try admitted.call(read), by: caller, handle)
+            }
+            workers.run(.short, while: { handle.isConnected }) {
+                Result { () throws(APIError) in try admitted.call(read) }
+            } then: { [self] call in
+                do throws(APIError) {
+                    try submit(try call.get(), by: caller, handle)
+                } catch {
+                    refuse(request, error, handle, routes)
+                }
+            }
         case .administer(let read):
             let change = try read(admitted)
             try authenticator.check(change, by: caller, from: handle.client)
@@ -254,6 +265,12 @@ final class APIServer {
         case .tell(let response): handle.respond(response(replica.nodeState(clientAddress: clientAddress)))
         case .handler(let handler): try perform(handler, admitted, handle, routes)
         }
+    }
+
+    private func submit(_ call: APICall, by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
+        if case .write(.token(.create), _) = call.question { try checkClusterPort() }
+        if let wait = call.wait { return leaseWaits.begin(call, wait, for: caller, handle) }
+        replica.submit(call.question, by: caller, for: .response(handle, call.respond))
     }
 
     /// The node's address for clients, with `https://` if it speaks TLS; nil without a client port.

@@ -1,4 +1,5 @@
 import API
+import Bytes
 import Reactor
 import Replica
 import StateMachine
@@ -36,6 +37,8 @@ final class EventStreams {
         fileprivate var owesWord = false
         /// True if its source holds an event back.
         fileprivate var isHoldingBack = false
+        /// True while large events wait for room or for a worker.
+        fileprivate var isEncoding: Bool = false
 
         fileprivate init(_ source: any EventSource, now: UInt64) {
             self.source = source
@@ -172,6 +175,7 @@ final class EventStreams {
 
     /// Does a slice of the work, and plans the next one if some is left.
     private func serve() {
+        loop.begin("streams of server-sent events")
         let state = replica.stateMachine
         route(state)
         var work = 0
@@ -202,7 +206,7 @@ final class EventStreams {
     /// - Returns: the work that it was.
     private func serve(_ stream: Stream, _ state: StateMachine) -> Int {
         guard let response = stream.response else { return 0 }
-        guard response.isWritable else {
+        guard response.isWritable, !stream.isEncoding else {
             stream.standing = .blocked
             return 0
         }
@@ -225,6 +229,15 @@ final class EventStreams {
             }
             stream.isHoldingBack = rest == .later
             return 1 + text.count / EventStreams.textPiece
+        case .largeEvents(let byteCount, let encode):
+            stream.standing = .blocked
+            stream.isEncoding = true
+            response.write(byteCount: byteCount, encode) { [weak self] in
+                stream.isEncoding = false
+                stream.lastSent = self?.loop.nowNanoseconds ?? 0
+                self?.wake(stream)
+            }
+            return 1
         case .end(let lastWord):
             end(stream, lastWord: lastWord)
             return 1

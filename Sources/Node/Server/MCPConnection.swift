@@ -2,9 +2,11 @@ import API
 import Bytes
 import MCP
 import Raft
+import Reactor
 import Replica
 import StateMachine
 import Storage
+import Transport
 
 /// An MCP client with a connection of its own, on any transport. Receives and sends JSON-RPC messages.
 final class MCPConnection {
@@ -13,6 +15,13 @@ final class MCPConnection {
         var messageBytes: Int?
         /// The approximate size limit of a page's content, in bytes.
         var pageBytes = PageLimit.maxBytes
+
+        /// The response with this reply, or an error if that is too long.
+        fileprivate func response(_ id: RPCID, _ reply: Reply) -> [UInt8] {
+            let message: [UInt8] = RPCText.answer(id, reply)
+            guard let messageBytes, message.count > messageBytes else { return message }
+            return RPCText.failure(id, .answerTooLong(message.count))
+        }
     }
 
     /// The maximum number of `subscriptions/listen` requests of a client.
@@ -33,6 +42,10 @@ final class MCPConnection {
     /// The client. All messages of a connection are from the same one.
     let caller: Caller
     private let replica: any ReplicaAccess
+    /// Parse and encode large messages; `nil` does that at once.
+    private let workers: Workers?
+    /// The messages that wait for a worker, which has the first one. Small ones wait too, to keep the order.
+    private var unparsed: FIFO<(text: [UInt8], sessionLog: [UInt8]?)> = FIFO()
     private var unanswered: [ObjectIdentifier: UnansweredRequest] = [:]
     /// The feeds of `subscriptions/listen`, in the order of the requests.
     private var feeds: [(id: RPCID, feed: ChangeFeed)] = []
@@ -56,9 +69,10 @@ final class MCPConnection {
     ///   - clock: a monotonic time in milliseconds.
     init(
         _ replica: any ReplicaAccess, by caller: Caller, maxValueSize: Int, sessionLog: [UInt8]?,
-        limits: Limits = Limits(), clock: @escaping () -> UInt64
+        limits: Limits = Limits(), workers: Workers? = nil, clock: @escaping () -> UInt64
     ) {
         self.clock = clock
+        self.workers = workers
         let handler = RequestHandler(version: Version.current, maxValueSize: maxValueSize)
         protocolState = MCPProtocolState(
             handler, sessionLog: sessionLog, ownLog: MCPConnection.ownLog(), pageBytes: limits.pageBytes,
@@ -72,19 +86,39 @@ final class MCPConnection {
     static func ownLog() -> [UInt8] { Array("mcp-\(RandomID.random())".utf8) }
 
     /// The number of unanswered requests.
-    var inFlight: Int { unanswered.count }
+    var inFlight: Int { unanswered.count + unparsed.count }
 
     /// Handles one JSON-RPC message of the client.
     /// - Parameter sessionLog: the session log that the transport received with it.
     func receive(_ text: [UInt8], sessionLog: [UInt8]? = nil) {
-        for step in protocolState.receive(text, sessionLog: sessionLog) {
+        guard unparsed.isEmpty else { return unparsed.append((text, sessionLog)) }
+        guard let workers, text.count > ResponseHandle.largeBytes else {
+            return perform(protocolState.receive(text, sessionLog: sessionLog))
+        }
+        unparsed.append((text, sessionLog))
+        parseNext(on: workers)
+    }
+
+    private func parseNext(on workers: Workers) {
+        guard let (text, sessionLog) = unparsed.first else { return inFlight == 0 ? onIdle?() ?? () : () }
+        workers.run(.short) { [protocolState] in
+            var state: MCPProtocolState = protocolState
+            return (state.receive(text, sessionLog: sessionLog), state)
+        } then: { [weak self] (steps: [MCPProtocolState.Step], state: MCPProtocolState) in
+            guard let self else { return }
+            protocolState = state
+            perform(steps)
+            unparsed.removeFirst()
+            parseNext(on: workers)
+        }
+    }
+
+    private func perform(_ steps: [MCPProtocolState.Step]) {
+        for step in steps {
             switch step {
             case .send(let message): send(message)
-            case .perform(let call):
-                perform(call) { [self] reply in
-                    if let reply { send(answer(call.request.id, reply)) }
-                }
-            case .performAll(let requests): perform(requests, sessionLog)
+            case .perform(let call): perform(call) { [self] in if let answer = $0 { send(answer) } }
+            case .performAll(let requests): perform(requests)
             case .cancel(let id): cancel(id)
             case .beginNotifying:
                 guard ownFeed == nil else { continue }
@@ -112,58 +146,55 @@ final class MCPConnection {
 
     // MARK: Requests
 
-    /// - Parameter completion: called with the reply; `nil` if the request needs none any more.
-    private func perform(_ call: MCPProtocolState.Call, then completion: @escaping (Reply?) -> Void) {
+    /// - Parameter completion: called with the response; `nil` if the request needs none any more.
+    private func perform(_ call: PreparedCall, then completion: @escaping ([UInt8]?) -> Void) {
+        let id: RPCID = call.request.id
+        let limits: Limits = limits
         switch call.work {
-        case .answer(let reply): completion(reply)
-        case .subscribe(let uri, let isOn): completion(subscribe(String(decoding: uri, as: UTF8.self), isOn: isOn))
+        case .answer(let reply): completion(limits.response(id, reply))
+        case .subscribe(let uri, let isOn):
+            completion(limits.response(id, subscribe(String(decoding: uri, as: UTF8.self), isOn: isOn)))
         case .ask(let question, let reply):
-            ask(question, for: call.request.id) { completion($0.map(reply)) }
+            ask(question, for: id, encode: { limits.response(id, reply($0)) }, then: completion)
         case .listen(let subscription):
             // The linearizable read gives the revision after which changes are reported.
-            ask(.readBarrier, for: call.request.id) { [self] answer in
+            ask(.readBarrier, for: id, encode: \.self) { [self] answer in
                 guard let answer, case .revision(let revision) = answer else {
-                    return completion((answer?.failure(.july2026)).map(Reply.error))
+                    return completion(answer.map { limits.response(id, .error($0.failure(.july2026))) })
                 }
                 completion(nil)
-                listen(call.request.id, subscription, after: revision)
+                listen(id, subscription, after: revision)
             }
         }
     }
 
-    /// - Parameter then: called with the answer; `nil` if the request was cancelled.
-    private func ask(_ question: ClientRequest.Body, for id: RPCID, then completion: @escaping (Answer?) -> Void) {
+    /// - Parameters:
+    ///   - encode: runs on a worker for a large answer.
+    ///   - completion: called with its result; `nil` if the request was cancelled.
+    private func ask<Output: Sendable>(
+        _ question: ClientRequest.Body, for id: RPCID, encode: @escaping @Sendable (Answer) -> Output,
+        then completion: @escaping (Output?) -> Void
+    ) {
         let request = UnansweredRequest(id)
         unanswered[ObjectIdentifier(request)] = request
-        replica.ask(question, by: caller) { [weak self] answer in
+        let finish: (Output) -> Void = { [weak self] output in
             guard let self else { return }
             unanswered[ObjectIdentifier(request)] = nil
-            completion(request.isCancelled ? nil : answer)
-            if unanswered.isEmpty { onIdle?() }
+            completion(request.isCancelled ? nil : output)
+            if inFlight == 0 { onIdle?() }
+        }
+        replica.ask(question, by: caller) { [workers] answer in
+            guard let workers else { return finish(encode(answer)) }
+            workers.run(if: answer.byteCount > ResponseHandle.largeBytes, { encode(answer) }, then: finish)
         }
     }
 
-    private func perform(_ requests: RPCBatch, _ sessionLog: [UInt8]?) {
+    private func perform(_ requests: PreparedBatch) {
         let maximumBytes = limits.messageBytes.map { $0 / 2 } ?? BatchAnswers.standardBytes
         let batch = BatchAnswers(requests, maximumBytes: maximumBytes) { [weak self] answers in
             if !answers.isEmpty { self?.send(RPCText.batch(answers)) }
         }
-        for next in batch.requests {
-            do throws(RPCError) {
-                let call = try protocolState.call(next.request, sessionLog: sessionLog, among: batch.requests.count)
-                perform(call) { [self] reply in
-                    batch.put(reply.map { answer(next.request.id, $0) }, to: next)
-                }
-            } catch {
-                batch.put(RPCText.failure(next.request.id, error), to: next)
-            }
-        }
-    }
-
-    private func answer(_ id: RPCID, _ reply: Reply) -> [UInt8] {
-        let message = RPCText.answer(id, reply)
-        guard let limit = limits.messageBytes, message.count > limit else { return message }
-        return RPCText.failure(id, .answerTooLong(message.count))
+        for next in batch.requests { perform(next.call) { batch.put($0, to: next) } }
     }
 
     /// Suppresses the response to a request, which is executed all the same.

@@ -109,6 +109,7 @@ final class SSETransport {
         let id = RandomID.random()
         let connection = MCPConnection(
             replica, by: caller, maxValueSize: maxValueSize, sessionLog: sessionLog, limits: SSETransport.limits,
+            workers: loop.workers,
             clock: { [loop] in loop.nowNanoseconds / 1_000_000 })
         let session = Session(
             connection, endpoint: RelayedMessage.Session(holder: instance, id: id).endpoint, on: loop, in: streams

@@ -35,7 +35,7 @@ final class StdioTransport {
         self.streams = streams
         lines = LineReader(limit: Transactions.maxBodySize(maxValueSize: maxValueSize))
         let connection = MCPConnection(
-            replica, by: .nodeOperator, maxValueSize: maxValueSize, sessionLog: sessionLog,
+            replica, by: .nodeOperator, maxValueSize: maxValueSize, sessionLog: sessionLog, workers: loop.workers,
             clock: { loop.nowNanoseconds / 1_000_000 })
         connection.send = { [streams] text in streams.output.write(text + [UInt8(ascii: "\n")]) }
         connection.isWritable = { [streams] in streams.output.pendingBytes < Self.outputMark }

@@ -14,14 +14,12 @@ import Transport
 /// Another node may have created or ended a session a moment ago. A read barrier therefore comes first if this node
 /// does not know the session, or if the call itself neither reads nor writes.
 final class StreamableHTTPTransport {
-    private static let tooManySubscriptions = """
-        too many: a session has \(MCPSession.maximumSubscriptions) subscriptions and \(MCPSession.maximumSubscriptionBytes) bytes of URIs \
-        at most, and all sessions together have a limit, too
-        """
     /// The interval at which the use of sessions is recorded.
     private static let useMilliseconds: UInt64 = 30_000
 
     private let loop: EventLoop
+    private let workers: Workers
+    private let calls: SessionCalls
     private let replica: any ReplicaAccess
     private let endpoint: MCPEndpoint
     private let streams: EventStreams
@@ -43,6 +41,8 @@ final class StreamableHTTPTransport {
         self.streams = streams
         self.streamMilliseconds = streamMilliseconds
         endpoint = MCPEndpoint(version: Version.current, maxValueSize: maxValueSize)
+        workers = loop.workers
+        calls = SessionCalls(on: loop, replica: replica)
         use = SessionUse(replica)
         let timer = Timer(on: loop) { [weak self] in self?.tellUse() }
         timer.start(
@@ -53,14 +53,32 @@ final class StreamableHTTPTransport {
 
     /// - Throws: the error response to an invalid request, which has changed nothing.
     func handle(_ request: HTTPRequest, by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
-        switch try endpoint.call(request, by: caller) {
+        guard request.body.count > ResponseHandle.largeBytes else {
+            return try perform(try endpoint.call(request, by: caller), of: request, by: caller, handle)
+        }
+        workers.run(.short, while: { handle.isConnected }) { [endpoint] in
+            Result { () throws(APIError) in try endpoint.call(request, by: caller).withoutParameters }
+        } then: { [self] call in
+            do throws(APIError) {
+                try perform(try call.get(), of: request, by: caller, handle)
+            } catch {
+                handle.respond(MCPEndpoint.response(to: error, of: request))
+            }
+        }
+    }
+
+    private func perform(
+        _ call: MCPEndpoint.Call, of request: HTTPRequest, by caller: Caller, _ handle: ResponseHandle
+    ) throws(APIError) {
+        switch call {
         case .accepted: handle.respond(HTTPResponse(.accepted))
         case .request(let call, _, .listen(let subscription)): try listen(call, subscription, caller, handle)
         case .request(let call, let revision, .answer(let reply)):
             handle.respond(MCPEndpoint.response(to: call.id, reply, revision))
         case .request(let call, let revision, .ask(let question, let reply)):
-            replica.submit(
-                question, by: caller, for: .response(handle) { MCPEndpoint.response(to: call.id, reply($0), revision) })
+            replica.ask(question, by: caller) { [id = call.id] answer in
+                handle.respond(byteCount: answer.byteCount) { MCPEndpoint.response(to: id, reply(answer), revision) }
+            }
         case .request(let call, let revision, .subscribe):
             handle.respond(MCPEndpoint.response(to: call.id, .unrelatedAnswer, revision))
         case .open(let call, let handshake, let sessionLog):
@@ -68,7 +86,9 @@ final class StreamableHTTPTransport {
             open(call, handshake, sessionLog, caller, handle)
         case .session(let id, let call):
             if case .stream = call { try streams.checkRoom() }
-            if call.asksReplica, let session = find(id, of: caller) { return perform(call, in: session, handle) }
+            if call.asksReplica, let session = find(id, of: caller) {
+                return perform(call, of: request, in: session, handle)
+            }
             replica.readBarrier { [self] result in
                 // Without a leader, a session that this node knows is still served.
                 if case .failure(let failure) = result, find(id, of: caller) == nil {
@@ -77,7 +97,7 @@ final class StreamableHTTPTransport {
                 guard let session = find(id, of: caller) else {
                     return handle.respond(MCPEndpoint.response(to: RPCText.id(in: request.body), .noSuchSession, nil))
                 }
-                perform(call, in: session, handle)
+                perform(call, of: request, in: session, handle)
             }
         }
     }
@@ -181,29 +201,30 @@ final class StreamableHTTPTransport {
         }
     }
 
-    private func perform(_ call: MCPEndpoint.SessionCall, in session: Session, _ handle: ResponseHandle) {
+    private func perform(
+        _ call: MCPEndpoint.SessionCall, of request: HTTPRequest, in session: Session, _ handle: ResponseHandle
+    ) {
         // A node with another version of raftd may have created it.
         let revision = ProtocolRevision.negotiated(String(decoding: session.state.revision, as: UTF8.self))
         switch call {
-        case .message(.request(let request), let log):
-            let context = RequestContext(
-                revision: revision, sessionLog: log ?? session.state.sessionLog, caller: session.caller)
-            perform(request, in: session.id, context) {
-                handle.respond(MCPEndpoint.response(to: request.id, $0, revision))
+        case .message(.request, _), .batch:
+            let scope: SessionCalls.Scope = SessionCalls.Scope(
+                id: session.id, revision: revision, caller: session.caller)
+            let log: [UInt8] = session.state.sessionLog
+            guard request.body.count > ResponseHandle.largeBytes else {
+                return calls.perform(
+                    endpoint.work(for: call, revision, sessionLog: log, by: scope.caller), in: scope, handle)
+            }
+            workers.run(.short, while: { handle.isConnected }) { [endpoint] in
+                // discarded: the same bytes were parsed without an error before
+                guard case .session(_, let whole) = try? endpoint.call(request, by: scope.caller) else {
+                    preconditionFailure("a request of a session parses differently the second time")
+                }
+                return endpoint.work(for: whole, revision, sessionLog: log, by: scope.caller)
+            } then: { [calls] work in
+                calls.perform(work, in: scope, handle)
             }
         case .message: handle.respond(HTTPResponse(.accepted))
-        case .batch(let messages, let log):
-            do throws(RPCFailure) {
-                let batch = BatchAnswers(try RPCBatch(messages, revision), maximumBytes: BatchAnswers.standardBytes) {
-                    handle.respond(MCPEndpoint.response(to: $0))
-                }
-                let context = RequestContext(
-                    revision: revision, sessionLog: log ?? session.state.sessionLog,
-                    pageBytes: PageLimit.maxBytes / max(1, batch.requests.count), caller: session.caller)
-                perform(batch.requests[...], of: batch, in: session.id, context)
-            } catch {
-                handle.respond(MCPEndpoint.response(to: error.id, error.error, revision))
-            }
         case .stream(let position):
             if let before = streamOfSession[session.id], before.isOpen { streams.end(before, .replaced) }
             let stream = ChangeStream(
@@ -218,63 +239,6 @@ final class StreamableHTTPTransport {
                 default: handle.respond(answer.refusal)
                 }
             }
-        }
-    }
-
-    /// A read tells also whether the session has ended: this node has all that was acknowledged before the request then.
-    private func perform(
-        _ request: RPCRequest, in id: MCPSessionID, _ context: RequestContext,
-        then completion: @escaping (Reply) -> Void
-    ) {
-        let read = { [replica] (question: ClientRequest.Body, reply: @escaping (Answer) -> Reply) in
-            replica.ask(question, by: context.caller) { answer in
-                completion(replica.stateMachine.mcpSession(id) == nil ? .error(.noSuchSession) : reply(answer))
-            }
-        }
-        do throws(RPCError) {
-            switch try endpoint.handler.work(for: request, context) {
-            case .answer(let reply):
-                read(.readBarrier) { answer in
-                    if case .revision = answer { return reply }
-                    return Refusal.reply(to: request, answer.failure(context.revision))
-                }
-            case .ask(.read(let query, let consistency), let reply): read(.read(query, consistency), reply)
-            case .ask(let write, let reply): replica.ask(write, by: context.caller) { completion(reply($0)) }
-            case .subscribe(let uri, let isOn):
-                change(
-                    isOn ? .subscribe(id, uri: uri) : .unsubscribe(id, uri: uri), by: context.caller, then: completion)
-            case .listen: completion(.error(.unrelatedAnswer))
-            }
-        } catch {
-            completion(.error(error))
-        }
-    }
-
-    /// Executes a command on a session that should exist.
-    private func change(
-        _ command: MCPSessionCommand, by caller: Caller, then completion: @escaping (Reply) -> Void
-    ) {
-        replica.ask(.write(.mcpSession(command)), by: caller) { answer in
-            switch answer {
-            case .outcome(.mcpSession(.done)): completion(.done)
-            case .outcome(.mcpSession(.unknown)): completion(.error(.noSuchSession))
-            case .outcome(.mcpSession(.full)):
-                completion(.error(.invalidParams(StreamableHTTPTransport.tooManySubscriptions)))
-            default: completion(.error(answer.failure(.november2025)))
-            }
-        }
-    }
-
-    /// Executes a batch one request at a time, so that other clients get their turn. Responses are in the order of the requests (revision
-    /// 2025-03-26).
-    private func perform(
-        _ requests: ArraySlice<BatchAnswers.Request>, of batch: BatchAnswers, in id: MCPSessionID,
-        _ context: RequestContext
-    ) {
-        guard let next = requests.first else { return }
-        perform(next.request, in: id, context) { [self] reply in
-            batch.put(RPCText.answer(next.request.id, reply), to: next)
-            loop.defer { [self] in perform(requests.dropFirst(), of: batch, in: id, context) }
         }
     }
 }

@@ -24,6 +24,9 @@ public struct ContentDigest: Sendable, Hashable, Comparable, CustomStringConvert
 
     public func encode(into writer: inout ByteWriter) { writer.append(first, second, third, fourth) }
 
+    /// One byte of the digest, for spreading digests over buckets.
+    public var bucket: UInt8 { UInt8(truncatingIfNeeded: first) }
+
     public var bytes: [UInt8] {
         var writer = ByteWriter(reserving: Self.byteCount)
         encode(into: &writer)
@@ -32,6 +35,9 @@ public struct ContentDigest: Sendable, Hashable, Comparable, CustomStringConvert
 
     /// 64 hexadecimal digits in lower case, as `sha256sum` prints them.
     public var description: String { Hex.encode(bytes) }
+
+    /// One word of a digest is as good as all of it.
+    public func hash(into hasher: inout Hasher) { hasher.combine(first) }
 
     public static func < (left: ContentDigest, right: ContentDigest) -> Bool {
         (left.first, left.second, left.third, left.fourth) < (right.first, right.second, right.third, right.fourth)

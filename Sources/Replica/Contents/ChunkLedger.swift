@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import StateMachine
 
@@ -31,9 +32,21 @@ struct ChunkLedger: Sendable {
         var takesRoom: Bool { file != .absent || isBeingWritten }
     }
 
-    /// Looked up; iterated only where the order does not show.
-    private var entries: [Chunk.ID: Entry] = [:]
-    private var garbage: Set<Chunk.ID> = []
+    /// The chunks of one bucket. Growing, copying or scanning a shard fits into a turn.
+    private struct Shard: Sendable {
+        /// Looked up; iterated only where the order does not show.
+        var entries: [Chunk.ID: Entry] = [:]
+        var garbage: Set<Chunk.ID> = []
+    }
+
+    static let shardCount: Int = 256
+
+    private var shards: [Shard] = Array(repeating: Shard(), count: ChunkLedger.shardCount)
+    private(set) var count: Int = 0
+    /// All chunks count as marked under this sweep.
+    private var leastMark: UInt64 = 0
+    /// The chunks that have changed since a copy was taken for ``rebased(on:)``; `nil` if there is none.
+    private var changed: Set<Chunk.ID>?
     /// Chunks that were missing when they were put here, the oldest first.
     var wanted = FIFO<Chunk.ID>()
     /// The room that all files take, and that of garbage, in bytes of whole blocks.
@@ -45,24 +58,27 @@ struct ChunkLedger: Sendable {
     /// The room of a file: file systems give it in blocks of 4 KiB.
     static func room(for size: Int) -> Int { max(1, (size + 4095) / 4096) * 4096 }
 
-    var count: Int { entries.count }
+    subscript(id: Chunk.ID) -> Entry? { shards[Int(id.bucket)].entries[id] }
 
-    subscript(id: Chunk.ID) -> Entry? { entries[id] }
-
-    func has(_ id: Chunk.ID) -> Bool { entries[id]?.file == .durable }
+    func has(_ id: Chunk.ID) -> Bool { self[id]?.file == .durable }
 
     /// Changes an entry, and the sums with it.
     /// - Parameter size: of the chunk; without it only an entry that exists is changed.
     mutating func change(_ id: Chunk.ID, size: Int? = nil, _ body: (inout Entry) -> Void) {
-        guard let old = entries[id] ?? size.map({ Entry(size: $0) }) else { return }
+        let known: Entry? = self[id]
+        guard let old = known ?? size.map({ Entry(size: $0) }) else { return }
         var new = old
         new.size = size ?? old.size
         body(&new)
         add(old, times: -1)
         add(new, times: 1)
         if new.isMissing, !old.isMissing { wanted.append(id) }
-        if new.isGarbage { garbage.insert(id) } else if old.isGarbage { garbage.remove(id) }
-        entries[id] = new.references > 0 || new.takesRoom ? new : nil
+        let shard: Int = Int(id.bucket)
+        if new.isGarbage { shards[shard].garbage.insert(id) } else if old.isGarbage { shards[shard].garbage.remove(id) }
+        let isKept: Bool = new.references > 0 || new.takesRoom
+        shards[shard].entries[id] = isKept ? new : nil
+        count += (isKept ? 1 : 0) - (known == nil ? 0 : 1)
+        changed?.insert(id)
     }
 
     private mutating func add(_ entry: Entry, times: Int) {
@@ -84,8 +100,8 @@ struct ChunkLedger: Sendable {
 
     mutating func release(_ chunks: [Chunk], at revision: UInt64, under sweep: UInt64) {
         for chunk in chunks {
-            mark(chunk.id, sweep)
             change(chunk.id) {
+                $0.mark = max($0.mark, sweep)
                 $0.references -= 1
                 $0.releasedAt = max($0.releasedAt, revision)
             }
@@ -94,37 +110,73 @@ struct ChunkLedger: Sendable {
 
     /// Assumes that any chunk was in use until `revision`: for entries that this process has not applied itself.
     private mutating func assumeUse(until revision: UInt64) {
-        for place in entries.values.indices {
-            entries.values[place].namedAt = 0
-            entries.values[place].releasedAt = revision
+        for shard in shards.indices {
+            for place in shards[shard].entries.values.indices {
+                shards[shard].entries.values[place].namedAt = 0
+                shards[shard].entries.values[place].releasedAt = revision
+            }
         }
     }
 
-    /// Goes over to the state of a snapshot.
-    /// - Complexity: O(heaps · log heaps + chunks).
-    mutating func replace(_ old: HeapContents, by new: HeapContents, at revision: UInt64) {
-        for (heap, stored) in new.all where old.heaps.get(heap) != stored { name(stored.manifest.chunks, at: 0) }
-        for (heap, stored) in old.all where new.heaps.get(heap) != stored {
-            release(stored.manifest.chunks, at: revision, under: new.sweep)
+    // MARK: Installing a snapshot
+
+    /// Starts or stops recording the changes that ``replace(by:rebasedOn:)`` carries over.
+    mutating func trackChanges(_ isOn: Bool) { changed = isOn ? [] : nil }
+
+    /// This ledger with the references of another state.
+    /// - Complexity: O(chunks); too much for the event loop.
+    func rebased(on state: StateMachine) -> ChunkLedger {
+        var ledger: ChunkLedger = self
+        ledger.changed = nil
+        for shard in shards {
+            for (id, entry) in shard.entries where entry.references > 0 {
+                ledger.change(id) {
+                    $0.references = 0
+                    $0.mark = max($0.mark, state.contents.sweep)
+                }
+            }
         }
-        assumeUse(until: revision)
+        ledger.wanted = FIFO()
+        for (_, stored) in state.contents.all { ledger.name(stored.manifest.chunks, at: 0) }
+        ledger.assumeUse(until: state.lastApplied)
+        return ledger
+    }
+
+    /// Switches to a rebased copy, and carries over what has happened to files since the copy was taken.
+    mutating func replace(by rebased: ChunkLedger, rebasedOn state: StateMachine) {
+        guard let changed else { preconditionFailure("a rebased ledger without the changes since its copy") }
+        var ledger: ChunkLedger = rebased
+        for id in changed.sorted() {
+            let current: Entry? = self[id]
+            ledger.change(id, size: current?.size) {
+                $0.file = current?.file ?? .absent
+                $0.isBeingWritten = current?.isBeingWritten ?? false
+                $0.checkedAt = current?.checkedAt
+                $0.mark = max($0.mark, current?.mark ?? 0, state.contents.sweep)
+                $0.namedAt = 0
+                $0.releasedAt = state.lastApplied
+            }
+        }
+        ledger.leastMark = leastMark
+        self = ledger
     }
 
     // MARK: Garbage
 
     /// Keeps a chunk until sweep number `sweep + 2` at least.
     mutating func mark(_ id: Chunk.ID, _ sweep: UInt64) {
-        if let mark = entries[id]?.mark, mark < sweep { entries[id]?.mark = sweep }
+        if let mark = self[id]?.mark, mark < sweep { change(id) { $0.mark = sweep } }
     }
 
     mutating func markGarbage(_ sweep: UInt64) {
-        for id in garbage { mark(id, sweep) }
+        leastMark = max(leastMark, sweep)
     }
 
     /// The one rule for removal: no heap names the chunk, two sweeps have come since its mark, and no backup may need
     /// it.
     func isRemovable(_ id: Chunk.ID, at sweep: UInt64, holds: [BackupState.Hold]) -> Bool {
-        guard let entry = entries[id], entry.isGarbage, !entry.isBeingWritten, sweep >= entry.mark + 2 else {
+        guard let entry = self[id], entry.isGarbage, !entry.isBeingWritten, sweep >= max(entry.mark, leastMark) + 2
+        else {
             return false
         }
         return !holds.contains {
@@ -132,9 +184,8 @@ struct ChunkLedger: Sendable {
         }
     }
 
-    func removable(at sweep: UInt64, holds: [BackupState.Hold]) -> [Chunk.ID] {
-        garbage.filter { isRemovable($0, at: sweep, holds: holds) }.sorted()
-    }
+    /// Ascending.
+    func garbage(inShard shard: Int) -> [Chunk.ID] { shards[shard].garbage.sorted() }
 }
 
 extension ChunkLedger {

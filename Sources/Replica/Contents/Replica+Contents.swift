@@ -56,6 +56,9 @@ extension Replica {
     func driveContents(now: Instant) {
         guard now >= contents.deadline else { return }
         contents.deadline = .never
+        budget?.begin("maintenance of heap contents")
+        defer { budget?.begin("replication") }
+        if !receiver.isPreparing { contents.ledger.trackChanges(false) }
         expireBackupHolds(now: now)
         driveSweeps(now: now)
         driveUploads(now: now)

@@ -5,12 +5,16 @@ import StateMachine
 struct Sweeps {
     /// The last sweep that the books have seen; `nil` until the state has all that was committed before this process began.
     fileprivate var seen: UInt64?
-    /// The chunks that it has let go, as far as they were not wanted again since.
-    fileprivate var swept: [Chunk.ID] = []
+    /// The garbage that is checked against that sweep next, and the shard of the ledger that follows it.
+    fileprivate var candidates: [Chunk.ID] = []
+    fileprivate var nextShard: Int = ChunkLedger.shardCount
     /// The time since which garbage has waited for the next sweep.
     fileprivate var garbageSince: Instant?
     /// The chunks of running downloads.
     var spared: [ContentsRequest.Transfer: [Chunk]] = [:]
+
+    /// The most chunks that one turn checks.
+    fileprivate static let maximumLooks: Int = 4096
 
     var hasCaughtUp: Bool { seen != nil }
 }
@@ -29,7 +33,8 @@ extension Replica {
         if contents.sweeps.seen != sweep {
             let inUse = contents.sweeps.spared.values + contents.uploads.all.map(\.chunks)
             for chunk in inUse.joined() { contents.ledger.mark(chunk.id, sweep) }
-            contents.sweeps.swept = contents.ledger.removable(at: sweep, holds: stateMachine.backups.holds)
+            contents.sweeps.candidates = []
+            contents.sweeps.nextShard = 0
             (contents.sweeps.seen, contents.sweeps.garbageSince) = (sweep, nil)
         }
         proposeSweep(after: sweep, now: now)
@@ -66,13 +71,24 @@ extension Replica {
 
     /// Takes chunks off the books whose files are to go now. A node whose state is wrong removes nothing.
     func takeSwept(atMost limit: Int) -> [Chunk.ID] {
-        guard let sweep = contents.sweeps.seen, !contents.sweeps.swept.isEmpty, !isCorrupt else { return [] }
+        guard let sweep = contents.sweeps.seen, !isCorrupt else { return [] }
         var taken: [Chunk.ID] = []
-        while taken.count < limit, let id = contents.sweeps.swept.popLast() {
+        var looks: Int = 0
+        while taken.count < limit, looks < Sweeps.maximumLooks, let id = takeSweepCandidate() {
+            looks += 1
             guard contents.ledger.isRemovable(id, at: sweep, holds: stateMachine.backups.holds) else { continue }
             contents.ledger.change(id) { $0.file = .absent }
             taken.append(id)
         }
+        if looks == Sweeps.maximumLooks { contents.wake() }
         return taken
+    }
+
+    private func takeSweepCandidate() -> Chunk.ID? {
+        while contents.sweeps.candidates.isEmpty, contents.sweeps.nextShard < ChunkLedger.shardCount {
+            contents.sweeps.candidates = contents.ledger.garbage(inShard: contents.sweeps.nextShard)
+            contents.sweeps.nextShard += 1
+        }
+        return contents.sweeps.candidates.popLast()
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// The requests of operators at this node, until they are answered.

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 /// An operator's request that this node carries out as leader, or that waits for its turn.

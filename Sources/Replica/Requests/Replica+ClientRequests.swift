@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import StateMachine
 
@@ -30,12 +31,16 @@ extension Replica {
 
     // MARK: Deadlines
 
+    /// The time by which deadlines are extended: a request that waits for committed entries is making progress.
+    var deadlineGraceMilliseconds: UInt64 { unapplied.isEmpty ? 0 : settings.applyGraceMilliseconds }
+
     /// Answers every request whose time is up.
     func expireRequests(now: Instant) {
+        let grace: UInt64 = deadlineGraceMilliseconds
         // The reason is the same for all of them, and there may be thousands.
         lazy var reason = unavailability(now: now)
         lazy var lag = freshness.awaited == nil ? nil : staleness(now: now)
-        while let oldest = writes.deadlines.first, oldest.at <= now {
+        while let oldest = writes.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= now {
             writes.deadlines.removeFirst()
             guard let write = writes.waiting[oldest.number] else { continue }
             finishWrite(
@@ -44,7 +49,7 @@ extension Replica {
                     ? .failed(.outcomeUnknown(reason: "no majority has confirmed the write in time; \(reason)"))
                     : .failed(.unavailable(reason: reason)))
         }
-        while let oldest = reads.deadlines.first, oldest.at <= now {
+        while let oldest = reads.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= now {
             reads.deadlines.removeFirst()
             guard reads.waiting.removeValue(forKey: oldest.id) != nil else { continue }
             answer(
@@ -68,7 +73,7 @@ extension Replica {
 
     private func retryDeadline(now: Instant) -> Instant? {
         var due: Instant?
-        if !raft.isLeader, !writes.queue.isEmpty, let end = forwards.pause.end { due = end }
+        if !raft.isLeader, writes.hasQueued, let end = forwards.pause.end { due = end }
         if !raft.isLeader, !reads.queue.isEmpty, let end = reads.pause.end { due = min(due ?? .never, end) }
         if !reads.renewals.isEmpty { due = min(due ?? .never, reads.nextRenewals) }
         // A pause that is over ends with the next flush; without a leader there is nobody to ask.

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import StateMachine
 
@@ -43,6 +44,9 @@ struct Forwards {
         }
     }
 
+    /// The most writes of a batch. The leader appends and answers them in one turn.
+    static let maximumBatchCount: Int = 4096
+
     let instance: InstanceID
     let boot: UInt64
     var sequences = Sequences()
@@ -51,6 +55,8 @@ struct Forwards {
     var target: InstanceID?
     /// The batches on their way to it, by number.
     var inFlight: [UInt64: [PendingWrites.Number]] = [:]
+    /// Those of them that carry large writes.
+    var largeBatches: Set<UInt64> = []
     var pause = LeaderPause()
     /// The batches that other nodes have sent, and when, until they are appended or refused.
     var arrived: [(Propose, PeerHeader, token: UInt64, at: Instant)] = []
@@ -109,33 +115,55 @@ extension Replica {
 
     func forwardQueued(to leader: Identity, at address: String, now: Instant) {
         guard forwards.pause.finish(for: leader.instance, now: now) else { return }
-        while !writes.queue.isEmpty, forwards.inFlight.count < settings.maxForwardsInFlight {
-            guard let batch = takeBatch() else { return }
-            let number = forwards.takeBatchNumber()
-            forwards.inFlight[number] = batch.writes
-            let request = PeerRequest(
-                header: raft.header(for: leader.instance), body: .propose(Propose(commands: batch.commands)))
-            effects.append(.send(request, to: address, .propose, .forward(batch: number)))
-            statistics.forwardedWrites += UInt64(batch.writes.count)
+        if !forwards.largeBatches.isEmpty {
+            forwards.largeBatches = forwards.largeBatches.filter { forwards.inFlight[$0] != nil }
+        }
+        // The leader may hold large writes back, and a connection answers in order. So they travel apart.
+        while !writes.queue.isEmpty,
+            forwards.inFlight.count - forwards.largeBatches.count < settings.maxForwardsInFlight
+        {
+            forwardBatch(isLarge: false, to: leader, at: address)
+        }
+        while !writes.largeQueue.isEmpty, forwards.largeBatches.count < settings.maxForwardsInFlight {
+            forwardBatch(isLarge: true, to: leader, at: address)
         }
     }
 
-    /// The next writes of the queue with their commands, as many as one message takes.
-    private func takeBatch() -> (writes: [PendingWrites.Number], commands: [[UInt8]])? {
+    private func forwardBatch(isLarge: Bool, to leader: Identity, at address: String) {
+        guard let batch = takeBatch(isLarge: isLarge) else { return }
+        let number = forwards.takeBatchNumber()
+        forwards.inFlight[number] = batch.writes
+        if isLarge { forwards.largeBatches.insert(number) }
+        let request = PeerRequest(
+            header: raft.header(for: leader.instance), body: .propose(Propose(commands: batch.commands)))
+        effects.append(.send(request, to: address, isLarge ? .proposeLarge : .propose, .forward(batch: number)))
+        statistics.forwardedWrites += UInt64(batch.writes.count)
+    }
+
+    /// The next writes of a queue with their commands, as many as one message takes. Large writes that it meets among
+    /// the small ones move to their own queue.
+    private func takeBatch(isLarge: Bool) -> (writes: [PendingWrites.Number], commands: [[UInt8]])? {
         var numbers: [PendingWrites.Number] = []
         var commands: [[UInt8]] = []
         var bytes = 0
-        while let number = writes.queue.first, bytes < settings.maxBytesPerForward,
-            numbers.count < PeerCodec.maximumCommands
+        while bytes < settings.maxBytesPerForward, numbers.count < Forwards.maximumBatchCount,
+            let number = isLarge ? writes.largeQueue.popFirst() : writes.queue.popFirst()
         {
-            writes.queue.removeFirst()
             guard let write = writes.waiting[number] else { continue }
-            write.mayBeLogged = true
-            write.forwardCount += 1
+            guard isLarge || write.byteCount <= settings.smallWriteBytes else {
+                writes.largeQueue.append(number)
+                continue
+            }
             if write.sequence == nil { write.sequence = forwards.sequences.take() }
-            numbers.append(number)
             // The whole command counts, with its conditions and its key: all has to fit into one message.
             let command = command(for: write).encode()
+            guard isLarge || command.count <= settings.smallWriteBytes else {
+                writes.largeQueue.append(number)
+                continue
+            }
+            write.mayBeLogged = true
+            write.forwardCount += 1
+            numbers.append(number)
             commands.append(command)
             bytes += command.count
         }
@@ -202,7 +230,7 @@ extension Replica {
         forwards.arrived.removeAll(keepingCapacity: true)
         for batch in arrived {
             let (propose, header, token, time) = batch
-            let byteCount = propose.commands.reduce(0) { $0 + $1.count }
+            let byteCount = propose.commands.reduce(0) { $0 + ($1.count > settings.smallWriteBytes ? $1.count : 0) }
             if raft.isLeader, !mayAppend(byteCount, waitingSince: time, now: now) {
                 forwards.arrived.append(batch)
             } else {
@@ -253,7 +281,8 @@ extension Replica {
     }
 
     func expireForwarded(now: Instant) {
-        while let oldest = forwards.received.first, oldest.deadline <= now {
+        let grace: UInt64 = deadlineGraceMilliseconds
+        while let oldest = forwards.received.first, oldest.deadline.advanced(byMilliseconds: grace) <= now {
             answerForwarded(forwards.received.removeFirst())
         }
     }

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import StateMachine
 
@@ -259,10 +260,10 @@ extension Replica {
     }
 
     private func answer(_ query: Query, ending: Set<UInt64> = [], to id: ClientRequest.ID) {
-        if query.isPage {
-            effects.append(.answerLater(query, to: id))
-        } else if case .excerpt(let excerpt) = query, !isCorrupt {
+        if case .excerpt(let excerpt) = query, !isCorrupt {
             startExcerpt(excerpt, for: id)
+        } else if query.isPage || !allows(.reading) && (ending.isEmpty || query.renewedLeases.isEmpty) {
+            effects.append(.answerLater(query, to: id))
         } else {
             answer(result(of: query, ending: ending), to: id)
         }

@@ -55,6 +55,7 @@ public enum TokenStanding: Sendable {
 
 extension Replica {
     public func tokenStanding(now: Instant) -> TokenStanding {
+        if unapplied.changesTokens { return .outdated }
         if now < tokenKnowledge.end {
             let isYoung = now.advanced(byMilliseconds: TokenKnowledge.validityMilliseconds / 2) < tokenKnowledge.end
             return isYoung ? .current : .aging

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import StateMachine
 
@@ -38,6 +39,8 @@ struct PendingWrites {
     var waiting: [Number: Write] = [:]
     /// The writes that are neither appended here nor on their way to a leader.
     var queue = FIFO<Number>()
+    /// Large writes that were taken from `queue` and wait to be forwarded.
+    var largeQueue: FIFO<Number> = FIFO()
     /// In order of arrival, so in order of deadline.
     var deadlines = FIFO<(at: Instant, number: Number)>()
     /// The size of all operations that wait.
@@ -45,6 +48,7 @@ struct PendingWrites {
     private var nextNumber: Number = 1
 
     var isEmpty: Bool { waiting.isEmpty }
+    var hasQueued: Bool { !queue.isEmpty || !largeQueue.isEmpty }
 
     mutating func add(_ write: Write) -> Number {
         defer { nextNumber += 1 }
@@ -67,6 +71,7 @@ struct PendingWrites {
     /// Removes answered writes from the head of the queue: without a leader nobody else does.
     mutating func forgetAnswered() {
         while let number = queue.first, waiting[number] == nil { queue.removeFirst() }
+        while let number = largeQueue.first, waiting[number] == nil { largeQueue.removeFirst() }
     }
 }
 
@@ -161,7 +166,7 @@ extension Replica {
 
     /// Appends the writes that wait if this node leads, otherwise forwards them to the leader. Without a leader they wait.
     func routeWrites(now: Instant, wallClock: UInt64) {
-        guard !writes.queue.isEmpty else { return }
+        guard writes.hasQueued else { return }
         if raft.isLeader {
             // During a transfer the next leader is known soon, and a corrupt leader hands over.
             if !raft.isHandingOver, !isCorrupt { proposeQueued(now: now, wallClock: wallClock) }
@@ -170,25 +175,29 @@ extension Replica {
         }
     }
 
-    /// The bytes that were appended here and are not committed, or not on their way to this node's own disk. The others' disks are enough
+    /// The bytes that were appended here and are not applied, or not on their way to this node's own disk. The others'
+    /// disks are enough
     /// to commit entries, but not to let them pile up here.
-    var backlog: Int { max(raft.uncommittedBytes, disk.byteCount) }
+    var backlog: Int { max(raft.uncommittedBytes + unapplied.byteCount, disk.byteCount) }
 
     private func proposeQueued(now: Instant, wallClock: UInt64) {
         var payloads: [[UInt8]] = []
         let spaceRefusal = spaceRefusal
         let mayTimeFall = mayTimeFall
-        for number in writes.queue.removeAll() {
+        var held: [PendingWrites.Number] = []
+        if !writes.largeQueue.isEmpty { writes.queue.prepend(writes.largeQueue.removeAll()) }
+        while !writes.queue.isEmpty, allows(.proposing) {
+            let number: PendingWrites.Number = writes.queue.removeFirst()
             guard let write = writes.waiting[number] else { continue }
             if let refusal = refusal(of: write.operation, spaceRefusal) {
                 // A copy that was forwarded may be in the log: the write cannot be refused any more, so it waits for space.
-                if write.mayBeLogged { writes.queue.append(number) } else { finishWrite(number, refusal) }
+                if write.mayBeLogged { held.append(number) } else { finishWrite(number, refusal) }
                 continue
             }
             guard !(write.operation.isUpload && isFencingUploads),
                 mayAppend(write.byteCount, waitingSince: write.begun, now: now)
             else {
-                writes.queue.append(number)
+                held.append(number)
                 continue
             }
             write.mayBeLogged = true
@@ -196,7 +205,14 @@ extension Replica {
             payloads.append(Command.payload(timestamp: wallClock, mayFall: mayTimeFall, commandBytes: command))
             proposals.proposed.append(.local(number))
         }
+        if writes.queue.isEmpty { writes.queue.prepend(held) } else { yieldProposing(after: held) }
         raft.step(.propose(payloads), now: now)
+    }
+
+    /// Continues in the next turn with the writes that were not examined, so that held ones cannot starve them.
+    private func yieldProposing(after held: [PendingWrites.Number]) {
+        for number in held { writes.queue.append(number) }
+        needsFlush = true
     }
 
     /// Appends a command that only this leader may give.
@@ -241,32 +257,6 @@ extension Replica {
         proposals.proposed.removeAll(keepingCapacity: true)
     }
 
-    /// Applies committed entries and answers the requests that wait for them.
-    func apply(_ entries: [LogEntry], now: Instant) {
-        for entry in entries {
-            let outcome = stateMachine.apply(entry)
-            if let unknown = stateMachine.unknownEntry { return stop("\(unknown)") }
-            noteGrants(now: now)
-            if case .contents = outcome { contentsApplied() }
-            if case .backup = outcome { contents.wake() }
-            while let proposal = proposals.take(at: entry.index) {
-                if proposal.index == entry.index, proposal.term == entry.term, let outcome {
-                    if case .token = outcome {
-                        hold(outcome, for: proposal.source, now: now)
-                    } else {
-                        finish(proposal.source, outcome, now: now)
-                    }
-                } else {
-                    // Another term's entry stands at that index for good: this command will never be committed.
-                    neverAppended(proposal.source)
-                }
-            }
-        }
-        guard !entries.isEmpty else { return }
-        freshness.applied(stateMachine.lastApplied)
-        answerReads()
-    }
-
     /// Answers whoever has proposed a command that was applied.
     func finish(_ source: Proposals.Source, _ outcome: Outcome, now: Instant) {
         switch source {
@@ -281,7 +271,7 @@ extension Replica {
     }
 
     /// The command is not in the log and will not be: a local write goes on to the next leader, a forwarded one back to its node.
-    private func neverAppended(_ source: Proposals.Source) {
+    func neverAppended(_ source: Proposals.Source) {
         switch source {
         case .local(let number):
             guard let write = writes.waiting[number] else { return }

@@ -39,10 +39,11 @@ extension StateMachine {
 }
 
 extension Keyspace {
-    /// The most keys and changes that a read looks at on the replica's thread.
-    private static let maximumWork = 1000
+    /// The most that a read costs on the replica's thread: a page of 1,000 keys.
+    private static let maximumCost: Int = 8_000
 
     func answer(_ operation: RequestOp) -> Answer {
-        work(of: operation) > Keyspace.maximumWork ? .keyspace(self) : .outcome(.etcd(read(operation)))
+        cost(of: operation, limit: Self.maximumCost) > Self.maximumCost
+            ? .keyspace(self) : .outcome(.etcd(read(operation)))
     }
 }

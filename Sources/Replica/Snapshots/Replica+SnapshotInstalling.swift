@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import StateMachine
 
@@ -14,10 +15,11 @@ extension Replica {
     /// Installs a snapshot that is ready, if it is still needed.
     /// - Returns: true if the disk is busy with it now
     func startInstall(now: Instant) -> Bool {
-        guard case .ready(let loaded) = receiver.phase, !disk.holdsHardState else {
+        guard case .ready(let prepared) = receiver.phase, !disk.holdsHardState else {
             return false
         }
-        let state = loaded.stateMachine
+        budget?.begin("installing a snapshot")
+        let state = prepared.loaded.stateMachine
         guard raft.needsSnapshot(at: state.position) else {
             discardReceived()
             return false
@@ -27,9 +29,10 @@ extension Replica {
         receiver.phase = .installing
         startLogJob(.install, installOperations(state), now: now)
         snapshots.abandonWaiting()
-        contents.ledger.replace(stateMachine.contents, by: state.contents, at: state.lastApplied)
+        contents.ledger.replace(by: prepared.ledger, rebasedOn: state)
         contents.wake()
-        stateMachine = loaded.stateMachine
+        stateMachine = state
+        unapplied = ApplyQueue()
         raft.step(
             .snapshotInstalled(
                 state.position, configuration: state.configuration, configurationIndex: state.configurationIndex),

@@ -18,7 +18,7 @@ struct SnapshotReceiver {
         /// A worker verifies the file and builds the state.
         case loading(id: UInt64)
         /// The snapshot replaces this node's state as soon as no log job is under way.
-        indirect case ready(LoadedSnapshot)
+        indirect case ready(PreparedSnapshot)
         /// The disk is making it durable; the state has been replaced.
         case installing
         /// The file of one that was given up is being removed.
@@ -41,6 +41,14 @@ struct SnapshotReceiver {
     func offset(of key: Key) -> UInt64 { self.key == key ? offset : 0 }
 
     /// Drops the snapshot. The file is removed when the next one begins.
+    /// True from the start of a snapshot's load until it is installed or discarded.
+    var isPreparing: Bool {
+        switch phase {
+        case .loading, .ready: true
+        default: false
+        }
+    }
+
     mutating func reset() {
         key = nil
         offset = 0
@@ -131,7 +139,10 @@ extension Replica {
         receiver.trouble = nil
         if receiver.offset == key.size {
             receiver.phase = .loading(id: receiver.nextLoad)
-            effects.append(.loadSnapshot(path: SnapshotFile.receivingPath, id: receiver.nextLoad))
+            contents.ledger.trackChanges(true)
+            effects.append(
+                .loadSnapshot(
+                    SnapshotLoad(id: receiver.nextLoad, path: SnapshotFile.receivingPath, ledger: contents.ledger)))
             receiver.nextLoad += 1
         }
         answer(.received(offset: receiver.offset), to: header, token: token)
@@ -164,18 +175,18 @@ extension Replica {
 
     // MARK: The whole
 
-    func snapshotLoaded(_ id: UInt64, _ result: Result<LoadedSnapshot, RecoveryFailure>) {
+    func snapshotLoaded(_ id: UInt64, _ result: Result<PreparedSnapshot, RecoveryFailure>) {
         guard case .loading(id) = receiver.phase, let key = receiver.key else { return }
         switch result {
         case .failure(let failure):
             discardReceived()
             refuseSnapshot("\(failure)")
-        case .success(let loaded):
-            if let reason = mismatch(loaded, key) {
+        case .success(let prepared):
+            if let reason = mismatch(prepared.loaded, key) {
                 discardReceived()
                 return refuseSnapshot(reason)
             }
-            receiver.phase = .ready(loaded)
+            receiver.phase = .ready(prepared)
         }
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// The replacement of a small file.

@@ -27,3 +27,31 @@ public enum Answer: Sendable {
     case tokens([AccessToken], isClosed: Bool)
     case failed(RequestFailure)
 }
+
+extension Answer {
+    /// About the bytes that it takes in a response, without escapes.
+    public var byteCount: Int {
+        let item: Int = 160
+        return switch self {
+        case .outcome(.transaction(_, _, let results)):
+            results.reduce(0) { sum, result in
+                if case .get(let found?) = result { sum + item + found.value.count } else { sum + item }
+            }
+        case .outcome(.heap(.tags(let tags, _))), .heap(.tags(let tags)): tags.reduce(0) { $0 + $1.byteCount }
+        case .value(let found): found?.value.count ?? 0
+        case .page(let page): page.entries.reduce(0) { $0 + item + $1.key.count + $1.value.count }
+        case .session(.names(let names, _)): names.reduce(0) { $0 + $1.count }
+        case .session(.summaries(let logs, _)):
+            logs.reduce(0) { $0 + item + $1.name.count + ($1.summary.latest?.outputHeap.count ?? 0) }
+        case .session(.entries(let entries, _)), .session(.tail(let entries?)):
+            entries.reduce(0) { $0 + item + $1.entry.byteCount }
+        case .session(.latest(let entry?)): entry.entry.byteCount
+        case .heap(.heaps(let heaps, _)):
+            heaps.reduce(0) { $1.tags.reduce($0 + item + $1.name.count) { $0 + $1.byteCount } }
+        case .lease(.page(let leases, _)):
+            leases.reduce(0) { $0 + item + $1.name.count + $1.lease.owner.count + $1.lease.value.count }
+        case .excerpt(let bytes, _): bytes.count
+        default: 0
+        }
+    }
+}

@@ -8,8 +8,8 @@ public enum Effect: Sendable {
     /// Perform what the writer hands out, a list at a time, on the bulk worker, paced; answered by `Input.snapshotWritten`, or, when
     /// there is no space, by `Input.snapshotNotWritten` after `SnapshotWriter.abandon`. Any other failure ends the node.
     indirect case writeSnapshot(SnapshotWriter)
-    /// `LoadedSnapshot.read` on a worker; answered by `Input.snapshotLoaded`.
-    case loadSnapshot(path: String, id: UInt64)
+    /// `SnapshotLoad.perform` on a worker; answered by `Input.snapshotLoaded`.
+    indirect case loadSnapshot(SnapshotLoad)
     /// Read a chunk of a snapshot for a follower; answered by `Input.snapshotRead`.
     case readSnapshot(SnapshotRead)
     /// `ChunkJob.perform` on a worker; answered by `Input.chunkJobDone`.
@@ -50,6 +50,8 @@ public enum Channel: Int, Sendable, CaseIterable {
     case hold
     /// Chunks of heaps to be sent: answered once read.
     case fetch
+    /// Proposals that the leader may hold back for flow control.
+    case proposeLarge
 }
 
 /// Operations to be performed in order, by one worker, as one job.

@@ -1,5 +1,5 @@
 public import Raft
-public import StateMachine
+import StateMachine
 
 /// Everything that reaches a replica from outside.
 public enum Input: Sendable {
@@ -32,7 +32,7 @@ public enum Input: Sendable {
     /// An `Effect.writeSnapshot` was given up for want of space; what it had written is removed.
     case snapshotNotWritten(id: UInt64, reason: String)
     /// The result of an `Effect.loadSnapshot`.
-    indirect case snapshotLoaded(id: UInt64, Result<LoadedSnapshot, RecoveryFailure>)
+    indirect case snapshotLoaded(id: UInt64, Result<PreparedSnapshot, RecoveryFailure>)
     /// The result of an `Effect.readSnapshot`; `nil` if the disk could not read it.
     case snapshotRead(SnapshotRead, [UInt8]?)
 

@@ -27,6 +27,15 @@ public enum Query: Sendable {
     /// All access tokens.
     case tokens
 
+    /// True if it reads one key, or nothing.
+    public var isPointLookup: Bool {
+        switch self {
+        case .get, .revision: true
+        case .etcd(.range(let range)): range.keys.isSingle && range.revision <= 0
+        default: false
+        }
+    }
+
     /// True if the answer may have many things, and so be large.
     var isPage: Bool {
         switch self {
@@ -37,6 +46,7 @@ public enum Query: Sendable {
             case .tail(_, let limit, _): limit > 1
             case .latest, .summary: false
             }
+        case .heap(.heaps), .heap(.withContents): true
         case .heap, .excerpt, .lease: false
         case .get, .etcd, .leaseTime, .renew, .regrant, .revision, .snapshot: false
         }

@@ -7,6 +7,8 @@ public struct ReplicaSettings: Sendable {
     public var contents = ContentsSettings()
     /// The time after which a client's request is answered as unavailable or unknown.
     public var requestTimeoutMilliseconds: UInt64
+    /// The time that a request may take longer while committed entries wait to be applied.
+    public var applyGraceMilliseconds: UInt64 = 5_000
     /// The time without a write after which the last batch is sealed (`SegmentedLog.seal`).
     public var sealDelayMilliseconds: UInt64 = 100
     /// The interval at which an empty node asks peers that it has not heard.

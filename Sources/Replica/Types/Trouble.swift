@@ -25,6 +25,15 @@ public struct Trouble: Sendable, Equatable, CustomStringConvertible {
 }
 
 extension Trouble {
+    /// A turn of the event loop that was long enough to delay heartbeats beyond an election timeout.
+    public static func longTurn(_ nodeID: String, milliseconds: UInt64, activity: String) -> Trouble {
+        Trouble(
+            .degraded,
+            "the event loop of \(nodeID) was busy for \(milliseconds) ms, mostly in \(activity). This can cause elections.",
+            cure:
+                "Make such requests smaller or raise --election-timeout-min and -max, and report this message as a bug")
+    }
+
     // MARK: Members
 
     /// - Parameters:

@@ -120,9 +120,8 @@ extension Simulation {
         deliver(.snapshotRead(read, bytes), to: node.place, boot: boot)
     }
 
-    func finishSnapshotLoad(_ path: String, id: UInt64, at node: SimulatedNode, boot: UInt64) {
+    func finishSnapshotLoad(_ load: SnapshotLoad, at node: SimulatedNode, boot: UInt64) {
         guard node.isRunning, node.boot == boot else { return }
-        let result = Result { () throws(RecoveryFailure) in try LoadedSnapshot.read(path, from: node.disk) }
-        deliver(.snapshotLoaded(id: id, result), to: node.place, boot: boot)
+        deliver(.snapshotLoaded(id: load.id, load.perform(on: node.disk)), to: node.place, boot: boot)
     }
 }

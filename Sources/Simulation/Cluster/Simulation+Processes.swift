@@ -70,6 +70,7 @@ extension Simulation {
         settings.join = node.joinSettings
         let replica = Replica(
             start, settings: settings, boot: node.boot, seed: random.next(), now: node.clock.local(now))
+        if self.settings.hasShortTurns { replica.budget = ShortTurns() }
         node.instance = start.identity.instance
         if self.settings.publishesAttributes {
             replica.announce(clientAddress: "\(node.nodeID):8000", version: node.version, maxValueSize: 1 << 20)

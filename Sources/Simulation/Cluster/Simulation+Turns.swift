@@ -25,6 +25,7 @@ extension Simulation {
         guard let replica = node.replica, node.boot == boot else { return }
         node.isFlushScheduled = false
         guard !node.isPaused else { return }
+        (replica.budget as? ShortTurns)?.beginTurn()
         let effects = replica.flush(now: node.clock.local(now), wallClock: node.clock.wall(now))
         do throws(Violation) {
             try check(node, replica)
@@ -39,6 +40,7 @@ extension Simulation {
         if node.endsWhenQuiet, replica.isQuiet { return kill(node.place) }
         if node.crashesAfterTurn { return crash(node.place) }
         scheduleWake(node, at: replica.deadline)
+        if replica.needsFlush { scheduleFlush(node) }
         trace(UInt64(node.place) ^ replica.raft.currentTerm << 8 ^ replica.raft.commitIndex << 24)
     }
 
@@ -65,8 +67,8 @@ extension Simulation {
             reply(response, token: token)
         case .chunkJob(let job, let id): perform(job, id: id, at: node)
         case .writeSnapshot(let writer): write(writer, at: node)
-        case .loadSnapshot(let path, let id):
-            queue.add(.snapshotLoad(path: path, id: id, node: node.place, boot: node.boot), at: diskTime(node))
+        case .loadSnapshot(let load):
+            queue.add(.snapshotLoad(load, node: node.place, boot: node.boot), at: diskTime(node))
         case .readSnapshot(let read):
             snapshotReads += 1
             queue.add(.snapshotRead(read, node: node.place, boot: node.boot), at: diskTime(node))

@@ -14,7 +14,7 @@ public final class Simulation {
         case logRead(LogRead, member: Member.Number, node: Int, boot: UInt64)
         case snapshotStep(node: Int, boot: UInt64)
         case snapshotRead(SnapshotRead, node: Int, boot: UInt64)
-        case snapshotLoad(path: String, id: UInt64, node: Int, boot: UInt64)
+        indirect case snapshotLoad(SnapshotLoad, node: Int, boot: UInt64)
         case request(PeerRequest, exchange: UInt64, recipient: Int)
         case response(PeerResponse, exchange: UInt64)
         case failure(SendFailure, exchange: UInt64)
@@ -132,8 +132,7 @@ public final class Simulation {
             finishLogRead(read, member: member, at: nodes[node], boot: boot)
         case .snapshotStep(let node, let boot): finishSnapshotStep(nodes[node], boot: boot)
         case .snapshotRead(let read, let node, let boot): finishSnapshotRead(read, at: nodes[node], boot: boot)
-        case .snapshotLoad(let path, let id, let node, let boot):
-            finishSnapshotLoad(path, id: id, at: nodes[node], boot: boot)
+        case .snapshotLoad(let load, let node, let boot): finishSnapshotLoad(load, at: nodes[node], boot: boot)
         case .request(let request, let exchange, let recipient): arrive(request, exchange: exchange, at: recipient)
         case .response(let response, let exchange): arrive(response, exchange: exchange)
         case .failure(let failure, let exchange): fail(exchange, failure)
@@ -220,6 +219,8 @@ public struct SimulationSettings: Sendable {
     /// True if a crash leaves parts of what was not synced.
     public var tearsWrites = true
     public var ignoresSync = false
+    /// True if turns end early, so that replicas spread their work over several.
+    public var hasShortTurns: Bool = false
 
     public init() {}
 }

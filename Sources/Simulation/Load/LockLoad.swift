@@ -37,10 +37,7 @@ final class LockLoad {
 
         init(_ receive: @escaping ([UInt8]) -> Void) { self.receive = receive }
 
-        func send(_ message: [UInt8]) -> Bool {
-            receive(message)
-            return true
-        }
+        func send(_ message: [UInt8]) { receive(message) }
 
         func finish(_: EtcdError?) {}
     }

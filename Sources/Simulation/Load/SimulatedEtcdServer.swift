@@ -72,7 +72,9 @@ final class SimulatedEtcdServer: ReplicaClient, EtcdEnvironment {
     // MARK: EtcdEnvironment
 
     var nowNanoseconds: UInt64 { simulation.now.nanoseconds }
-    var pendingReads: Int { 0 }
+    var shouldYield: Bool { false }
+
+    func begin(_: String) {}
 
     func `defer`(_ work: @escaping () -> Void) { run(work) }
 
@@ -90,9 +92,10 @@ final class SimulatedEtcdServer: ReplicaClient, EtcdEnvironment {
     func stopTimer() { timer += 1 }
 
     func offload<Output: Sendable>(
-        _: EtcdJob, _ work: @escaping @Sendable () -> Output, then completion: @escaping (Output) -> Void
+        _: WorkerLane, while isWanted: @escaping () -> Bool, _ work: @escaping @Sendable () -> Output,
+        then completion: @escaping (Output) -> Void
     ) {
-        run(afterMilliseconds: 1) { completion(work()) }
+        run(afterMilliseconds: 1) { if isWanted() { completion(work()) } }
     }
 
     func random(in range: ClosedRange<Int64>) -> Int64 { .random(in: range, using: &simulation.random) }

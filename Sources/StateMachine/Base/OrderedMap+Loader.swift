@@ -1,3 +1,5 @@
+import Bytes
+
 extension OrderedMap {
     /// Builds a map from entries in ascending order. Each node is made once, with room for a few insertions.
     public struct Loader: Sendable {

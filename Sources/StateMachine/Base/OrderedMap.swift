@@ -1,3 +1,5 @@
+import Bytes
+
 /// A sorted map from byte strings to values that is copied in O(1).
 ///
 /// Three levels: the map holds branches, a branch holds leaves, a leaf holds a few hundred entries side by side. A copy
@@ -110,6 +112,36 @@ public struct OrderedMap<Value: Sendable>: Sendable {
                 position = 0
             }
             leafIndex = 0
+        }
+    }
+
+    /// The first `count` keys that do not sort before `start`. Reads no value.
+    func keys(from start: [UInt8], count: Int) -> [[UInt8]] {
+        var found: [[UInt8]] = []
+        var bound: Path? = lowerBound(of: start)
+        for branch in branches[(bound?.branch ?? 0)...] {
+            for leaf in branch.leaves[(bound?.leaf ?? 0)...] {
+                for index in (bound?.position ?? 0)..<leaf.count {
+                    guard found.count < count else { return found }
+                    found.append(leaf.keys[index])
+                }
+                bound = nil
+            }
+        }
+        return found
+    }
+
+    /// Calls `body` with the entries whose keys sort before `end`, the greatest first, until it returns `false`.
+    /// - Parameter end: `nil` for all entries.
+    func forEachDescending(before end: [UInt8]?, _ body: (_ key: [UInt8], _ value: Value) -> Bool) {
+        var bound: Path? = end.map(lowerBound)
+        for branch in branches[...(bound?.branch ?? branches.count - 1)].reversed() {
+            for leaf in branch.leaves[...(bound?.leaf ?? branch.leaves.count - 1)].reversed() {
+                for index in (0..<(bound?.position ?? leaf.count)).reversed() {
+                    guard body(leaf.keys[index], leaf.values[index]) else { return }
+                }
+                bound = nil
+            }
         }
     }
 

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Keys in ascending order, laid out to be searched.
 ///
 /// Every key is an array of its own, somewhere in memory, so a search that compared keys would wait for memory at every

@@ -156,8 +156,34 @@ extension Command {
         }
     }
 
+    /// True if the payload of a log entry may change the access tokens. Does not decode the operation.
+    public static func mayChangeTokens(payload: [UInt8]) -> Bool {
+        var reader: ByteReader = ByteReader(payload)
+        do throws(ByteReader.Failure) {
+            // discarded: only the operation's kind matters
+            _ = (try LeaderTime(reading: &reader), try readHeader(from: &reader))
+            return try reader.readUInt8() == Operation.tokenKind
+        } catch {
+            return false
+        }
+    }
+
     /// Reads a command that must be all that is left.
     init(readingToEndOf reader: inout ByteReader) throws(ByteReader.Failure) {
+        let header: Header = try Command.readHeader(from: &reader)
+        let operation = try Operation(reading: &reader, isPlain: header.isPlain)
+        try reader.expectEnd()
+        self.init(
+            operation, requestID: header.requestID, completedBelow: header.completedBelow,
+            idempotencyKey: header.idempotencyKey)
+    }
+
+    private typealias Header = (
+        isPlain: Bool, requestID: RequestID?, completedBelow: UInt64, idempotencyKey: IdempotencyKey?
+    )
+
+    @inline(__always)
+    private static func readHeader(from reader: inout ByteReader) throws(ByteReader.Failure) -> Header {
         let format = try reader.readUInt8()
         guard format == Command.plainFormat || format == Command.format else {
             throw .unknown("a command of the unknown format \(format)")
@@ -176,10 +202,7 @@ extension Command {
         }
         let isKeyed = format == Command.format ? try reader.readFlag() : false
         let idempotencyKey = isKeyed ? try IdempotencyKey(reading: &reader) : nil
-        let operation = try Operation(reading: &reader, isPlain: format == Command.plainFormat)
-        try reader.expectEnd()
-        self.init(
-            operation, requestID: requestID, completedBelow: completedBelow, idempotencyKey: idempotencyKey)
+        return (format == Command.plainFormat, requestID, completedBelow, idempotencyKey)
     }
 }
 

@@ -147,7 +147,7 @@ extension Operation: ByteEncodable {
         case .session(let command): writer.append(kind: 7, command)
         case .heap(let command): writer.append(kind: 8, command)
         case .mcpSession(let command): writer.append(kind: 9, command)
-        case .token(let command): writer.append(kind: 10, command)
+        case .token(let command): writer.append(kind: Operation.tokenKind, command)
         case .lease(let command): writer.append(kind: 11, command)
         case .underLease(let claim, let ends, let operation): writer.append(kind: 12, claim, ends, operation)
         case .expiring(let expiry, let operation): writer.append(kind: 13, expiry, operation)
@@ -183,7 +183,7 @@ extension Operation: ByteEncodable {
         case 7: self = .session(try SessionCommand(reading: &reader))
         case 8: self = .heap(try HeapCommand(reading: &reader))
         case 9: self = .mcpSession(try MCPSessionCommand(reading: &reader))
-        case 10: self = .token(try TokenCommand(reading: &reader))
+        case Operation.tokenKind: self = .token(try TokenCommand(reading: &reader))
         case 11: self = .lease(try LeaseCommand(reading: &reader))
         case 12 where depth == 0:
             let claim = try LeaseClaim(reading: &reader)
@@ -206,4 +206,9 @@ extension Operation: ByteEncodable {
         default: throw .unknown("the operation \(number) is unknown")
         }
     }
+}
+
+extension Operation {
+    /// The first byte of an encoded ``token(_:)``.
+    static var tokenKind: UInt8 { 10 }
 }

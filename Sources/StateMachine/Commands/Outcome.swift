@@ -127,7 +127,12 @@ extension Outcome {
         case .token(let outcome): writer.append(kind: 13, outcome)
         case .lease(let outcome): writer.append(kind: 14, outcome)
         case .contents(let outcome): writer.append(kind: 17, outcome)
-        case .etcd(let result): writer.append(kind: 18, Encoding.protobuf.encode(result))
+        case .etcd(let result):
+            let pieces: [[UInt8]] = Encoding.protobuf.encodeInPieces(result)
+            writer.append(kind: 18)
+            writer.appendVarint(UInt64(pieces.byteCount))
+            writer.bytes.reserveCapacity(writer.count + pieces.byteCount)
+            for piece in pieces { writer.append(bytes: piece) }
         case .backup(let outcome): writer.append(kind: 19, outcome)
         case .leaseLost: writer.append(kind: 15)
         case .deletedAll(let revision, let count, let next): writer.append(kind: 16, revision, count, next)

@@ -10,33 +10,69 @@ extension Keyspace {
     /// The oldest revision at which a watch may begin.
     public var oldestStart: Int64 { max(revisions.compacted, revisions.floor) }
 
-    /// Calls `body` with the key of every change from a revision on.
-    public func forEachChange(from first: Int64, _ body: (_ key: [UInt8], _ revision: Int64) -> Void) {
-        for place in revisions.places(from: first) { body(revisions[place].key, revisions[place].revision) }
+    /// The number of changes that are kept.
+    public var changeCount: Int { revisions.count }
+
+    /// Calls `body` with the key of every change from a revision on, until it returns false.
+    /// - Parameter skipped: the number of changes to skip.
+    public func forEachChange(
+        from first: Int64, skipping skipped: Int = 0, _ body: (_ key: [UInt8], _ revision: Int64) -> Bool
+    ) {
+        for place in revisions.places(from: first).dropFirst(skipped) {
+            guard body(revisions[place].key, revisions[place].revision) else { return }
+        }
     }
 
     /// The next events of a watch: never part of a revision.
-    /// - Returns: also the revision up to which there are no others.
+    public struct EventPage: Sendable {
+        public fileprivate(set) var events: [WatchEvent] = []
+        /// There are no other events up to this revision.
+        public fileprivate(set) var through: Int64
+        /// About the size of the events in a message.
+        public fileprivate(set) var byteCount: Int = 0
+        /// The number of changes that were examined.
+        public fileprivate(set) var examined: Int = 0
+    }
+
+    /// - Parameters:
+    ///   - last: the newest revision to include.
+    ///   - index: spares a narrow watch the changes of other keys.
     /// - Precondition: `first >= eventFloor`
-    public func events(of watch: WatchCreateRequest, from first: Int64) -> (events: [WatchEvent], through: Int64) {
-        let places = revisions.places(from: first)
-        var (events, bytes, last): ([WatchEvent], Int, Int64) = ([], 0, first)
+    public func events(
+        of watch: WatchCreateRequest, from first: Int64, through last: Int64 = .max, using index: ChangeIndex? = nil
+    ) -> EventPage {
+        let last: Int64 = min(last, revision)
+        if let index, let places = index.places(of: watch.keys, from: first, in: revisions) {
+            return page(of: watch, at: places, through: min(last, index.revisions.upperBound))
+        }
+        return page(of: watch, at: revisions.places(from: first), through: last)
+    }
+
+    private func page(of watch: WatchCreateRequest, at places: some Sequence<Int>, through end: Int64) -> EventPage {
+        var page: EventPage = EventPage(through: end)
+        var last: Int64 = 0
+        let keys: KeyRange = watch.keys
+        let wanted: (puts: Bool, deletes: Bool) = (!watch.filters.contains(.noPut), !watch.filters.contains(.noDelete))
         for place in places {
             let change = revisions[place]
-            let isFull = place - places.lowerBound >= Self.page.changes || bytes >= Self.page.bytes
-            if isFull, change.revision > last { return (events, last) }
+            guard change.revision <= end else { break }
+            let isFull = page.examined >= Self.page.changes || page.byteCount >= Self.page.bytes
+            if isFull, change.revision > last {
+                page.through = last
+                break
+            }
             last = change.revision
-            guard watch.keys.contains(change.key), !watch.filters.contains(change.after == nil ? .noDelete : .noPut)
-            else { continue }
+            page.examined += 1
+            guard keys.contains(change.key), change.after == nil ? wanted.deletes : wanted.puts else { continue }
             var event = WatchEvent()
             event.type = change.after == nil ? .delete : .put
             event.kv =
                 change.after.map { KeyValue(change.key, $0) } ?? .with { ($0.key, $0.modRevision) = (change.key, last) }
             if watch.prevKV { event.prevKV = change.before.map { KeyValue(change.key, $0) } }
-            bytes += event.byteCount
-            events.append(event)
+            page.byteCount += event.byteCount
+            page.events.append(event)
         }
-        return (events, revision)
+        return page
     }
 }
 

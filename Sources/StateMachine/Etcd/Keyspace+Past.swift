@@ -1,3 +1,4 @@
+import Bytes
 public import Etcd
 
 // Earlier revisions: the present with later changes undone.

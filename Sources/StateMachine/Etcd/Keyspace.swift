@@ -1,3 +1,4 @@
+import Bytes
 import Etcd
 
 /// The keys as etcd's clients see them, now and at earlier revisions. It may be read on any thread; while it lives, writes copy what they change.
@@ -27,32 +28,25 @@ public struct Keyspace: Sendable {
         let (map, missing) = past(for: request)
         var response = RangeResponse()
         response.header = .at(revision)
-        let limit = request.limit > 0 ? Int(request.limit) : .max
-        let stopsAtLimit = request.stopsAtLimit
-        map.forEach(in: request.keys) { key, entry in
-            response.count += 1
-            if request.admits(entry), !request.countOnly { response.kvs.append(KeyValue(key, entry)) }
-            return !request.countOnly && !(stopsAtLimit && response.kvs.count > limit)
+        let count: Int = map.count(in: request.keys)
+        response.count = Int64(count + missing)
+        guard !request.countOnly, count > 0 else { return response }
+        var selection: RangeSelection = RangeSelection(for: request)
+        // Counting down spares each key a comparison with the end of the range.
+        var left: Int = count
+        let visit: ([UInt8], KeyEntry) -> Bool = { key, entry in
+            left -= 1
+            return (!request.admits(entry) || selection.add(KeyValue(key, entry))) && left > 0
         }
-        if !request.keys.isSingle { response.count = Int64(map.count(in: request.keys) + missing) }
-        if !request.isInKeyOrder {
-            response.kvs.sort {
-                request.sortOrder == .descend ? request.sorts($1, before: $0) : request.sorts($0, before: $1)
-            }
+        if request.isInReverseKeyOrder, !request.keys.isSingle {
+            map.forEachDescending(before: request.keys.isOpenEnded ? nil : request.rangeEnd, visit)
+        } else {
+            map.forEach(from: request.key, visit)
         }
-        response.more = response.kvs.count > limit
-        if response.more { response.kvs.removeSubrange(limit...) }
+        (response.kvs, response.more) = selection.finish()
         if request.keysOnly { for place in response.kvs.indices { response.kvs[place].value = [] } }
         return response
     }
-
-    /// About the number of keys and changes that a range looks at.
-    func work(of request: RangeRequest) -> Int {
-        let most = request.countOnly ? 1 : request.isPage ? Int(request.limit) : .max
-        return min(work(in: request.keys), most) + changes(after: request.revision).count
-    }
-
-    func work(in range: KeyRange) -> Int { range.isSingle ? 1 : keys.map.count(in: range) }
 
     // MARK: Comparisons
 
@@ -75,7 +69,7 @@ extension Compare {
             case .create: (found.createRevision, createRevision)
             case .mod: (found.modRevision, modRevision)
             case .lease: (found.lease, lease)
-            case .value: (found.value == value ? 0 : KeyOrder.precedes(found.value, value) ? -1 : 1, 0)
+            case .value: (KeyOrder.precedes(found.value, value) ? -1 : KeyOrder.precedes(value, found.value) ? 1 : 0, 0)
             }
         return switch result {
         case .equal: left == right
@@ -88,25 +82,16 @@ extension Compare {
 
 extension RangeRequest {
     /// True if it returns the first keys of its range, whatever they are.
-    var isPage: Bool { limit > 0 && isInKeyOrder && !isFiltered }
-    fileprivate var isInKeyOrder: Bool { sortTarget == .key && sortOrder != .descend }
+    var isPage: Bool { limit > 0 && sortTarget == .key && sortOrder != .descend && !isFiltered }
+
+    var isInReverseKeyOrder: Bool { sortTarget == .key && sortOrder == .descend }
     /// Without an order etcd sorts only the first `limit + 1` keys, whatever the target is.
-    fileprivate var stopsAtLimit: Bool { isInKeyOrder || sortOrder == .none && !isFiltered }
-    fileprivate var isFiltered: Bool { minModRevision | maxModRevision | minCreateRevision | maxCreateRevision != 0 }
+    var stopsAtLimit: Bool { sortTarget == .key || sortOrder == .none && !isFiltered }
+    var isFiltered: Bool { minModRevision | maxModRevision | minCreateRevision | maxCreateRevision != 0 }
 
     fileprivate func admits(_ entry: KeyEntry) -> Bool {
         entry.modified >= minModRevision && (maxModRevision == 0 || entry.modified <= maxModRevision)
             && entry.created >= minCreateRevision && (maxCreateRevision == 0 || entry.created <= maxCreateRevision)
-    }
-
-    fileprivate func sorts(_ left: KeyValue, before right: KeyValue) -> Bool {
-        switch sortTarget {
-        case .key: KeyOrder.precedes(left.key, right.key)
-        case .version: left.version < right.version
-        case .create: left.createRevision < right.createRevision
-        case .mod: left.modRevision < right.modRevision
-        case .value: KeyOrder.precedes(left.value, right.value)
-        }
     }
 }
 
@@ -130,6 +115,8 @@ extension OrderedMap {
         if let value = get(range.key) { _ = body(range.key, value) }
     }
 
-    /// - Precondition: it is no single key.
-    func count(in range: KeyRange) -> Int { count(from: range.key, to: range.isOpenEnded ? nil : range.rangeEnd) }
+    func count(in range: KeyRange) -> Int {
+        guard !range.isSingle else { return get(range.key) == nil ? 0 : 1 }
+        return count(from: range.key, to: range.isOpenEnded ? nil : range.rangeEnd)
+    }
 }

@@ -1,13 +1,16 @@
-public import Etcd
+import Etcd
 
 /// The way of an operation through its transactions. As in etcd, all comparisons see the state before, nested ones too; what would fail
 /// on the way refuses the whole; then the operations run in order, and later ones see what earlier ones wrote.
 struct TransactionPlan {
-    /// The most that one entry of the log may do: every member waits for it.
-    static let maximumWork = 250_000
+    /// The most that one entry of the log may cost and delete: every member waits for it.
+    static let maximumCost = 250_000
     static let maximumDeleted = 25_000
-    /// The largest answer of a write, which must fit into a message between nodes, and that of a read, in bytes.
-    static let maximumOutcomeBytes = 50 << 20
+    /// The largest response to a write, in bytes. It is encoded in one step for the node that has forwarded it.
+    static let maximumOutcomeBytes: Int = 16 << 20
+    /// The same for entries before format 7.
+    static let formerOutcomeBytes: Int = 50 << 20
+    /// The largest response to a read.
     static let maximumAnswerBytes = 1 << 30
 
     /// The verdict of each transaction, in the order in which they are met.
@@ -15,33 +18,66 @@ struct TransactionPlan {
     /// The ranges, puts and deletes on the way.
     private(set) var steps: [RequestOp] = []
 
-    init(_ operation: RequestOp, in keyspace: Keyspace) throws(EtcdError) { try follow(operation, keyspace) }
+    /// For each range among the steps, its response if the other steps cannot change that. Set by
+    /// ``checkOutcome(in:maximumBytes:)``.
+    private(set) var knownRanges: ArraySlice<RangeResponse?> = []
+    /// The operations that are not planned yet, the next one last.
+    private var unplanned: [RequestOp] = []
+    /// The number of comparisons of that operation that were found to hold.
+    private var heldCount: Int = 0
 
-    private mutating func follow(_ operation: RequestOp, _ keyspace: Keyspace) throws(EtcdError) {
-        guard let txn = operation.txn else {
-            if let range = operation.range { try keyspace.check(range.revision) }
-            return steps.append(operation)
+    /// A plan that is not complete until ``proceed(in:while:)`` says so.
+    init(_ operation: RequestOp) { unplanned = [operation] }
+
+    /// Continues planning.
+    /// - Parameter mayEvaluate: asked before each comparison.
+    /// - Returns: false if it has stopped before a comparison.
+    @discardableResult
+    mutating func proceed(in keyspace: Keyspace, while mayEvaluate: (Compare) -> Bool = { _ in true }) throws(EtcdError)
+        -> Bool
+    {
+        while let operation = unplanned.last {
+            guard case .txn(let txn) = operation else {
+                if let range = operation.range { try keyspace.check(range.revision) }
+                steps.append(unplanned.removeLast())
+                continue
+            }
+            while heldCount < txn.compare.count {
+                guard mayEvaluate(txn.compare[heldCount]) else { return false }
+                guard keyspace.holds(txn.compare[heldCount]) else { break }
+                heldCount += 1
+            }
+            let succeeds: Bool = heldCount == txn.compare.count
+            verdicts.append(succeeds)
+            heldCount = 0
+            unplanned.removeLast()
+            unplanned += (succeeds ? txn.success : txn.failure).reversed()
         }
-        let succeeds = txn.compare.allSatisfy(keyspace.holds)
-        verdicts.append(succeeds)
-        for next in succeeds ? txn.success : txn.failure { try follow(next, keyspace) }
+        return true
     }
 
-    /// - Throws: if the steps are too much for one entry.
-    func checkSize(in keyspace: Keyspace) throws(EtcdError) {
-        var (deleted, bytes) = (0, 0)
-        for step in steps {
-            deleted += step.deleteRange.map { keyspace.work(in: $0.keys) } ?? 0
-            guard let read = step.read else { continue }
-            bytes = keyspace.range(read).kvs.reduce(bytes) { $0 + $1.byteCount }
-            guard step.range != nil else { continue }
-            for case let put? in steps.lazy.map(\.put) where read.keys.contains(put.key) {
-                bytes += put.key.count + put.value.count
-            }
-        }
+    func checkDeletes(in keyspace: Keyspace) throws(EtcdError) {
+        let deleted: Int = steps.reduce(0) { $0 + ($1.deleteRange.map { keyspace.count(in: $0.keys) } ?? 0) }
         guard deleted <= Self.maximumDeleted else { throw .beyondLimit("deletes \(deleted) keys", Self.maximumDeleted) }
-        guard bytes <= Self.maximumOutcomeBytes else {
-            throw .beyondLimit("writes, and returns \(bytes) bytes", Self.maximumOutcomeBytes)
+    }
+
+    /// Executes the reads on the state before, to find the size of the response.
+    mutating func checkOutcome(in keyspace: Keyspace, maximumBytes: Int) throws(EtcdError) {
+        var bytes: Int = 0
+        guard steps.contains(where: { $0.read != nil }) else { return }
+        let deletes: Bool = steps.contains { $0.deleteRange != nil }
+        let puts: [PutRequest] = steps.compactMap(\.put)
+        for step in steps {
+            guard let read = step.read else { continue }
+            let response: RangeResponse = keyspace.range(read)
+            bytes = response.kvs.reduce(bytes) { $0 + $1.byteCount }
+            guard step.range != nil else { continue }
+            let written: [PutRequest] = puts.filter { read.keys.contains($0.key) }
+            bytes = written.reduce(bytes) { $0 + $1.key.count + $1.value.count }
+            knownRanges.append(written.isEmpty && !deletes ? response : nil)
+        }
+        guard bytes <= maximumBytes else {
+            throw .beyondLimit("writes, and returns \(bytes) bytes", maximumBytes)
         }
     }
 
@@ -53,40 +89,6 @@ struct TransactionPlan {
         (response.header, response.succeeded) = (ResponseHeader(), verdicts.removeFirst())
         for next in response.succeeded ? txn.success : txn.failure { response.responses.append(run(next, step)) }
         return .txn(response)
-    }
-}
-
-extension Keyspace {
-    /// About the number of keys and changes that an operation may look at.
-    public func work(of operation: RequestOp) -> Int {
-        if let range = operation.range { return work(of: range) }
-        guard let txn = operation.txn else { return operation.deleteRange.map { work(in: $0.keys) } ?? 1 }
-        let branches = (txn.success.reduce(0) { $0 + work(of: $1) }, txn.failure.reduce(0) { $0 + work(of: $1) })
-        return txn.compare.reduce(max(branches.0, branches.1)) { $0 + work(in: $1.keys) }
-    }
-
-    /// Answers an operation that cannot write.
-    public func read(_ operation: RequestOp) -> EtcdResult {
-        var result = EtcdResult()
-        result.revision = revision
-        do throws(EtcdError) {
-            var (plan, bytes) = (try TransactionPlan(operation, in: self), 0)
-            let response = plan.run(operation) { step in
-                guard bytes <= TransactionPlan.maximumAnswerBytes, case .range(let request) = step else {
-                    return .empty
-                }
-                let response = ResponseOp.range(range(request))
-                bytes += response.byteCount
-                return response
-            }
-            guard bytes <= TransactionPlan.maximumAnswerBytes else {
-                throw .beyondLimit("returns \(bytes) bytes", TransactionPlan.maximumAnswerBytes)
-            }
-            result.response = response
-        } catch {
-            result.error = error
-        }
-        return result
     }
 }
 

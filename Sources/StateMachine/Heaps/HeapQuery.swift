@@ -1,3 +1,5 @@
+import Bytes
+
 /// A question about heaps.
 public enum HeapQuery: Sendable, Equatable {
     /// The tags of one heap.

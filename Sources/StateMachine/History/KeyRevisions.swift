@@ -7,18 +7,21 @@ final class KeyChange: Sendable {
     /// `nil` for a creation, and for a delete.
     let before, after: KeyEntry?
 
-    init(revision: Int64, key: [UInt8], before: KeyEntry?, after: KeyEntry?) {
-        (self.revision, self.key, self.before, self.after) = (revision, key, before, after)
-    }
-
     /// The memory that it alone keeps: what it wrote is the next change's, or the store's.
-    fileprivate var byteCount: Int { 256 + key.count + (before?.versioned.value.count ?? 0) }
+    fileprivate let byteCount: Int
+    /// Kept, like `byteCount`, so that eviction reads neither key nor value.
+    fileprivate let hash: StateHash
 
-    fileprivate var hash: StateHash {
+    init(revision: Int64, key: [UInt8], before: KeyEntry?, after: KeyEntry?) {
+        self.revision = revision
+        self.key = key
+        self.before = before
+        self.after = after
+        byteCount = 256 + key.count + (before?.versioned.value.count ?? 0)
         var hasher = ElementHasher(.keyChange)
         hasher.add(UInt64(revision))
         hasher.add(before?.hash.low ?? 0, after?.hash.low ?? 0)
-        return hasher.finish()
+        hash = hasher.finish()
     }
 }
 
@@ -30,6 +33,8 @@ struct KeyRevisions: Sendable, RandomAccessCollection {
     static let maximumCount = 100_000
     static let maximumBytes = 256 << 20
     private static let runLength = 256
+    /// The most runs that one entry frees: more than it can add.
+    private static let freedRuns: Int = 8
 
     /// 0 while nothing is counted.
     private(set) var present: Int64 = 0
@@ -41,6 +46,8 @@ struct KeyRevisions: Sendable, RandomAccessCollection {
     private var changesHash = StateHash.zero
     /// Those before `startIndex` are evicted.
     private var runs: [[KeyChange?]] = []
+    /// Runs that a large eviction has dropped. Later entries free them.
+    private var retired: [[KeyChange?]] = []
     private(set) var startIndex = 0
     private(set) var endIndex = 0
     /// The index of the entry whose changes belong to `present`.
@@ -90,18 +97,23 @@ struct KeyRevisions: Sendable, RandomAccessCollection {
 
     /// Drops what is too much, a whole revision at a time; never the present one.
     mutating func trim(toBytes limit: Int) {
+        if !retired.isEmpty { retired.removeLast(Swift.min(retired.count, Self.freedRuns)) }
+        var evicted: Int = 0
         while let oldest = first, oldest.revision < present,
             oldest.revision < floor || count > Self.maximumCount || bytes > limit
         {
             floor = oldest.revision + 1
             bytes -= oldest.byteCount
             changesHash -= oldest.hash
-            runs[0][startIndex] = nil
+            evicted += 1
+            if evicted <= Self.runLength { runs[0][startIndex] = nil }
             startIndex += 1
             guard startIndex == Self.runLength else { continue }
-            runs.removeFirst()
+            let run: [KeyChange?] = runs.removeFirst()
+            if evicted > Self.runLength { retired.append(run) }
             (startIndex, endIndex) = (0, endIndex - Self.runLength)
         }
+        if evicted > Self.runLength { for place in 0..<startIndex { runs[0][place] = nil } }
     }
 
     var hash: StateHash {

@@ -1,3 +1,5 @@
+import Bytes
+
 /// A page of keys without their values: one level of the tree that a delimiter makes of them.
 public struct KeyLevel: Sendable, Equatable {
     public struct Entry: Sendable, Equatable {

@@ -36,10 +36,15 @@ public struct AccessRules: Sendable, Equatable {
         }
 
         /// True if the scope has all names that begin with `prefix`.
-        public func contains(prefix: [UInt8]) -> Bool { isPrefix && prefix.starts(with: name) }
+        public func contains(prefix: [UInt8]) -> Bool {
+            isPrefix && KeyOrder.sharedPrefixCount(prefix, name) == name.count
+        }
 
         /// True if the scope has `name`.
-        public func contains(_ name: [UInt8]) -> Bool { isPrefix ? name.starts(with: self.name) : name == self.name }
+        public func contains(_ name: [UInt8]) -> Bool {
+            (isPrefix || name.count == self.name.count)
+                && KeyOrder.sharedPrefixCount(name, self.name) == self.name.count
+        }
 
         /// True if the scope has all names that another one of the same kind has.
         fileprivate func contains(_ other: Scope) -> Bool {

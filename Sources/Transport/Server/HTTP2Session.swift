@@ -1,4 +1,5 @@
-import HTTP
+import Bytes
+public import HTTP
 public import HTTP2
 import Reactor
 
@@ -19,9 +20,21 @@ public struct HTTP2Service {
 public final class HTTP2Session {
     /// The most that is framed at once: so a large response takes turns with the streams beside it, and with other connections.
     private static let outputBytes = 256 << 10
-    /// The bytes that may wait for each client, however much waits for others.
-    private static let fairBytes = 1 << 20
+    /// The bytes that a client may leave unread for any time.
+    private static let toleratedBytes: Int = 16 << 20
 
+    /// A stream whose unsent bytes count in the server's budget.
+    private struct Holder {
+        let stream: HTTP2Stream
+        var permits: [ResponseBudget.Permit]
+        /// Its pending bytes at the last check, and since when they are unchanged, in monotonic nanoseconds.
+        var progress: (pendingBytes: Int, at: UInt64)
+    }
+
+    public let account: ResponseBudget.Account
+    private var holders: [ObjectIdentifier: Holder] = [:]
+    /// The events that did not fit into their turn. Nothing is read until they are handled.
+    private var backlog: FIFO<HTTP2Connection.Event> = FIFO()
     private let connection: HTTP2Connection
     private let service: HTTP2Service
     private let tcp: TCPConnection
@@ -36,32 +49,30 @@ public final class HTTP2Session {
 
     init(_ service: HTTP2Service, of owner: ServerSession) {
         (self.service, self.owner, tcp, server) = (service, owner, owner.tcp, owner.server)
+        account = owner.account
         connection = HTTP2Connection(keeping: service.keptFields)
         (lastHeard, lastSecond) = (server.loop.nowNanoseconds, server.loop.nowNanoseconds)
     }
 
     public var client: HTTPClientIdentity { HTTPClientIdentity(connection: tcp) }
 
-    /// False if so much waits for the clients of this server that a response of this size should not be given to this one.
-    public func hasRoom(for byteCount: Int) -> Bool {
-        !isServerCongested || byteCount <= ServerSession.largeBytes && pendingBytes < HTTP2Session.fairBytes
-    }
-
     /// The memory of responses that are not framed yet. A stream that is open only for them counts as a KiB.
-    var pendingBytes: Int { connection.pendingBytes + connection.finishingStreams << 10 }
+    public var pendingBytes: Int { connection.pendingBytes + connection.finishingStreams << 10 }
 
     /// True if the client must take some of it in time. It may keep its windows shut on a few messages, but not on many.
-    var isHoarding: Bool {
-        pendingBytes > (isServerCongested ? HTTP2Session.fairBytes : server.options.waitingBytes / 16)
-    }
-
-    private var isServerCongested: Bool { server.waitingBytes > server.options.waitingBytes }
+    var isHoarding: Bool { pendingBytes > HTTP2Session.toleratedBytes }
 
     /// See ``HTTP2/HTTP2Connection/write(_:to:head:)``.
     public func write(_ bytes: [UInt8], to stream: HTTP2Stream, head: HTTP2Fields) {
         connection.write(bytes, to: stream, head: head)
-        if pendingBytes > ServerSession.largeBytes { owner?.countWaitingBytes() }
         plan()
+    }
+
+    /// Keeps a permit until all that was written to the stream is framed.
+    public func hold(_ permit: ResponseBudget.Permit, for stream: HTTP2Stream) {
+        guard stream.pendingBytes > 0, owner != nil else { return }
+        let holder: Holder = Holder(stream: stream, permits: [], progress: (0, server.loop.nowNanoseconds))
+        holders[ObjectIdentifier(stream), default: holder].permits.append(permit)
     }
 
     /// See ``HTTP2/HTTP2Connection/finish(_:_:)``.
@@ -73,7 +84,7 @@ public final class HTTP2Session {
     func receive(_ bytes: UnsafeRawBufferPointer) {
         hasHeard = true
         connection.receive(bytes)
-        tellEvents()
+        tell(connection.takeEvents())
         plan()
     }
 
@@ -88,6 +99,7 @@ public final class HTTP2Session {
             lastSecond = now
             connection.secondPassed()
         }
+        if !holders.isEmpty { resetStalledStreams(now: now) }
         if hasHeard { (lastHeard, hasHeard, isPinged) = (now, false, false) }
         guard now - lastHeard >= server.options.timeouts.idleMilliseconds * 1_000_000 else { return }
         guard !isPinged else { return tcp.abort() }
@@ -96,41 +108,80 @@ public final class HTTP2Session {
         plan()
     }
 
+    /// A stream that is not read must not keep other responses waiting, even if its connection is.
+    private func resetStalledStreams(now: UInt64) {
+        let patience: UInt64 = server.options.writeStallMilliseconds * 1_000_000
+        for (key, holder) in holders {
+            if holder.stream.pendingBytes != holder.progress.pendingBytes {
+                holders[key]?.progress = (holder.stream.pendingBytes, now)
+            } else if now - holder.progress.at >= patience, account.isContended {
+                connection.reset(holder.stream)
+                plan()
+            }
+        }
+    }
+
     func closed() {
         guard owner != nil else { return }
         owner = nil
-        tellEvents()
-        for stream in connection.openStreams { tell(.closed(stream)) }
+        server.loop.deferFairly { [self] in
+            connection.discardOutput()
+            holders = [:]
+            tell(connection.takeEvents() + connection.openStreams.map(HTTP2Connection.Event.closed))
+        }
     }
 
     /// Has output sent at the end of this turn.
     func plan() {
         guard !isPlanned else { return }
         isPlanned = true
-        server.loop.defer(flush)
+        server.loop.defer { [self] in
+            if server.loop.shouldYield { server.loop.deferFairly(flush) } else { flush() }
+        }
     }
 
     private func flush() {
         isPlanned = false
         guard let owner else { return }
         guard !tcp.isCongested else { return tcp.stopReading() }
-        tcp.startReading()
+        if backlog.isEmpty { tcp.startReading() }
         let output = connection.takeOutput(atMost: HTTP2Session.outputBytes)
         owner.write(output)
-        owner.countWaitingBytes()
         if output.count >= HTTP2Session.outputBytes {
             isPlanned = true
-            server.loop.deferLong(flush)
+            server.loop.deferFairly(flush)
         }
-        tellEvents()
+        tell(connection.takeEvents())
         if connection.isFinished { owner.linger() }
     }
 
-    private func tellEvents() {
-        for event in connection.takeEvents() { tell(event) }
+    /// Passes events to the handler in their order, as many as this turn has time for.
+    private func tell(_ events: [HTTP2Connection.Event]) {
+        var rest: ArraySlice<HTTP2Connection.Event> = events[...]
+        if backlog.isEmpty {
+            while let event = rest.popFirst() {
+                tell(event)
+                // A single request has three events, and needs no look at the clock.
+                if rest.count > 2, server.loop.shouldYield { break }
+            }
+            guard !rest.isEmpty else { return }
+            tcp.stopReading()
+            server.loop.deferFairly(tellBacklog)
+        }
+        for event in rest { backlog.append(event) }
+    }
+
+    private func tellBacklog() {
+        repeat { tell(backlog.removeFirst()) } while !backlog.isEmpty && !server.loop.shouldYield
+        if backlog.isEmpty { plan() } else { server.loop.deferFairly(tellBacklog) }
     }
 
     private func tell(_ event: HTTP2Connection.Event) {
+        switch event {
+        case .drained(let stream), .closed(let stream):
+            if !holders.isEmpty, stream.pendingBytes == 0 { holders[ObjectIdentifier(stream)] = nil }
+        case .request, .data, .end: break
+        }
         service.handler(event, self)
         if case .closed(let stream) = event { stream.context = nil }
     }

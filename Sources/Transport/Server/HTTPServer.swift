@@ -46,8 +46,8 @@ public final class HTTPServer {
     /// The number of connections of each IP address.
     private var countOfAddress: [String: Int] = [:]
     private var lingering = 0
-    /// The bytes of responses that the clients of all connections have not taken yet.
-    var waitingBytes = 0
+    public private(set) var budget: ResponseBudget
+    let workers: Workers
     private var isStopping = false
 
     /// Listens at `address`; port 0 chooses a free one.
@@ -61,6 +61,8 @@ public final class HTTPServer {
         self.options = options
         self.handler = handler
         self.address = address
+        workers = loop.workers
+        budget = ResponseBudget(poolBytes: options.responsePoolBytes, dispose: workers.release)
         date.set(secondsSince1970: HTTPServer.secondsSince1970)
         let listener = try TCPListener(on: loop, address: address) { [weak self] tcp in
             guard let self else { return tcp.close() }
@@ -77,6 +79,7 @@ public final class HTTPServer {
     public func replace(options: HTTPServerOptions, idleMilliseconds: UInt64, handler: @escaping Handler) {
         self.options = options
         self.handler = handler
+        budget = ResponseBudget(poolBytes: options.responsePoolBytes, dispose: workers.release)
         retireConnections(idleMilliseconds: idleMilliseconds)
     }
 
@@ -160,6 +163,7 @@ public final class HTTPServer {
         } catch {
             return tcp.close()
         }
+        tcp.yields = !options.isUrgent
         let session = ServerSession(tcp, server: self)
         session.index = sessions.count
         sessions.append(session)

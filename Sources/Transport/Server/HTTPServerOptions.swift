@@ -31,8 +31,8 @@ public struct HTTPServerOptions {
     /// Makes the response to a request that cannot be parsed, from the error and the request's head if that was parsed; nil sends the
     /// error's own response.
     public var refusal: ((HTTPParseError, HTTPRequest?) -> HTTPResponse)?
-    /// The number of bytes of responses that may wait for all clients together. Beyond it large responses are not given.
-    public var waitingBytes = 256 << 20
+    /// The size of each pool of the server's `ResponseBudget`.
+    public var responsePoolBytes: Int = 128 << 20
     /// The number of bytes waiting for a client at which its stream stops being writable.
     public var streamBytes = 128 << 10
     /// The same for a stream that stays open. The kernel keeps `streamBytes` more for it.

@@ -6,11 +6,31 @@ public import Reactor
 /// Responding twice, or after the client has gone, has no effect. Every request must get a response: without one its connection waits until
 /// the client gives up.
 public struct ResponseHandle {
+    /// The size of a body beyond which it takes long to make, and needs room in the server's budget.
+    public static let largeBytes: Int = 64 << 10
+
     let session: ServerSession
     let id: ServerConnection.RequestID
 
     /// Sends a whole response. Pipelined requests may be answered in any order.
     public func respond(_ response: HTTPResponse) { session.respond(id, response) }
+
+    /// Sends the response that `make` returns. For a large one it runs on a worker, once the budget has room.
+    /// - Parameter byteCount: an estimate of the body's size.
+    public func respond(byteCount: Int, _ make: @escaping @Sendable () -> HTTPResponse) {
+        guard byteCount > ResponseHandle.largeBytes else { return respond(make()) }
+        session.respond(id, byteCount: byteCount, make)
+    }
+
+    /// Waits for room in the budget; see `ResponseBudget.Account.reserve`. Cancelled when the connection closes.
+    public func reserve(_ byteCount: Int, isStreamed: Bool, then granted: @escaping (ResponseBudget.Permit) -> Void) {
+        session.reserve(byteCount, isStreamed: isStreamed, for: id, then: granted)
+    }
+
+    /// Sends a response that the caller has made room for.
+    public func respond(_ response: HTTPResponse, holding permit: ResponseBudget.Permit?) {
+        session.deliver(response, to: id, holding: permit)
+    }
 
     /// Sends the head of a response and returns a stream for its body. The request's policy must have `RequestPolicy.mayStream`.
     ///
@@ -31,6 +51,9 @@ public struct ResponseHandle {
     public func readPart(_ count: Int, _ take: @escaping (_ bytes: [UInt8], _ isLast: Bool) -> Void) {
         session.readPart(of: id, count: count, take)
     }
+
+    /// False once no response can reach the client.
+    public var isConnected: Bool { session.isConnected }
 
     /// True if the client has closed its sending side: only a write shows whether it still reads. Also true once it is gone.
     public var hasClientEnded: Bool { session.hasClientEnded }
@@ -94,6 +117,18 @@ public struct ResponseStream {
 
     /// Appends to the body. Has no effect once the stream is closed.
     public func write(_ bytes: [UInt8]) { session.write(id, bytes) }
+
+    /// Appends a large part, which `make` returns on a worker once the budget has room. Nothing else may be written
+    /// before `written` is called, unless it ends the stream.
+    /// - Parameter byteCount: an estimate of its size.
+    public func write(byteCount: Int, _ make: @escaping @Sendable () -> [UInt8], then written: @escaping () -> Void) {
+        session.write(id, byteCount: byteCount, make, then: written)
+    }
+
+    /// Appends one part in pieces, and keeps the permit until it is sent.
+    public func write(pieces: [[UInt8]], holding permit: ResponseBudget.Permit?) {
+        session.write(id, pieces: pieces, holding: permit)
+    }
 
     /// Ends the body; the client sees that it is complete.
     public func end() { session.endStream(id) }

@@ -44,7 +44,17 @@ extension ServerSession {
     var pendingBytes: Int { tcp.pendingBytes + connection.outputBytes }
 
     func write(_ id: ServerConnection.RequestID, _ bytes: [UInt8]) {
-        guard isConnected, connection.write(id, bytes) else { return }
+        if isConnected, connection.write(id, bytes) { wrote(to: id) }
+    }
+
+    func write(_ id: ServerConnection.RequestID, pieces: [[UInt8]], holding permit: ResponseBudget.Permit?) {
+        guard isConnected, connection.write(id, pieces: pieces) else { return }
+        permit?.keep(pieces)
+        if let permit { permits.append(permit) }
+        wrote(to: id)
+    }
+
+    private func wrote(to id: ServerConnection.RequestID) {
         if !isHandling { settle() }
         if !isWritable(id) { streams[id]?.isWaiting = true }
     }

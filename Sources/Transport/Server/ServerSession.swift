@@ -11,9 +11,6 @@ final class ServerSession: TCPConnectionDelegate {
         case closed
     }
 
-    /// The body of a response from which on it takes long to make.
-    static let largeBytes = 64 << 10
-
     /// Its index in the server's list.
     var index = 0
 
@@ -47,8 +44,12 @@ final class ServerSession: TCPConnectionDelegate {
     /// The number of these bytes that the client had accepted at the last check.
     private var takenBytes = 0
     private var stalledSince: UInt64
-    /// Its share of the server's `waitingBytes`.
-    private var waitingBytes = 0
+    /// For large responses; see `ServerSession+Responses.swift`.
+    private(set) lazy var account: ResponseBudget.Account = ResponseBudget.Account(in: server.budget)
+    /// Those of the responses in the output.
+    var permits: [ResponseBudget.Permit] = []
+    /// Large responses that wait until all earlier requests are answered.
+    var laterResponses: [ServerConnection.RequestID: () -> Void] = [:]
 
     /// The TCP connection keeps the session alive, and the session its server, until `closed`.
     init(_ tcp: TCPConnection, server: HTTPServer) {
@@ -94,39 +95,6 @@ final class ServerSession: TCPConnectionDelegate {
         linger()
     }
 
-    func respond(_ id: ServerConnection.RequestID, _ response: HTTPResponse) {
-        guard response.bodyByteCount > ServerSession.largeBytes else { return deliver(response, to: id) }
-        if server.loop.isDoingLongWork { return deliver(affordable(response, to: id), to: id) }
-        server.loop.deferLong(isUrgent: server.options.isUrgent) { [self] in
-            deliver(affordable(response, to: id), to: id)
-        }
-    }
-
-    private func deliver(_ response: HTTPResponse, to id: ServerConnection.RequestID) {
-        guard stage == .open else { return }
-        guard connection.respond(id, response, now: server.loop.nowNanoseconds) else { return }
-        server.counters.count(response.status)
-        if !closeHooks.isEmpty { closeHooks[id] = nil }
-        if !isHandling { settle() }
-    }
-
-    /// A large response, or a short one if too much waits already: clients that do not read must not fill the memory.
-    private func affordable(_ response: HTTPResponse, to id: ServerConnection.RequestID) -> HTTPResponse {
-        guard server.waitingBytes + response.bodyByteCount > server.options.waitingBytes else { return response }
-        let reason = "\(server.waitingBytes) bytes of answers wait for clients that do not read them"
-        guard !connection.isSafe(id) else { return HTTPServer.overloaded(reason) }
-        return .error(
-            .gatewayTimeout, code: "outcome_unknown",
-            message: "the request was carried out, but has no answer: \(reason)")
-    }
-
-    func countWaitingBytes() {
-        let bytes = stage == .closed ? 0 : tcp.pendingBytes + (http2?.pendingBytes ?? connection.waitingBytes)
-        guard bytes != waitingBytes else { return }
-        server.waitingBytes += bytes - waitingBytes
-        waitingBytes = bytes
-    }
-
     func readPart(of id: ServerConnection.RequestID, count: Int, _ take: @escaping ([UInt8], Bool) -> Void) {
         guard stage == .open, connection.readPart(of: id, count: count, now: server.loop.nowNanoseconds) else { return }
         partReader = take
@@ -167,10 +135,10 @@ final class ServerSession: TCPConnectionDelegate {
             return tcp.close()
         }
         let pendingBytes = tcp.pendingBytes
-        let isWaiting = pendingBytes > 0 || http2?.isHoarding == true
-        if !isWaiting || writtenBytes - pendingBytes > takenBytes { stalledSince = now }
+        if pendingBytes == 0 && http2?.isHoarding != true || writtenBytes - pendingBytes > takenBytes {
+            stalledSince = now
+        }
         takenBytes = writtenBytes - pendingBytes
-        countWaitingBytes()
         if now - stalledSince >= server.options.writeStallMilliseconds * 1_000_000 {
             guard tellStalled() else { return tcp.abort() }
             // The last words get a moment. A client that wakes up only then is gone, with what the kernel keeps for it.
@@ -230,7 +198,8 @@ extension ServerSession {
         if error != nil { tellServerThatClientIsGone() }
         server.sessionClosed(self)
         stage = .closed
-        countWaitingBytes()
+        connection.discardOutput()
+        permits = []
         callCloseHooks()
     }
 
@@ -261,10 +230,10 @@ extension ServerSession {
 
     /// Updates the socket to the connection's state: sends, starts or stops reading, or closes.
     func settle() {
-        defer { countWaitingBytes() }
         guard stage == .open else { return }
         if let http2 { return http2.plan() }
         let hasWritten = writeOutput()
+        if !permits.isEmpty || !laterResponses.isEmpty { settleLargeResponses() }
         if connection.isFinished, connection.outputBytes == 0 { return hasWritten ? linger() : closeSilently() }
         let (canResume, wantsRead) = connection.demands()
         if canResume, !tcp.isCongested { planResume() }
@@ -302,10 +271,14 @@ extension ServerSession {
         guard !isResumePlanned else { return }
         isResumePlanned = true
         server.loop.defer { [self] in
-            isResumePlanned = false
-            guard stage == .open, connection.canResume else { return }
-            handle(connection.resume(now: server.loop.nowNanoseconds))
+            if tcp.yields, server.loop.shouldYield { server.loop.deferFairly(resume) } else { resume() }
         }
+    }
+
+    private func resume() {
+        isResumePlanned = false
+        guard stage == .open, connection.canResume else { return }
+        handle(connection.resume(now: server.loop.nowNanoseconds))
     }
 
     private func closeSilently() {
@@ -333,6 +306,7 @@ extension ServerSession {
     private func callCloseHooks() {
         let hooks = closeHooks
         (closeHooks, partReader) = ([:], nil)
+        laterResponses = [:]
         // In the order of the requests, since a dictionary's order is random.
         for (_, hook) in hooks.sorted(by: { $0.key < $1.key }) { hook() }
         closeStreams()

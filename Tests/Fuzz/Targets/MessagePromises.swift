@@ -28,7 +28,7 @@ enum MessagePromises {
                     try promise(call.request.id == expected?.id, "another request is carried out than was asked for")
                     let reply = try reply(to: call.work, &state)
                     try checkAnswer(RPCText.answer(call.request.id, reply), to: expected)
-                case .performAll(let batch): try check(batch, protocolState, &state)
+                case .performAll(let batch): try check(batch, &state)
                 case .cancel: try promise(expected == nil, "a request cancels")
                 case .beginNotifying: try promise(expected?.method == "initialize", "told of changes unasked")
                 }
@@ -38,17 +38,16 @@ enum MessagePromises {
         }
     }
 
-    private static func check(_ batch: RPCBatch, _ protocolState: MCPProtocolState, _ state: inout StateMachine) throws
-    {
+    private static func check(_ batch: PreparedBatch, _ state: inout StateMachine) throws {
         try promise(batch.items.count <= RPCBatch.maximumCount, "a batch of \(batch.items.count)")
-        for case .request(let request) in batch.items {
-            let answer: [UInt8]
-            do throws(RPCError) {
-                answer = RPCText.answer(request.id, try reply(to: try protocolState.call(request).work, &state))
-            } catch {
-                answer = RPCText.failure(request.id, error)
+        for item in batch.items {
+            switch item {
+            case .success(let call):
+                try checkAnswer(RPCText.answer(call.request.id, try reply(to: call.work, &state)), to: call.request)
+            case .failure(let failure):
+                let request = failure.id.map { RPCRequest(id: $0, method: "", params: JSONObject()) }
+                try checkAnswer(RPCText.failure(failure.id, failure.error), to: request)
             }
-            try checkAnswer(answer, to: request)
         }
     }
 

@@ -183,7 +183,8 @@ import Testing
     @Test func theAnswersToABatchHaveABound() throws {
         let messages = try (0..<4).map { try JSONParser.parse(Self.body("ping", id: $0)) }
         var sent: [[UInt8]] = []
-        let batch = BatchAnswers(try RPCBatch(messages, .march2025), maximumBytes: 100) { sent = $0 }
+        let prepared = PreparedBatch(try RPCBatch(messages, .march2025)) { _, _ in .answer(.done) }
+        let batch = BatchAnswers(prepared, maximumBytes: 100) { sent = $0 }
         for (request, count) in zip(batch.requests, [60, 50, 40, 1]) {
             #expect(sent.isEmpty)
             batch.put([UInt8](repeating: 0x20, count: count), to: request)

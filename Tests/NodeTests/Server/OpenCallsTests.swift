@@ -34,10 +34,7 @@ import Transport
         var isWritable = true
         var error: EtcdError?
 
-        func send(_: [UInt8]) -> Bool {
-            isWritable = false
-            return true
-        }
+        func send(_: [UInt8]) { isWritable = false }
 
         func finish(_ error: EtcdError?) { self.error = error }
     }

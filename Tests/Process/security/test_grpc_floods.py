@@ -54,9 +54,11 @@ def test_halves_of_requests_are_bounded_and_end(node, connect):
 def test_answers_that_nobody_takes_are_bounded(node, connect):
     api(node).put("key", bytes(60_000))
     hoarder, other = connect(node, window=0), connect(node)
+    before = node.resident_bytes
     calls = [hoarder.start(RANGE, request(b"key")) for _ in range(5000)]
-    assert hoarder.status(calls[-1]) == (14, "too many answers wait for clients that do not read them")
+    hoarder.settle()
     assert other.ask(RANGE, request(b"key")) == OK
+    assert node.resident_bytes - before < 100 << 20, "the responses have 300 MB"
     hoarder.set_window(1 << 20)
-    assert {hoarder.status(call) for call in calls[:4000]} == {OK}
+    assert {hoarder.status(call) for call in calls} == {OK}
     assert_served(other)

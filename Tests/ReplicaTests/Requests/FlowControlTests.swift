@@ -55,16 +55,18 @@ import Testing
         try simulation.converge()
     }
 
-    @Test func aSmallWritePassesLargeOnesThatWait() throws {
+    @Test(arguments: [false, true]) func aSmallWritePassesLargeOnesThatWait(isForwarded: Bool) throws {
         var settings = Self.settings
         (settings.replica.maxLagBytes, settings.replica.maxBacklogBytes) = (1 << 20, 4 * Self.valueBytes)
         settings.diskMicroseconds = 5_000...5_000
+        settings.replica.maxBytesPerForward = 2 * Self.valueBytes
         let simulation = try Simulation.formed(settings)
-        let (leader, _) = try simulation.roles()
+        let (leader, followers) = try simulation.roles()
+        let node = isForwarded ? followers[0] : leader
         let value = String(repeating: "v", count: Self.valueBytes)
-        let large = (0..<40).map { simulation.submit(.put("key-\($0)", value), to: leader) }
+        let large = (0..<40).map { simulation.submit(.put("key-\($0)", value), to: node) }
         simulation.run(forMilliseconds: 1)
-        try simulation.put("small", "v", at: leader)
+        try simulation.put("small", "v", at: node)
         let written = { large.count { if case .outcome(.put)? = simulation.answers[$0] { true } else { false } } }
         #expect(written() < 10)
         #expect(simulation.run(withinMilliseconds: 1_000) { written() == large.count })

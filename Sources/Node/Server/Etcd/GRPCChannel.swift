@@ -1,4 +1,5 @@
 import API
+import Bytes
 import Etcd
 import EtcdAPI
 import HTTP
@@ -13,6 +14,8 @@ final class GRPCChannel: EtcdChannel {
         static let names = [":path", "content-type", "grpc-timeout", "hasleader", "token", "authorization"]
     }
 
+    /// The bytes that may wait for a connection outside of the server's budget.
+    private static let freeBytes: Int = 256 << 10
     private static let headFields: [HTTP2Field] = [(":status", "200"), ("content-type", "application/grpc")]
     private static let head = HTTP2Fields(headFields)
     private static let success = HTTP2Fields([("grpc-status", "0")])
@@ -77,13 +80,28 @@ final class GRPCChannel: EtcdChannel {
     var encoding: Encoding { .protobuf }
     var isMultiplexed: Bool { true }
     var hasClientLeft: Bool { false }
-    var isWritable: Bool { stream.pendingBytes < 16 << 10 }
+    /// On a crowded connection each stream gets one message at a time.
+    var isWritable: Bool { stream.pendingBytes < (session.pendingBytes < GRPCChannel.freeBytes ? 16 << 10 : 1) }
 
-    func send(_ message: [UInt8]) -> Bool {
-        guard session.hasRoom(for: message.count) else { return false }
+    func needsPermit(for byteCount: Int) -> Bool { session.pendingBytes + byteCount > GRPCChannel.freeBytes }
+
+    func reserve(_ byteCount: Int, then granted: @escaping (ResponseBudget.Permit) -> Void) {
+        session.account.reserve(
+            byteCount, isStreamed: hasSent, while: { [self] in call?.isOpen == true }, then: granted)
+    }
+
+    func send(_ message: [UInt8]) {
         hasSent = true
         session.write(GRPC.frame(message), to: stream, head: GRPCChannel.head)
-        return true
+    }
+
+    func send(pieces: [[UInt8]], holding permit: ResponseBudget.Permit?) {
+        hasSent = true
+        for piece in [GRPC.prefix(byteCount: pieces.byteCount)] + pieces {
+            session.write(piece, to: stream, head: GRPCChannel.head)
+        }
+        permit?.keep(pieces)
+        if let permit { session.hold(permit, for: stream) }
     }
 
     func finish(_ error: EtcdError?) {

@@ -24,9 +24,12 @@ final class GatewayChannel: EtcdChannel {
             method, on: channel, of: server, credentials,
             requiresLeader: headers.first("grpc-metadata-hasleader", isIgnoringCase: "true"))
         if method.shape == .stream || method.shape == .bidirectional { channel.streaming = call }
+        handle.onClose { call.close() }
         server.begin(call)
         if method.shape == .bidirectional {
-            for message in Gateway.messages(in: request.http.body) { call.receive(message) }
+            for message in Gateway.messages(in: request.http.body, limit: EtcdCall.maximumWaiting + 1) {
+                call.receive(message)
+            }
             call.receiveEnd()
         } else {
             call.receive(request.http.body[...])
@@ -38,14 +41,26 @@ final class GatewayChannel: EtcdChannel {
     var isWritable: Bool { stream?.isWritable ?? true }
     var hasClientLeft: Bool { handle.hasClientEnded }
 
-    func send(_ message: [UInt8]) -> Bool {
-        guard streaming != nil else {
-            handle.respond(.json(.ok, message))
-            return true
-        }
-        if stream == nil { stream = handle.stream(Gateway.streamHead, isLive: true, onEvent: take) }
-        stream?.write(Gateway.line(message))
-        return true
+    func needsPermit(for byteCount: Int) -> Bool { byteCount > ResponseHandle.largeBytes }
+
+    func reserve(_ byteCount: Int, then granted: @escaping (ResponseBudget.Permit) -> Void) {
+        handle.reserve(byteCount, isStreamed: streaming != nil, then: granted)
+    }
+
+    func send(_ message: [UInt8]) {
+        guard streaming != nil else { return handle.respond(.json(.ok, message), holding: nil) }
+        openStream().write(Gateway.line(message))
+    }
+
+    func send(pieces: [[UInt8]], holding permit: ResponseBudget.Permit?) {
+        guard streaming != nil else { return handle.respond(.json(.ok, pieces: pieces), holding: permit) }
+        openStream().write(pieces: Gateway.line(pieces: pieces), holding: permit)
+    }
+
+    private func openStream() -> ResponseStream {
+        let opened: ResponseStream = stream ?? handle.stream(Gateway.streamHead, isLive: true, onEvent: take)
+        stream = opened
+        return opened
     }
 
     func finish(_ error: EtcdError?) {

@@ -7,16 +7,18 @@ import TLS
 /// The clock, timer and worker threads of etcd's API in the daemon.
 final class LoopEnvironment: EtcdEnvironment {
     private let loop: EventLoop
-    private let worker: DiskWorker
+    private let workers: Workers
     private var timer: Timer?
 
     init(on loop: EventLoop) {
         self.loop = loop
-        worker = DiskWorker(on: loop)
+        workers = loop.workers
     }
 
     var nowNanoseconds: UInt64 { loop.nowNanoseconds }
-    var pendingReads: Int { worker.pending(.bulk) }
+    var shouldYield: Bool { loop.shouldYield }
+
+    func begin(_ activity: String) { loop.begin(activity) }
 
     func `defer`(_ work: @escaping () -> Void) { loop.defer(work) }
 
@@ -30,9 +32,10 @@ final class LoopEnvironment: EtcdEnvironment {
     func stopTimer() { timer.take()?.close() }
 
     func offload<Output: Sendable>(
-        _ job: EtcdJob, _ work: @escaping @Sendable () -> Output, then completion: @escaping (Output) -> Void
+        _ lane: WorkerLane, while isWanted: @escaping () -> Bool, _ work: @escaping @Sendable () -> Output,
+        then completion: @escaping (Output) -> Void
     ) {
-        worker.submit(job == .read ? .bulk : .side, work, completion: completion)
+        workers.run(lane == .short ? .short : .long, while: isWanted, work, then: completion)
     }
 
     func random(in range: ClosedRange<Int64>) -> Int64 { .random(in: range) }

@@ -1,32 +1,34 @@
 /// The order of keys: byte by byte, a prefix before what it begins.
-enum KeyOrder {
+public enum KeyOrder {
     /// Tells whether `left` sorts before `right`.
-    static func precedes(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+    @inlinable
+    public static func precedes(_ left: [UInt8], _ right: [UInt8]) -> Bool {
         let shared = sharedPrefixCount(left, right)
         if shared == left.count { return shared < right.count }
         return shared < right.count && left[shared] < right[shared]
     }
 
     /// The least key that a list of the keys with a prefix may show when it goes on after a key.
-    static func first(prefix: [UInt8], after last: [UInt8]?) -> [UInt8] {
+    public static func first(prefix: [UInt8], after last: [UInt8]?) -> [UInt8] {
         guard let last, !precedes(last, prefix) else { return prefix }
         // The least byte string that sorts after another is that one and a zero byte.
         return last + [0]
     }
 
     /// The least byte string that sorts after all that begin with `prefix`; `nil` if there is none.
-    static func end(of prefix: [UInt8]) -> [UInt8]? {
+    public static func end(of prefix: [UInt8]) -> [UInt8]? {
         guard let last = prefix.lastIndex(where: { $0 < .max }) else { return nil }
         return prefix[..<last] + [prefix[last] + 1]
     }
 
     /// The eight bytes that sort as the number does.
-    static func key(of number: UInt64) -> [UInt8] {
+    public static func key(of number: UInt64) -> [UInt8] {
         (0..<8).map { UInt8(truncatingIfNeeded: number >> (56 - 8 * $0)) }
     }
 
     /// The number of bytes that both begin with.
-    static func sharedPrefixCount(_ left: [UInt8], _ right: [UInt8]) -> Int {
+    @inlinable
+    public static func sharedPrefixCount(_ left: [UInt8], _ right: [UInt8]) -> Int {
         // Safe: both pointers live as long as the closures, and every load lies below the smaller count.
         unsafe left.withUnsafeBytes { left in
             unsafe right.withUnsafeBytes { right in
@@ -49,7 +51,8 @@ enum KeyOrder {
     /// The eight bytes of `key` from `offset` on as a number that sorts like them; zeros stand for those it has not.
     /// Keys that agree up to `offset` sort like their heads wherever these differ.
     /// - Precondition: `offset <= key.count`
-    static func head(of key: [UInt8], from offset: Int) -> UInt64 {
+    @inlinable
+    public static func head(of key: [UInt8], from offset: Int) -> UInt64 {
         precondition(offset <= key.count, "no byte \(offset) in a key of \(key.count)")
         if offset &+ 8 <= key.count {
             // Safe: eight bytes follow the offset, and any bits are an integer.

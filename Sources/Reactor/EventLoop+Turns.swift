@@ -1,0 +1,109 @@
+import Bytes
+
+// The end of a turn, and how turns share their time: docs/decisions/0035-bounded-turns.md.
+
+extension EventLoop {
+    /// With the activity that deferred it.
+    typealias DeferredWork = (work: () -> Void, activity: String?)
+
+    /// The number of rounds of deferred work in one turn, so that it cannot keep the loop from its sockets.
+    private static let maximumRounds: Int = 8
+    /// The time after which a turn begins no more long work.
+    private static let longWorkNanoseconds: UInt64 = 1_000_000
+
+    /// Runs `work` at the end of this turn, before ``onTurnEnd``. For callbacks that must not run within the current
+    /// call.
+    public func `defer`(_ work: @escaping () -> Void) {
+        deferred.append(work)
+    }
+
+    /// Runs `work` soon. Each turn runs only a slice of such work, so that any amount of it delays neither other
+    /// clients nor heartbeats.
+    /// - Parameter isUrgent: true if it comes before the others.
+    public func deferLong(isUrgent: Bool = false, _ work: @escaping () -> Void) {
+        if isUrgent { longWork.prepend([(work, meter.activity)]) } else { longWork.append((work, meter.activity)) }
+    }
+
+    /// As ``deferLong(isUrgent:_:)``, in a queue that never waits for that one. For the next turn of a connection, and
+    /// for small requests.
+    public func deferFairly(_ work: @escaping () -> Void) { fairWork.append((work, meter.activity)) }
+
+    /// True within work from these two queues, which need not be deferred again.
+    public var isDoingLongWork: Bool { longWorkEnd != nil }
+
+    /// True if this turn has done enough for clients: the rest belongs in ``deferLong(isUrgent:_:)``.
+    public var shouldYield: Bool {
+        guard let longWorkEnd else { return inputSlice.isSpent(on: self) }
+        return nowNanoseconds >= longWorkEnd
+    }
+
+    /// Names what runs from now on, for the report of a long turn.
+    public func begin(_ activity: String) {
+        if onTurnMeasured != nil { meter.begin(activity, now: nowNanoseconds) }
+    }
+
+    /// Replaces the name of the activity that began last.
+    public func rename(_ activity: String) { meter.activity = activity }
+
+    /// Sends the connection's writes at the end of this turn. Must be called once per turn and connection.
+    func flushAtTurnEnd(_ connection: TCPConnection) {
+        dirtyConnections.append(connection)
+    }
+
+    var hasUnfinishedTurn: Bool {
+        !deferred.isEmpty || !dirtyConnections.isEmpty || !longWork.isEmpty || !fairWork.isEmpty
+            || !delayedConnections.isEmpty
+    }
+
+    /// Does some of the long work, then runs the deferred work until there is no more.
+    func endTurn() {
+        while !delayedConnections.isEmpty, !outputSlice.isSpent(on: self) { delayedConnections.removeFirst().flush() }
+        if !fairWork.isEmpty { runSlice { fairWork.popFirst() } }
+        if !longWork.isEmpty { runSlice { longWork.popFirst() } }
+        for _ in 0..<Self.maximumRounds {
+            runDeferred()
+            onTurnEnd?()
+            flushConnections()
+            if deferred.isEmpty, dirtyConnections.isEmpty { break }
+        }
+        setWaiting(!hasUnfinishedTurn)
+    }
+
+    func beginNextTurn() {
+        turn += 1
+        guard let onTurnMeasured else { return }
+        onTurnMeasured(meter.endTurn(now: nowNanoseconds))
+    }
+
+    private func runSlice(of next: () -> DeferredWork?) {
+        longWorkEnd = nowNanoseconds + Self.longWorkNanoseconds
+        defer { longWorkEnd = nil }
+        while let (work, activity) = next() {
+            begin(activity ?? "deferred work")
+            work()
+            // What it has written takes as long to send.
+            flushConnections()
+            if shouldYield { return }
+        }
+    }
+
+    private func runDeferred() {
+        guard !deferred.isEmpty else { return }
+        let batch: [() -> Void] = deferred
+        deferred = []
+        for work in batch { work() }
+    }
+
+    private func flushConnections() {
+        guard !dirtyConnections.isEmpty else { return }
+        let batch: [TCPConnection] = dirtyConnections
+        dirtyConnections = []
+        for connection in batch {
+            if connection.yields, outputSlice.isSpent(on: self) {
+                delayedConnections.append(connection)
+            } else {
+                connection.flush()
+            }
+        }
+    }
+}

@@ -1,0 +1,18 @@
+/// The share of a turn that one kind of work may take: docs/decisions/0035-bounded-turns.md.
+public struct TimeSlice {
+    private static let nanoseconds: UInt64 = 5_000_000
+
+    private var turn: UInt64 = .max
+    private var end: UInt64 = 0
+
+    public init() {}
+
+    /// True if the work must wait for the next turn. The slice starts with the first call in a turn, which returns
+    /// false, so that each kind of work makes progress.
+    public mutating func isSpent(on loop: EventLoop) -> Bool {
+        guard turn != loop.turn else { return loop.nowNanoseconds >= end }
+        turn = loop.turn
+        end = loop.nowNanoseconds + TimeSlice.nanoseconds
+        return false
+    }
+}

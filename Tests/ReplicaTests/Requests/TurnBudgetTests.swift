@@ -1,0 +1,72 @@
+import Raft
+import Replica
+import Simulation
+import StateMachine
+import Testing
+
+/// Replicas whose turns end before their work does.
+@Suite struct TurnBudgetTests {
+    private final class Budget: TurnBudget {
+        var mayApply = false
+
+        func allows(_ task: ReplicaTask) -> Bool { mayApply || task != .applying }
+        func begin(_: String) {}
+        func rename(_: String) {}
+    }
+
+    @Test func aNodeThatHasNotAppliedAChangeOfTheTokensDoesNotTrustItsOwn() throws {
+        var settings = SimulationSettings()
+        settings.publishesAttributes = true
+        let simulation = try Simulation.formed(settings)
+        simulation.run(forMilliseconds: 2000)
+        let (leader, followers) = try simulation.roles()
+        let follower = try simulation.replica(followers[0])
+        _ = try simulation.get("key", at: followers[0])
+        let budget = Budget()
+        follower.budget = budget
+        try simulation.put("key", "value", at: leader)
+        try #require(
+            simulation.run(withinMilliseconds: 200) { follower.raft.commitIndex > follower.stateMachine.lastApplied })
+        #expect(follower.tokenStanding(now: simulation.now) == .current)
+        let secret = AccessToken.Secret(id: 1, digest: [UInt8](repeating: 7, count: 32))
+        _ = try simulation.ask(
+            .write(.token(.create(name: [0x74], secret, .everything, expiresAt: nil, by: []))), at: leader)
+        #expect(!follower.stateMachine.isClosed && follower.tokenStanding(now: simulation.now) == .outdated)
+        budget.mayApply = true
+        #expect(try simulation.get("key", at: followers[0]) == "value" && follower.stateMachine.isClosed)
+    }
+
+    @Test(arguments: [false, true]) func aCommittedWriteOutlastsItsDeadlineForAWhile(isApplied: Bool) throws {
+        var settings = SimulationSettings()
+        settings.replica.requestTimeoutMilliseconds = 50
+        settings.replica.applyGraceMilliseconds = 100
+        let simulation = try Simulation.formed(settings)
+        let leader = try simulation.roles().leader
+        let budget = Budget()
+        try simulation.replica(leader).budget = budget
+        let write = simulation.submit(.put("key", "v"), to: leader)
+        simulation.run(forMilliseconds: 100)
+        #expect(simulation.answers[write] == nil)
+        budget.mayApply = isApplied
+        simulation.run(forMilliseconds: 100)
+        #expect(simulation.answers[write]?.isOutcomeUnknown == !isApplied)
+    }
+
+    @Test func writesAndReadsCompleteInShortTurns() throws {
+        var settings = SimulationSettings()
+        settings.hasShortTurns = true
+        let simulation = try Simulation.formed(settings)
+        let (leader, followers) = try simulation.roles()
+        let writes = (0..<200).map {
+            simulation.submit(.put("key-\($0)", "v"), to: $0 % 2 == 0 ? leader : followers[0])
+        }
+        let replica = try simulation.replica(leader)
+        var backlog: UInt64 = 0
+        let isDone = simulation.run(withinMilliseconds: 1000) {
+            backlog = max(backlog, replica.raft.commitIndex - replica.stateMachine.lastApplied)
+            return writes.allSatisfy { if case .outcome(.put)? = simulation.answers[$0] { true } else { false } }
+        }
+        #expect(isDone && backlog > 0, "\(simulation.troubles)")
+        #expect(try simulation.get("key-199", at: followers[1]) == "v")
+    }
+}
