@@ -156,7 +156,10 @@ let package = Package(
         ),
         // Temporary folders and parsed command lines.
         .testTarget(name: "Fixtures", dependencies: ["Startup"], path: "Tests/Support/Fixtures", swiftSettings: tests),
-        .testTarget(name: "StartupTests", dependencies: ["Startup", "Fixtures"], swiftSettings: tests),
+        .testTarget(
+            name: "StartupTests",
+            dependencies: ["Startup", "Fixtures", "Replica", "StateMachine", "Storage", "Raft", "HTTP", "Bytes"],
+            swiftSettings: tests),
         .testTarget(
             name: "NodeTests",
             dependencies: [
@@ -167,7 +170,10 @@ let package = Package(
         .testTarget(
             name: "RaftctlTests", dependencies: ["raftctl", "Transport", "TLS", "HTTP", "Reactor", "Bytes"],
             swiftSettings: tests),
-        .testTarget(name: "BackupsTests", dependencies: ["Backups"], swiftSettings: tests),
+        // SwiftPM rebuilds a target only when a direct dependency changes, and stale objects crash the test binary.
+        .testTarget(
+            name: "BackupsTests", dependencies: ["Backups", "StateMachine", "Raft", "Bytes", "TLS"],
+            swiftSettings: tests),
         .testTarget(name: "HouseTests", swiftSettings: tests),
 
         // What must hold for any bytes from outside, and the bytes that were found to matter.

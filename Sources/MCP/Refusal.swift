@@ -10,7 +10,7 @@ public enum Refusal {
     /// - Throws: if the text is no JSON.
     public static func answer(to text: [UInt8], _ error: RPCError) throws(RPCFailure) -> [UInt8]? {
         // Parsing all of a large request would hold up the event loop, and only its id and method matter.
-        let skimmed: [UInt8]? = text.count > 64 << 10 ? RPCText.skim(text) : nil
+        let skimmed: [UInt8]? = text.count > RPCText.largeBytes ? RPCText.skim(text) : nil
         let document = try RPCText.document(skimmed ?? text, maxValues: 65_536)
         // discarded: what is no message has no answer
         let requests = (document.array ?? [document]).prefix(RPCBatch.maximumCount).compactMap {

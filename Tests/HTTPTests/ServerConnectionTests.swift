@@ -177,9 +177,6 @@ struct ServerConnectionTests {
             connection.respond(id, late, now: 0)
         }
         #expect(made.withLock { $0 } == 1 && connection.outstanding == 2)
-        #expect(
-            connection.waitingBytes == connection.outputBytes + 10, "what is not made yet is counted without making it")
-        #expect(made.withLock { $0 } == 1)
         var output = ""
         while true {
             let bytes = connection.takeOutput()
@@ -188,7 +185,7 @@ struct ServerConnectionTests {
         }
         let json = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n"
         #expect(output == json + "\r\n{}" + json + "\r\n{}" + json + "Connection: close\r\n\r\n{}")
-        #expect(connection.isFinished && connection.waitingBytes == 0)
+        #expect(connection.isFinished && connection.outputBytes == 0)
     }
 
     @Test("draining answers what is in flight, says so in the last answer, and ends")

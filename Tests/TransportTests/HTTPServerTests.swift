@@ -321,6 +321,33 @@ struct HTTPServerTests {
         #expect(bodies == [body])
     }
 
+    @Test("pipelined responses that exceed the budget together leave one after the other")
+    func pipelinedLargeResponses() throws {
+        let bench = try TestBench()
+        var options = HTTPServerOptions()
+        options.responsePoolBytes = 1 << 20
+        var sizes = [2 << 20, 2 << 20, 10, 2 << 20]
+        var handles: [ResponseHandle] = []
+        let server = try bench.server(options: options) { _, handle in
+            handles.append(handle)
+            guard handles.count == 4 else { return }
+            for handle in handles.reversed() {
+                handle.respond(HTTPResponse(.ok, body: [UInt8](repeating: 7, count: sizes.removeLast())))
+            }
+        }
+        let client = SilentClient.connect(bench, to: server, writing: get + get + get + get)
+        Waiter(bench.loop) { handles.count == 4 && client.connection != nil }.then {
+            client.connection?.startReading()
+            Waiter(bench.loop) { client.receivedBytes > 6 << 20 }.then {
+                client.connection?.close()
+                server.close()
+                bench.finish()
+            }
+        }
+        try bench.run()
+        #expect(server.counters.responsesByClass[1] == 4 && server.budget.usedBytes == 0)
+    }
+
     @Test("a client that takes nothing is not read either, and is reset in the end")
     func stalledReader() throws {
         let bench = try TestBench()

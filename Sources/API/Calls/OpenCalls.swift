@@ -109,7 +109,7 @@ public final class OpenCalls {
         _ kind: Kind, over transport: Transport = .connection, by caller: Caller?, end: @escaping (EndReason) -> Void
     ) throws(Rejection) -> Call {
         let call = Call(kind, OpenCalls.quotas(of: kind, over: transport), caller, end)
-        if let reason = endReason(of: call, nodeReason) { throw .ended(reason) }
+        if let reason = endReason(of: call, nodeReason, tokens.isPermitted) { throw .ended(reason) }
         try checkLimits(call.quotas)
         for quota in call.quotas { counts[quota.rawValue] += 1 }
         calls.insert(call)
@@ -210,16 +210,27 @@ public final class OpenCalls {
         }
     }
 
-    private func endReason(of call: Call, _ nodeReason: EndReason?) -> EndReason? {
+    private func endReason(of call: Call, _ nodeReason: EndReason?, _ isPermitted: (Caller) -> Bool) -> EndReason? {
         if let nodeReason, OpenCalls.ends(call.kind, nodeReason) { return nodeReason }
-        return call.caller.map(tokens.isPermitted) == false ? .tokenRevoked : nil
+        return call.caller.map(isPermitted) == false ? .tokenRevoked : nil
     }
 
     private func checkAll() {
         let nodeReason = nodeReason
         checkedNodeReason = nodeReason
+        // Many calls have the same token.
+        var verdicts: [String: (caller: Caller, isPermitted: Bool)] = [:]
+        let isPermitted: (Caller) -> Bool = { [tokens] caller in
+            if let known = verdicts[caller.name], known.caller.proof == caller.proof, known.caller.rules == caller.rules
+            {
+                return known.isPermitted
+            }
+            let verdict: Bool = tokens.isPermitted(caller)
+            verdicts[caller.name] = (caller, verdict)
+            return verdict
+        }
         for call in calls.elements {
-            if let reason = endReason(of: call, nodeReason) { end(call, reason) }
+            if let reason = endReason(of: call, nodeReason, isPermitted) { end(call, reason) }
         }
     }
 

@@ -81,7 +81,6 @@ extension ServerConnection {
         owesContinue = false
         input = .ignored
         let response = refusal?(error, parser.partial) ?? error.response
-        unencodedBytes += response.bodyByteCount
         slots.append(
             Slot(
                 isHead: false, isHTTP10: false, keepAlive: false, isSafe: true, mayStream: false,

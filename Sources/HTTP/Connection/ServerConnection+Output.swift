@@ -52,7 +52,6 @@ extension ServerConnection {
             emit(response, of: slots[0])
         } else {
             slots[index].response = response
-            unencodedBytes += response.bodyByteCount
         }
         if index == 0 { emit() }
         answered(now: now)
@@ -98,7 +97,6 @@ extension ServerConnection {
         guard !isFinished else { return }
         while outputBytes < limits.outputBytes, !slots.isEmpty {
             if let response = slots[0].response {
-                unencodedBytes -= response.bodyByteCount
                 emit(response, of: slots[0])
             } else if !emitStream() {
                 if isReadingParts, slots.count == 1 { emitContinue() }
@@ -148,7 +146,7 @@ extension ServerConnection {
     mutating func finish() {
         isFinished = true
         input = .ignored
-        (slots, unencodedBytes) = ([], 0)
+        slots = []
         (heldRequest, heldInput) = (nil, [])
     }
 }

@@ -49,8 +49,6 @@ public struct ServerConnection {
     /// Output that precedes `output`, and its size: large bodies are not copied.
     var pieces: FIFO<[UInt8]> = FIFO()
     var pieceBytes: Int = 0
-    /// The sum of `bodyByteCount` over the responses in `slots`.
-    var unencodedBytes = 0
     var owesContinue = false
     var isDraining = false
     var isWindingDown = false
@@ -120,10 +118,6 @@ public struct ServerConnection {
     /// The number of encoded bytes that wait to be taken.
     @inline(__always)
     public var outputBytes: Int { output.count + pieceBytes }
-
-    /// The number of bytes of responses that the client has not taken yet, encoded or not.
-    @inline(__always)
-    public var waitingBytes: Int { outputBytes + unencodedBytes }
 
     /// The oldest request whose response is not complete.
     public var firstUnanswered: RequestID? {

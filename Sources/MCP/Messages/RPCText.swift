@@ -4,6 +4,8 @@ public import HTTP
 
 /// Parses and encodes JSON-RPC messages.
 public enum RPCText {
+    /// The size beyond which a message takes long to parse.
+    static let largeBytes: Int = 64 << 10
     /// Some Windows clients send it first. A parser may ignore it (RFC 8259, section 8.1).
     private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
@@ -17,6 +19,12 @@ public enum RPCText {
         } catch {
             throw RPCFailure(id: id(in: text), .parseError("\(error)"))
         }
+    }
+
+    /// True if parsing the message and preparing its requests belongs on a worker: it is large, or a batch.
+    public static func isExpensive(_ text: [UInt8]) -> Bool {
+        text.count > largeBytes
+            || text.first { $0 == UInt8(ascii: "{") || $0 == UInt8(ascii: "[") } == UInt8(ascii: "[")
     }
 
     /// The id of a request that may be malformed JSON; `nil` if there is none.

@@ -179,7 +179,9 @@ final class EventStreams {
         let state = replica.stateMachine
         route(state)
         var work = 0
-        while work < EventStreams.sliceWork, !due.isEmpty { work += serve(due.removeFirst(), state) }
+        while work < EventStreams.sliceWork, !due.isEmpty, work == 0 || !loop.shouldYield {
+            work += serve(due.removeFirst(), state)
+        }
         if !due.isEmpty || router.isBehind(state) { plan() }
     }
 

@@ -92,7 +92,7 @@ final class MCPConnection {
     /// - Parameter sessionLog: the session log that the transport received with it.
     func receive(_ text: [UInt8], sessionLog: [UInt8]? = nil) {
         guard unparsed.isEmpty else { return unparsed.append((text, sessionLog)) }
-        guard let workers, text.count > ResponseHandle.largeBytes else {
+        guard let workers, RPCText.isExpensive(text) else {
             return perform(protocolState.receive(text, sessionLog: sessionLog))
         }
         unparsed.append((text, sessionLog))

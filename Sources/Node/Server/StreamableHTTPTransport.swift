@@ -53,7 +53,7 @@ final class StreamableHTTPTransport {
 
     /// - Throws: the error response to an invalid request, which has changed nothing.
     func handle(_ request: HTTPRequest, by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
-        guard request.body.count > ResponseHandle.largeBytes else {
+        guard RPCText.isExpensive(request.body) else {
             return try perform(try endpoint.call(request, by: caller), of: request, by: caller, handle)
         }
         workers.run(.short, while: { handle.isConnected }) { [endpoint] in
@@ -211,7 +211,7 @@ final class StreamableHTTPTransport {
             let scope: SessionCalls.Scope = SessionCalls.Scope(
                 id: session.id, revision: revision, caller: session.caller)
             let log: [UInt8] = session.state.sessionLog
-            guard request.body.count > ResponseHandle.largeBytes else {
+            guard RPCText.isExpensive(request.body) else {
                 return calls.perform(
                     endpoint.work(for: call, revision, sessionLog: log, by: scope.caller), in: scope, handle)
             }

@@ -72,7 +72,7 @@ extension ServerSession {
 
     /// Returns the permits once the output is sent, and lets the next large response ask for one.
     func settleLargeResponses() {
-        if connection.waitingBytes == 0, !tcp.isCongested { permits = [] }
+        if connection.outputBytes == 0, !tcp.isCongested { permits = [] }
         if let first = connection.firstUnanswered { laterResponses.removeValue(forKey: first)?() }
     }
 }

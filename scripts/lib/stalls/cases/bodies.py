@@ -43,13 +43,13 @@ async def too_many_values(bench: Bench, _: int) -> None:
     """Bodies of the largest size."""
     payloads = [array(element, BODY_BYTES // (len(element) + 1)) for element in (b"0", b"{}", b'""', b"1.5e-300")]
     for payload in *payloads, members(BODY_BYTES // 10):
-        await send(bench, payload, f"{ENTRY_TOO_LARGE}|{TOO_MANY_VALUES}", at_gateway=TOO_MANY_VALUES)
+        await send(bench, payload, ENTRY_TOO_LARGE, at_gateway=TOO_MANY_VALUES)
 
 
 @case(sizes=(500_000, 500_000), grows=True)
 async def largest_entry(bench: Bench, count: int) -> None:
     """The most values that fit into a session entry."""
-    await send(bench, array(b"0", count), f"{OK}|{TOO_MANY_VALUES}", at_gateway=TOO_MANY_VALUES)
+    await send(bench, array(b"0", count), OK, at_gateway=TOO_MANY_VALUES)
 
 
 @case(sizes=(MOST_VALUES, MOST_VALUES), grows=True)

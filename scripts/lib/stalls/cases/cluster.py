@@ -42,7 +42,7 @@ def cluster_port(bench: Bench) -> Client:
 async def http_status(bench: Bench, count: int) -> None:
     for path in [*STATUS_ROWS, "/v1/cluster"]:
         await bench.client.http([get(path.removesuffix("[/]"))] * count, connections=100)
-    await cluster_port(bench).http([get("/raft/report")] * count)
+    await cluster_port(bench).http([get("/raft/report")] * count, connections=16)
     await bench.client.http([get("/.well-known/oauth-authorization-server"), get("/unknown")] * count, "^404 ")
 
 

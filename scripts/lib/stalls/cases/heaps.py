@@ -6,7 +6,7 @@ import os
 import re
 
 from ..case import Bench, case
-from ..outcomes import OVERLOADED, require
+from ..outcomes import require
 from ..state import CONTROL, MIB, heap
 from ..wire.http import Request, delete, get, with_json
 
@@ -71,7 +71,7 @@ async def largest_compositions(bench: Bench, count: int) -> None:
     names = [f"{bench.name}{at}" for at in range(count)]
     for parts in [small] * MOST_PARTS, [large] * 32:
         async with bench.measured():
-            await bench.client.http((compose(name, parts) for name in names), tolerated=OVERLOADED, connections=100)
+            await bench.client.http((compose(name, parts) for name in names), connections=100)
     await bench.client.http([Request("GET", f"/v1/heaps/{names[0]}", headers={"Range": "bytes=-10"})] * count * 10)
     await bench.client.http(delete(f"/v1/heaps/{name}") for name in [small, large, *names])
 

@@ -39,8 +39,8 @@ async def nested_reads_of_writes(bench: Bench, count: int) -> None:
 
 @case(sizes=(200, 1000), grows=True)
 async def deepest_nesting(bench: Bench, count: int) -> None:
-    """Both encodings allow 64 levels. A transaction takes two in protobuf and three in JSON."""
-    for send, depth in (bench.client.grpc, 30), (bench.client.gateway, 19):
+    """A write may have 30 transactions within each other. JSON allows 64 levels, and a transaction takes three."""
+    for send, depth in (bench.client.grpc, 29), (bench.client.gateway, 19):
         for innermost in etcd.read(key=bench.key(0)), etcd.put(bench.key(0), b"v" * 1000):
             operation = innermost
             for _ in range(depth):
@@ -146,11 +146,11 @@ async def past_reads_with_put(bench: Bench, changes: int) -> None:
     await bench.delete_keys()
 
 
-@case(sizes=(48, 48))
+@case(sizes=(15, 15))
 async def largest_write_response(bench: Bench, mebibytes: int) -> None:
     """Through a follower, the response also travels between the nodes."""
     request = etcd.Txn(success=[etcd.put(bench.key(0)), *[etcd.read(key=b"few/0")] * mebibytes])
-    await bench.follower.both("KV/Txn", [request], OK_OR_TOO_COSTLY)
+    await bench.follower.both("KV/Txn", [request])
     await bench.delete_keys()
 
 
