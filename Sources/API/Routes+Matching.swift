@@ -113,7 +113,7 @@ public struct Routes: Sendable {
         for parameter in given.parameters {
             let name = String(decoding: parameter.name, as: UTF8.self)
             // Clients add such ones, to pass by caches.
-            if name.hasPrefix("_") { continue }
+            if parameter.name.first == UInt8(ascii: "_") { continue }
             guard !known.contains(where: { $0.name == name }), !(route.path.part == .segment && name == "name") else {
                 continue
             }

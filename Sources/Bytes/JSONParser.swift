@@ -16,6 +16,9 @@ public struct JSONParser {
         public var description: String { "\(reason) at byte \(offset)" }
     }
 
+    /// The size in bytes beyond which a document may take too long to parse on an event loop.
+    public static let inlineBytes: Int = 16 << 10
+
     let bytes: [UInt8]
     /// The index of the next byte to read.
     var position = 0

@@ -1,6 +1,7 @@
 #ifndef CLIBUV_SHIM_H
 #define CLIBUV_SHIM_H
 
+#include <malloc.h>
 #include <signal.h>
 #include <spawn.h>
 #include <sys/prctl.h>
@@ -69,5 +70,9 @@ static inline int clibuv_start(pid_t *child, char *const words[]) {
     posix_spawnattr_destroy(&attributes);
     return status;
 }
+
+// glibc keeps small freed blocks in "fast bins", and merges them all in one later call: tens of milliseconds after a
+// mass disconnect or delete.
+static inline void clibuv_disable_fast_bins(void) { mallopt(M_MXFAST, 0); }
 
 #endif

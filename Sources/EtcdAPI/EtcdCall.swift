@@ -47,8 +47,6 @@ public final class EtcdCall {
     private var (handledBytes, heldBytes): (Int, Int) = (0, 0)
     /// `nil` once the call is over.
     private(set) var channel: (any EtcdChannel)?
-    /// True once the call is over, and its status waits for a later turn.
-    private var isEnding: Bool = false
     private var waiting: FIFO<ArraySlice<UInt8>> = FIFO()
     private var isHandling = false
     private var isInLoop = false
@@ -69,7 +67,7 @@ public final class EtcdCall {
     /// True if it fails at once without a leader. A bidirectional call outlasts an election: the watches of a dead leader come back
     /// during one, and kube-apiserver drops its cache if they are refused.
     var isImpatient: Bool { requiresLeader && method.shape != .bidirectional }
-    public var isOpen: Bool { channel != nil && !isEnding }
+    public var isOpen: Bool { channel != nil && registration?.pendingEnd == nil }
     var hasClientLeft: Bool { channel?.hasClientLeft ?? true }
     var isWritable: Bool { isOpen && !isBlocked && (permit != nil || channel?.isWritable == true) }
 
@@ -185,18 +183,10 @@ public final class EtcdCall {
         do { try step() } catch { finish(error) }
     }
 
-    /// Ends the call as one of many. It sends nothing more, but its status may wait for a later turn.
-    func finishSoon(_ error: EtcdError) {
-        guard isOpen, server.environment.shouldYield else { return isOpen ? finish(error) : () }
-        isEnding = true
-        server.environment.deferLong { [self] in
-            isEnding = false
-            finish(error)
-        }
-    }
-
     public func finish(_ error: EtcdError? = nil) {
-        guard let channel, !isEnding else { return }
+        guard let channel else { return }
+        // A response may have been withheld since, so the call must not look successful.
+        let error: EtcdError? = registration?.pendingEnd.map(EtcdError.init) ?? error
         server.count(error)
         channel.finish(error)
         close()

@@ -1,3 +1,4 @@
+import Bytes
 import Etcd
 
 /// A call of etcd's API: its name in gRPC, its paths in the gateway, and its handler.
@@ -18,9 +19,6 @@ public final class EtcdMethod: @unchecked Sendable {
         case everybody, permitted, administrator
     }
 
-    /// The size beyond which a request in JSON is decoded on a worker.
-    private static let inlineJSONBytes: Int = 64 << 10
-
     let name: String
     let paths: [String]
     public let shape: Shape
@@ -40,7 +38,7 @@ public final class EtcdMethod: @unchecked Sendable {
                     try handler(call.server)(request, call)
                 }
             }
-            guard call.encoding == .json, bytes.count > EtcdMethod.inlineJSONBytes else {
+            guard call.encoding == .json, bytes.count > JSONParser.inlineBytes else {
                 return try serve(try call.encoding.request(from: bytes))
             }
             call.server.environment.offload(.short, while: { call.isOpen }) {

@@ -51,6 +51,7 @@ public final class EtcdServer {
         self.environment = environment
         self.settings = settings
         hub = WatchHub(keyspace: { replica.stateMachine.keyspace }, scheduler: environment)
+        openCalls.deferLong = { [weak environment] in environment?.deferLong($0) }
     }
 
     /// The keys and values of one request may have one and a half times `--max-value-size`: by default what etcd takes.
@@ -119,7 +120,7 @@ public final class EtcdServer {
                 kind ?? call.method.shape.kind,
                 over: call.isMultiplexed ? .multiplexed(isAuthenticated: call.isAuthenticated) : .connection,
                 by: call.caller === Caller.nobody ? nil : call.caller
-            ) { call.finishSoon(EtcdError($0)) }
+            ) { call.finish(EtcdError($0)) }
         } catch {
             return call.finish(EtcdError(error))
         }
@@ -170,7 +171,7 @@ public final class EtcdServer {
         ticks += 1
         leaderlessTicks = standing.hasLeader ? 0 : leaderlessTicks + 1
         // The more calls there are, the less often.
-        if ticks.isMultiple(of: UInt64(1 + tracked.count / 1000)) { checkDeadlines() }
+        if ticks.isMultiple(of: UInt64(1 + tracked.count / 1000)) { checkDeadlines(of: tracked.elements[...]) }
         if ticks.isMultiple(of: max(1, settings.progressMilliseconds / EtcdServer.tickMilliseconds)) {
             hub.notifyProgress()
         }
@@ -180,15 +181,18 @@ public final class EtcdServer {
         if tracked.isEmpty, nextTick.isEmpty { stopTicking() }
     }
 
-    private func checkDeadlines() {
+    private func checkDeadlines(of calls: ArraySlice<EtcdCall>) {
         let isLeaderless = leaderlessTicks * EtcdServer.tickMilliseconds >= 3 * settings.electionTimeoutMilliseconds
-        for call in tracked.elements {
+        if calls.count > OpenCalls.endedAtOnce {
+            environment.deferLong { self.checkDeadlines(of: calls.dropFirst(OpenCalls.endedAtOnce)) }
+        }
+        for call in calls.prefix(OpenCalls.endedAtOnce) where call.registration != nil {
             if call.hasClientLeft || milliseconds(since: call.begunAt) >= call.timeoutMilliseconds ?? .max {
-                call.finishSoon(.deadlineExceeded)
+                call.finish(.deadlineExceeded)
             } else if let since = call.awaitsBytesSince, milliseconds(since: since) >= EtcdServer.silenceMilliseconds {
-                call.finishSoon(EtcdError(.deadlineExceeded, "the rest of the request has not come: send it again"))
+                call.finish(EtcdError(.deadlineExceeded, "the rest of the request has not come: send it again"))
             } else if call.requiresLeader, isLeaderless {
-                call.finishSoon(.noLeader)
+                call.finish(.noLeader)
             }
         }
     }

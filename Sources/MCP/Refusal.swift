@@ -10,12 +10,11 @@ public enum Refusal {
     /// - Throws: if the text is no JSON.
     public static func answer(to text: [UInt8], _ error: RPCError) throws(RPCFailure) -> [UInt8]? {
         // Parsing all of a large request would hold up the event loop, and only its id and method matter.
-        let skimmed: [UInt8]? = text.count > RPCText.largeBytes ? RPCText.skim(text) : nil
-        let document = try RPCText.document(skimmed ?? text, maxValues: 65_536)
+        let skimmed: [UInt8]? = text.count > JSONParser.inlineBytes ? RPCText.skim(text) : nil
+        let document = try RPCText.document(skimmed ?? text, maxValues: 16_384)
+        let messages: ArraySlice<JSONValue> = (document.array ?? [document]).prefix(RPCBatch.maximumCount)
         // discarded: what is no message has no answer
-        let requests = (document.array ?? [document]).prefix(RPCBatch.maximumCount).compactMap {
-            (try? RPCMessage($0))?.request
-        }
+        let requests = messages.compactMap { (try? RPCMessage($0))?.request }
         let answers = requests.map { RPCText.answer($0.id, reply(to: $0, error)) }
         return document.array == nil || answers.isEmpty ? answers.first : RPCText.batch(answers)
     }

@@ -1,4 +1,5 @@
 import Bytes
+import CLibUV
 
 // The end of a turn, and how turns share their time: docs/decisions/0035-bounded-turns.md.
 
@@ -10,6 +11,9 @@ extension EventLoop {
     private static let maximumRounds: Int = 8
     /// The time after which a turn begins no more long work.
     private static let longWorkNanoseconds: UInt64 = 1_000_000
+
+    /// Makes the process's allocator free memory in small steps. Call it once, before any thread starts.
+    public static func avoidAllocatorPauses() { clibuv_disable_fast_bins() }
 
     /// Runs `work` at the end of this turn, before ``onTurnEnd``. For callbacks that must not run within the current
     /// call.
@@ -88,17 +92,16 @@ extension EventLoop {
     }
 
     private func runDeferred() {
-        guard !deferred.isEmpty else { return }
-        let batch: [() -> Void] = deferred
-        deferred = []
-        for work in batch { work() }
+        for _ in 0..<deferred.count {
+            let work: () -> Void = deferred.removeFirst()
+            work()
+        }
     }
 
     private func flushConnections() {
-        guard !dirtyConnections.isEmpty else { return }
-        let batch: [TCPConnection] = dirtyConnections
-        dirtyConnections = []
-        for connection in batch {
+        // Those that become dirty meanwhile wait for the next round.
+        for _ in 0..<dirtyConnections.count {
+            let connection: TCPConnection = dirtyConnections.removeFirst()
             if connection.yields, outputSlice.isSpent(on: self) {
                 delayedConnections.append(connection)
             } else {

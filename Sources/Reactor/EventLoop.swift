@@ -25,8 +25,8 @@ public final class EventLoop {
     /// The number of handles that are closing.
     var closingHandles = 0
     /// The closures to run at the end of the turn.
-    var deferred: [() -> Void] = []
-    var dirtyConnections: [TCPConnection] = []
+    var deferred: FIFO<() -> Void> = FIFO()
+    var dirtyConnections: FIFO<TCPConnection> = FIFO()
     /// Dirty connections that did not fit into the output slice of their turn.
     var delayedConnections: FIFO<TCPConnection> = FIFO()
     /// The work passed to ``deferLong(isUrgent:_:)`` and to ``deferFairly(_:)`` that no turn has done yet.
@@ -163,8 +163,8 @@ public final class EventLoop {
 
     private func dismantle() {
         isClosed = true
-        deferred = []
-        dirtyConnections = []
+        deferred = FIFO()
+        dirtyConnections = FIFO()
         delayedConnections = FIFO()
         longWork = FIFO()
         fairWork = FIFO()

@@ -160,6 +160,9 @@ public final class Replica {
         }
     }
 
+    /// False if `flush` would do nothing.
+    public var hasWork: Bool { needsFlush || !effects.isEmpty }
+
     /// Returns the work of this turn.
     /// - Parameter wallClock: Unix time in milliseconds; a leader stamps entries with it.
     public func flush(now: Instant, wallClock: UInt64) -> [Effect] {

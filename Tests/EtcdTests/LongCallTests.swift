@@ -98,13 +98,13 @@ import Testing
         #expect(rounds <= 6 && client.hasSucceeded)
     }
 
-    @Test func aCallThatIsEndedInABusyTurnSendsNothingMore() {
-        let watcher = node.call("Watch/Watch", WatchRequest.create(.with { $0.keys = all.keys }))
-        node.shouldYield = true
+    @Test func callsThatWaitForTheirEndSendNothingMore() {
+        let watch = WatchRequest.create(.with { $0.keys = all.keys })
+        let watchers = (0..<3 * OpenCalls.endedAtOnce).map { _ in node.call("Watch/Watch", watch) }
         node.store.write(.set("a"))
         node.openCalls.beginStopping()
-        #expect(!watcher.isFinished)
+        #expect(watchers.count(where: \.isFinished) == OpenCalls.endedAtOnce)
         node.endTurn()
-        #expect(watcher.error == .stopped && watcher.messages.count == 1)
+        #expect(watchers.allSatisfy { $0.error == .stopped && $0.messages.count == 1 })
     }
 }

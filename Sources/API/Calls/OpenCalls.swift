@@ -1,3 +1,4 @@
+import Bytes
 import Replica
 import StateMachine
 
@@ -61,14 +62,20 @@ public final class OpenCalls {
     public final class Call {
         /// `nil` until the caller is identified.
         public var caller: Caller?
+        /// Set while its end waits for a later turn. Its owner must send nothing more.
+        public fileprivate(set) var pendingEnd: EndReason?
+        fileprivate let isMultiplexed: Bool
         fileprivate let kind: Kind
         fileprivate let quotas: [Quota]
         /// `nil` once it is closed.
         fileprivate var end: ((EndReason) -> Void)?
 
-        fileprivate init(_ kind: Kind, _ quotas: [Quota], _ caller: Caller?, _ end: @escaping (EndReason) -> Void) {
+        fileprivate init(
+            _ kind: Kind, over transport: Transport, _ caller: Caller?, _ end: @escaping (EndReason) -> Void
+        ) {
+            isMultiplexed = transport != .connection
             self.kind = kind
-            self.quotas = quotas
+            quotas = OpenCalls.quotas(of: kind, over: transport)
             self.caller = caller
             self.end = end
         }
@@ -81,11 +88,19 @@ public final class OpenCalls {
     /// Each backup keeps its state in memory, as far as that has changed since it began.
     public static let maximumBackups = 4
 
+    /// The most multiplexed calls that end in one step. There may be 25 times as many of them as connections.
+    public static let endedAtOnce: Int = 256
+
+    /// Runs work in a later turn; `nil` ends all calls at once.
+    public var deferLong: ((@escaping () -> Void) -> Void)?
+
     private let replica: any ReplicaClient
     private let tokens: TokenVerifier
     private let connections: Int
     private var calls = IdentitySet<Call>()
     private var counts = [Int](repeating: 0, count: Quota.allCases.count)
+    /// The calls with a pending end.
+    private var ending: FIFO<Call> = FIFO()
     private var isStopping = false
     /// The facts at the last check of all calls.
     private var checkedTokenRevision: UInt64 = 0
@@ -108,7 +123,7 @@ public final class OpenCalls {
     public func open(
         _ kind: Kind, over transport: Transport = .connection, by caller: Caller?, end: @escaping (EndReason) -> Void
     ) throws(Rejection) -> Call {
-        let call = Call(kind, OpenCalls.quotas(of: kind, over: transport), caller, end)
+        let call = Call(kind, over: transport, caller, end)
         if let reason = endReason(of: call, nodeReason, tokens.isPermitted) { throw .ended(reason) }
         try checkLimits(call.quotas)
         for quota in call.quotas { counts[quota.rawValue] += 1 }
@@ -192,7 +207,7 @@ public final class OpenCalls {
     /// Ends all calls.
     public func finishStopping() {
         isStopping = true
-        for call in calls.elements { end(call, .nodeStopping) }
+        for call in calls.elements { end(call, call.pendingEnd ?? .nodeStopping) }
     }
 
     private var nodeReason: EndReason? {
@@ -229,9 +244,25 @@ public final class OpenCalls {
             verdicts[caller.name] = (caller, verdict)
             return verdict
         }
-        for call in calls.elements {
-            if let reason = endReason(of: call, nodeReason, isPermitted) { end(call, reason) }
+        let wasEnding: Bool = !ending.isEmpty
+        for call in calls.elements where call.pendingEnd == nil {
+            guard let reason = endReason(of: call, nodeReason, isPermitted) else { continue }
+            if call.isMultiplexed, deferLong != nil {
+                call.pendingEnd = reason
+                ending.append(call)
+            } else {
+                end(call, reason)
+            }
         }
+        if !wasEnding { endPending() }
+    }
+
+    private func endPending() {
+        for _ in 0..<OpenCalls.endedAtOnce {
+            guard let call = ending.popFirst() else { return }
+            if let reason = call.pendingEnd { end(call, reason) }
+        }
+        if !ending.isEmpty { deferLong?(endPending) }
     }
 
     private func end(_ call: Call, _ reason: EndReason) {

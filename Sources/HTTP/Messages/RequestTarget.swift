@@ -69,7 +69,12 @@ public struct QueryParameters: Sendable {
     /// Nil if a percent sign is not followed by two hexadecimal digits. A nil query has no parameters.
     public init?(_ query: ArraySlice<UInt8>?) {
         var parameters: [Parameter] = []
-        for part in (query ?? []).split(separator: UInt8(ascii: "&")) {
+        var rest: ArraySlice<UInt8> = query ?? []
+        while !rest.isEmpty {
+            let end: Int = rest.firstIndex(of: UInt8(ascii: "&")) ?? rest.endIndex
+            let part: ArraySlice<UInt8> = rest[..<end]
+            rest = rest[min(end + 1, rest.endIndex)...]
+            guard !part.isEmpty else { continue }
             let equals = part.firstIndex(of: UInt8(ascii: "=")) ?? part.endIndex
             guard let name = RequestTarget.decoded(part[..<equals], plusIsSpace: true),
                 let value = RequestTarget.decoded(part[equals...].dropFirst(), plusIsSpace: true)

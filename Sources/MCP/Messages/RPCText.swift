@@ -4,8 +4,6 @@ public import HTTP
 
 /// Parses and encodes JSON-RPC messages.
 public enum RPCText {
-    /// The size beyond which a message takes long to parse.
-    static let largeBytes: Int = 64 << 10
     /// Some Windows clients send it first. A parser may ignore it (RFC 8259, section 8.1).
     private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
@@ -23,7 +21,7 @@ public enum RPCText {
 
     /// True if parsing the message and preparing its requests belongs on a worker: it is large, or a batch.
     public static func isExpensive(_ text: [UInt8]) -> Bool {
-        text.count > largeBytes
+        text.count > JSONParser.inlineBytes
             || text.first { $0 == UInt8(ascii: "{") || $0 == UInt8(ascii: "[") } == UInt8(ascii: "[")
     }
 

@@ -16,6 +16,7 @@ import Transport
 public enum Daemon {
     /// Runs until the node has stopped, then exits.
     public static func main() -> Never {
+        EventLoop.avoidAllocatorPauses()
         DaemonSignals.prepare()
         StandardStreams.detachError()
         do throws(StartFailure) {

@@ -190,6 +190,7 @@ final class ReplicaDriver: ReplicaAccess {
     private func turnEnded() {
         if log.isBehind, logAttempts.admit(at: loop.nowNanoseconds) != nil { log.catchUp() }
         let hasMoved = replica.needsFlush
+        guard replica.hasWork else { return }
         let effects: [Effect] = replica.flush(now: now, wallClock: WallClock.milliseconds)
         if hasMoved { loop.begin("sending responses and messages") }
         for effect in effects { perform(effect) }
@@ -202,7 +203,8 @@ final class ReplicaDriver: ReplicaAccess {
     }
 
     private func record(_ cost: TurnCost) {
-        guard let (debug, warning) = turns.record(cost, now: loop.nowNanoseconds) else { return }
+        guard let (debug, warning) = turns.record(cost, now: loop.nowNanoseconds, isDebugging: log.level <= .debug)
+        else { return }
         log.logger.debug("\(debug)")
         if let warning { note(.warning, warning) }
     }

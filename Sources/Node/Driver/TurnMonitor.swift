@@ -20,13 +20,17 @@ struct TurnMonitor {
 
     /// - Parameter now: monotonic nanoseconds.
     /// - Returns: the lines to log; `nil` for an ordinary turn.
-    mutating func record(_ cost: TurnCost, now: @autoclosure () -> UInt64) -> (debug: String, warning: String?)? {
+    mutating func record(_ cost: TurnCost, now: @autoclosure () -> UInt64, isDebugging: @autoclosure () -> Bool = true)
+        -> (debug: String, warning: String?)?
+    {
         histogram.record(nanoseconds: cost.nanoseconds)
         guard cost.nanoseconds >= TurnMonitor.slowNanoseconds else { return nil }
+        let isLong: Bool = cost.nanoseconds >= min(TurnMonitor.longNanoseconds, dangerNanoseconds)
+        guard isLong || isDebugging() else { return nil }
         let tenths: UInt64 = cost.nanoseconds / 100_000
         let text: String = "\(tenths / 10).\(tenths % 10) ms of CPU time, mostly in \(cost.activity)"
         if cost.nanoseconds >= dangerNanoseconds { lastDanger = (cost, now()) }
-        guard cost.nanoseconds >= min(TurnMonitor.longNanoseconds, dangerNanoseconds),
+        guard isLong,
             let skipped = warnings.admit(at: now())
         else {
             return ("slow turn: \(text)", nil)

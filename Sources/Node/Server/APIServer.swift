@@ -1,4 +1,5 @@
 import API
+import Bytes
 import EtcdAPI
 import HTTP
 import MCP
@@ -244,7 +245,7 @@ final class APIServer {
         loop.begin(route.path.text)
         switch route.action {
         case .ask(let read):
-            guard route.body == .document, request.body.count > ResponseHandle.largeBytes else {
+            guard route.body == .document, request.body.count > JSONParser.inlineBytes else {
                 return try submit(try admitted.call(read), by: caller, handle)
             }
             workers.run(.short, while: { handle.isConnected }) {

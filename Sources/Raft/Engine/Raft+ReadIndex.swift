@@ -18,11 +18,14 @@ struct ReadRounds: Sendable {
     /// Reads that arrived before an entry of this term was committed.
     private var early: [UInt64] = []
 
+    /// True if no read waits for a round.
+    var isEmpty: Bool { waiting.isEmpty }
+
     /// True if a read waits for a round that was not sent yet.
     var wantsRound: Bool { waiting.last.map { $0.round > current } ?? false }
     /// True while a round that reads wait for is under way.
-    func isUnderWay(confirmed: UInt64) -> Bool {
-        waiting.first.map { $0.round <= current && $0.round > confirmed } ?? false
+    func isUnderWay(confirmed: @autoclosure () -> UInt64) -> Bool {
+        waiting.first.map { $0.round <= current && $0.round > confirmed() } ?? false
     }
 
     mutating func begin() -> UInt64 {
@@ -84,6 +87,7 @@ extension Raft {
     /// they hear this one.
     mutating func confirmReads() {
         guard !isHandingOver else { return }
+        guard !readRounds.isEmpty else { return }
         ready.reads += readRounds.takeConfirmed(by: confirmedRound)
     }
 }

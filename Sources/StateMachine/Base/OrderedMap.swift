@@ -106,8 +106,11 @@ public struct OrderedMap<Value: Sendable>: Sendable {
         var leafIndex = firstLeaf
         for branch in branches[firstBranch...] {
             for leaf in branch.leaves[leafIndex...] {
-                for index in position..<leaf.count {
-                    guard body(leaf.keys[index], leaf.values[index]) else { return }
+                // Constants, so that the elements need not be retained one by one.
+                let keys: SortedKeys = leaf.keys
+                let values: [Value] = leaf.values
+                for index in position..<values.count {
+                    guard body(keys[index], values[index]) else { return }
                 }
                 position = 0
             }

@@ -36,7 +36,7 @@ public struct Keyspace: Sendable {
         var left: Int = count
         let visit: ([UInt8], KeyEntry) -> Bool = { key, entry in
             left -= 1
-            return (!request.admits(entry) || selection.add(KeyValue(key, entry))) && left > 0
+            return (!request.admits(entry) || selection.add(key, entry)) && left > 0
         }
         if request.isInReverseKeyOrder, !request.keys.isSingle {
             map.forEachDescending(before: request.keys.isOpenEnded ? nil : request.rangeEnd, visit)

@@ -20,8 +20,28 @@ struct RangeSelection {
 
     /// Takes the next key. Keys come in ascending order, or in the requested one if the target is the key.
     /// - Returns: false if no later key matters.
-    mutating func add(_ found: KeyValue) -> Bool {
-        if hasMore, !precedes(found, kept[limit - 1]) { return true }
+    @inline(__always)
+    mutating func add(_ key: [UInt8], _ entry: KeyEntry) -> Bool {
+        hasMore && !displacesLast(entry) || keep(KeyValue(key, entry))
+    }
+
+    /// Reads only the field that is sorted by, since most keys of a long range go no further.
+    private func displacesLast(_ entry: KeyEntry) -> Bool {
+        let numbers: (new: Int64, last: Int64)
+        switch target {
+        case .key: return false
+        case .version: numbers = (entry.version, kept[limit - 1].version)
+        case .create: numbers = (entry.created, kept[limit - 1].createRevision)
+        case .mod: numbers = (entry.modified, kept[limit - 1].modRevision)
+        case .value:
+            let values: (new: [UInt8], last: [UInt8]) = (entry.versioned.value, kept[limit - 1].value)
+            return isDescending
+                ? KeyOrder.precedes(values.last, values.new) : KeyOrder.precedes(values.new, values.last)
+        }
+        return isDescending ? numbers.new > numbers.last : numbers.new < numbers.last
+    }
+
+    private mutating func keep(_ found: KeyValue) -> Bool {
         if hasMore, limit == 1 { kept[0] = found } else { kept.append(found) }
         guard !stopsAtLimit else { return kept.count <= limit }
         if kept.count / 2 >= limit { sortAndCut() }
