@@ -13,7 +13,8 @@ import Testing
         _ name: String, _ mebibytes: Int, from account: ResponseBudget.Account? = nil, isEstimate: Bool = false
     ) {
         (account ?? ResponseBudget.Account(in: budget)).reserve(
-            mebibytes * Self.mebibyte, isEstimate: isEstimate, while: { [weak self] in self?.cancelled.contains(name) == false }
+            mebibytes * Self.mebibyte, isEstimate: isEstimate,
+            while: { [weak self] in self?.cancelled.contains(name) == false }
         ) { [unowned self] in permits[name] = $0 }
     }
 
