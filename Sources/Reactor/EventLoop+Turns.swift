@@ -4,9 +4,6 @@ import CLibUV
 // The end of a turn, and how turns share their time: docs/decisions/0035-bounded-turns.md.
 
 extension EventLoop {
-    /// With the activity that deferred it.
-    typealias DeferredWork = (work: () -> Void, activity: String?)
-
     /// The number of rounds of deferred work in one turn, so that it cannot keep the loop from its sockets.
     private static let maximumRounds: Int = 8
     /// The time after which a turn begins no more long work.
@@ -18,19 +15,23 @@ extension EventLoop {
     /// Runs `work` at the end of this turn, before ``onTurnEnd``. For callbacks that must not run within the current
     /// call.
     public func `defer`(_ work: @escaping () -> Void) {
-        deferred.append(work)
+        queues.deferred.append(work)
     }
 
     /// Runs `work` soon. Each turn runs only a slice of such work, so that any amount of it delays neither other
     /// clients nor heartbeats.
     /// - Parameter isUrgent: true if it comes before the others.
     public func deferLong(isUrgent: Bool = false, _ work: @escaping () -> Void) {
-        if isUrgent { longWork.prepend([(work, meter.activity)]) } else { longWork.append((work, meter.activity)) }
+        if isUrgent {
+            queues.long.prepend([(work, meter.activity)])
+        } else {
+            queues.long.append((work, meter.activity))
+        }
     }
 
     /// As ``deferLong(isUrgent:_:)``, in a queue that never waits for that one. For the next turn of a connection, and
     /// for small requests.
-    public func deferFairly(_ work: @escaping () -> Void) { fairWork.append((work, meter.activity)) }
+    public func deferFairly(_ work: @escaping () -> Void) { queues.fair.append((work, meter.activity)) }
 
     /// True within work from these two queues, which need not be deferred again.
     public var isDoingLongWork: Bool { longWorkEnd != nil }
@@ -43,7 +44,7 @@ extension EventLoop {
 
     /// Names what runs from now on, for the report of a long turn.
     public func begin(_ activity: String) {
-        if onTurnMeasured != nil { meter.begin(activity, now: nowNanoseconds) }
+        meter.begin(activity, now: nowNanoseconds)
     }
 
     /// Replaces the name of the activity that began last.
@@ -51,26 +52,29 @@ extension EventLoop {
 
     /// Sends the connection's writes at the end of this turn. Must be called once per turn and connection.
     func flushAtTurnEnd(_ connection: TCPConnection) {
-        dirtyConnections.append(connection)
-    }
-
-    var hasUnfinishedTurn: Bool {
-        !deferred.isEmpty || !dirtyConnections.isEmpty || !longWork.isEmpty || !fairWork.isEmpty
-            || !delayedConnections.isEmpty
+        queues.dirtyConnections.append(connection)
     }
 
     /// Does some of the long work, then runs the deferred work until there is no more.
     func endTurn() {
-        while !delayedConnections.isEmpty, !outputSlice.isSpent(on: self) { delayedConnections.removeFirst().flush() }
-        if !fairWork.isEmpty { runSlice { fairWork.popFirst() } }
-        if !longWork.isEmpty { runSlice { longWork.popFirst() } }
+        if queues.hasBacklog { runBacklog() }
         for _ in 0..<Self.maximumRounds {
             runDeferred()
             onTurnEnd?()
+            guard !queues.isEmpty else { return setWaiting(true) }
             flushConnections()
-            if deferred.isEmpty, dirtyConnections.isEmpty { break }
+            guard queues.needsRound else { break }
         }
-        setWaiting(!hasUnfinishedTurn)
+        setWaiting(queues.isEmpty)
+    }
+
+    private func runBacklog() {
+        while !queues.delayedConnections.isEmpty, !outputSlice.isSpent(on: self) {
+            let connection: TCPConnection = queues.delayedConnections.removeFirst()
+            connection.flush()
+        }
+        runSlice { queues.fair.popFirst() }
+        runSlice { queues.long.popFirst() }
     }
 
     func beginNextTurn() {
@@ -79,7 +83,7 @@ extension EventLoop {
         onTurnMeasured(meter.endTurn(now: nowNanoseconds))
     }
 
-    private func runSlice(of next: () -> DeferredWork?) {
+    private func runSlice(of next: () -> TurnQueues.Work?) {
         longWorkEnd = nowNanoseconds + Self.longWorkNanoseconds
         defer { longWorkEnd = nil }
         while let (work, activity) = next() {
@@ -92,18 +96,18 @@ extension EventLoop {
     }
 
     private func runDeferred() {
-        for _ in 0..<deferred.count {
-            let work: () -> Void = deferred.removeFirst()
+        for _ in 0..<queues.deferred.count {
+            let work: () -> Void = queues.deferred.removeFirst()
             work()
         }
     }
 
     private func flushConnections() {
         // Those that become dirty meanwhile wait for the next round.
-        for _ in 0..<dirtyConnections.count {
-            let connection: TCPConnection = dirtyConnections.removeFirst()
+        for _ in 0..<queues.dirtyConnections.count {
+            let connection: TCPConnection = queues.dirtyConnections.removeFirst()
             if connection.yields, outputSlice.isSpent(on: self) {
-                delayedConnections.append(connection)
+                queues.delayedConnections.append(connection)
             } else {
                 connection.flush()
             }

@@ -1,4 +1,3 @@
-import Bytes
 import CLibUV
 import TLS
 
@@ -24,14 +23,7 @@ public final class EventLoop {
         byteCount: 64 * 1024 + TLSSession.extraPlaintext, alignment: 16)
     /// The number of handles that are closing.
     var closingHandles = 0
-    /// The closures to run at the end of the turn.
-    var deferred: FIFO<() -> Void> = FIFO()
-    var dirtyConnections: FIFO<TCPConnection> = FIFO()
-    /// Dirty connections that did not fit into the output slice of their turn.
-    var delayedConnections: FIFO<TCPConnection> = FIFO()
-    /// The work passed to ``deferLong(isUrgent:_:)`` and to ``deferFairly(_:)`` that no turn has done yet.
-    var longWork: FIFO<DeferredWork> = FIFO()
-    var fairWork: FIFO<DeferredWork> = FIFO()
+    var queues: TurnQueues = TurnQueues()
     /// The end of the slice for long work, in monotonic nanoseconds; `nil` outside of it.
     var longWorkEnd: UInt64?
     var inputSlice: TimeSlice = TimeSlice()
@@ -120,7 +112,7 @@ public final class EventLoop {
             uv_run(pointer, UV_RUN_DEFAULT)
             // libuv calls close callbacks last. They may have added work.
             endTurn()
-        } while !isStopRequested && (hasUnfinishedTurn || uv_loop_alive(pointer) != 0)
+        } while !isStopRequested && (!queues.isEmpty || uv_loop_alive(pointer) != 0)
         isStopRequested = false
         isRunning = false
     }
@@ -163,11 +155,7 @@ public final class EventLoop {
 
     private func dismantle() {
         isClosed = true
-        deferred = FIFO()
-        dirtyConnections = FIFO()
-        delayedConnections = FIFO()
-        longWork = FIFO()
-        fairWork = FIFO()
+        queues = TurnQueues()
         for handle in ownHandles { uv_close(handle, nil) }
         uv_run(pointer, UV_RUN_NOWAIT)
         let status = uv_loop_close(pointer)

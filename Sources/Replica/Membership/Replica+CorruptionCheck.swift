@@ -100,9 +100,8 @@ extension Replica {
     private var wantedReport: HashReport? {
         let comparison = stateMachine.comparison
         guard let noted = stateMachine.noted, noted.index == comparison.index,
-            !writes.isWaiting(corruptionCheck.report), !isStopping,
-            raft.committedConfiguration.configuration.isMember(identity.instance),
-            comparison.report(of: identity.instance) == nil
+            comparison.report(of: identity.instance) == nil, !writes.isWaiting(corruptionCheck.report), !isStopping,
+            raft.committedConfiguration.configuration.isMember(identity.instance)
         else { return nil }
         return HashReport(instance: identity.instance, index: noted.index, hash: noted.hash)
     }

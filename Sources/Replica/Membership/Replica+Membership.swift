@@ -91,6 +91,7 @@ extension Replica {
 
     /// A node that no longer leads gives its changes back: the next leader is asked, and finds out which are done.
     private func returnChanges(now: Instant) {
+        guard membership.current != nil || !membership.queue.isEmpty else { return }
         var changes = membership.queue.removeAll()
         if let current = membership.current {
             // For a transfer the loss of leadership may be its success.

@@ -247,6 +247,7 @@ extension Replica {
     // MARK: Outcomes
 
     func noteProposed(_ indexes: [LogIndex?]) {
+        guard !proposals.proposed.isEmpty else { return }
         for (source, index) in zip(proposals.proposed, indexes) {
             if let index {
                 proposals.add(Proposals.Appended(index: index, term: raft.currentTerm, source: source))

@@ -90,6 +90,7 @@ extension Replica {
 
     /// Gives the disk the jobs again whose pause is over.
     private func retryStalls(now: Instant) {
+        guard !storage.stalls.isEmpty else { return }
         for stall in storage.stalls where stall.retryAt <= now {
             storage.running[stall.job.id] = stall.job
             if stall.job.id == disk.inFlight?.id { disk.restarted(now: now) }

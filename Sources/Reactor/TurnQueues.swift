@@ -1,0 +1,23 @@
+import Bytes
+
+/// The work that waits for the end of a turn, or for a later turn.
+struct TurnQueues {
+    /// With the activity that deferred it.
+    typealias Work = (work: () -> Void, activity: String?)
+
+    /// For the end of this turn.
+    var deferred: FIFO<() -> Void> = FIFO()
+    var dirtyConnections: FIFO<TCPConnection> = FIFO()
+
+    /// Dirty connections that did not fit into the output slice of their turn.
+    var delayedConnections: FIFO<TCPConnection> = FIFO()
+    /// See ``EventLoop/deferLong(isUrgent:_:)`` and ``EventLoop/deferFairly(_:)``.
+    var long: FIFO<Work> = FIFO()
+    var fair: FIFO<Work> = FIFO()
+
+    /// True if the turn needs another round of deferred work and writes.
+    var needsRound: Bool { !deferred.isEmpty || !dirtyConnections.isEmpty }
+    /// True if work waits for a slice of a turn.
+    var hasBacklog: Bool { !long.isEmpty || !fair.isEmpty || !delayedConnections.isEmpty }
+    var isEmpty: Bool { !needsRound && !hasBacklog }
+}
