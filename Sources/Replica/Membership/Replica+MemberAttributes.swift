@@ -10,6 +10,8 @@ struct AttributePublication {
     /// The write that publishes them.
     var write: PendingWrites.Number?
     var nextAttempt = Instant.zero
+    /// True if the state had them at the start of this flush.
+    var isPublished: Bool = false
 }
 
 extension Replica {
@@ -34,14 +36,16 @@ extension Replica {
 
     /// Writes the attributes if the state lacks them, like a client's write.
     func publishAttributes(now: Instant) {
-        guard let attributes = unpublishedAttributes, raft.leader != nil, now >= publication.nextAttempt else { return }
+        let isPublished: Bool = attributes.map(stateMachine.memberAttributes.contains) ?? false
+        publication.isPublished = isPublished
+        guard !isPublished, let attributes = unpublishedAttributes, raft.leader != nil, now >= publication.nextAttempt
+        else { return }
         publication.nextAttempt = now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
         publication.write = startWrite(.announce(attributes), now: now)
     }
 
     /// The attributes, if the state lacks them and no write of them is under way.
     private var unpublishedAttributes: MemberAttributes? {
-        // The state has them in nearly every turn, so that comes first.
         guard let wanted = attributes, !stateMachine.memberAttributes.contains(wanted),
             !writes.isWaiting(publication.write), !isStopping,
             raft.committedConfiguration.configuration.isMember(identity.instance)
@@ -55,7 +59,8 @@ extension Replica {
     }
 
     var publicationDeadline: Instant {
-        unpublishedAttributes != nil && raft.leader != nil ? publication.nextAttempt : .never
+        !publication.isPublished && unpublishedAttributes != nil && raft.leader != nil
+            ? publication.nextAttempt : .never
     }
 
     /// True if the instance has published that release or a later one: only then it gets messages that came with it.
@@ -129,7 +134,7 @@ extension Replica {
         }
     }
 
-    /// See ``Admission/isUniform``.
+    /// True if all members run this node's release, so that they know the same operations.
     var isUniform: Bool {
         raft.configuration.members.allSatisfy { member in
             guard let instance = member.instance else { return true }

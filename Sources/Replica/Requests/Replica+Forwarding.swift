@@ -264,7 +264,7 @@ extension Replica {
         if let reason = spaceRefusal { return Array(repeating: .noSpace(reason: reason), count: commands.count) }
         if backlog >= settings.maxPendingBytes { return Array(repeating: .overloaded, count: commands.count) }
         // Only while a member is of another release are all commands decoded.
-        let isUniform = admission.isUpgraded && admission.isUniform
+        let isUniform = admission.isUpgraded && self.isUniform
         let isFencing = isFencingUploads
         return commands.map { command in
             // discarded: what cannot be read is no upload. One that is turned away so is sent again in a moment

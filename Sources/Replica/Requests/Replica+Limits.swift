@@ -19,8 +19,6 @@ struct Admission {
     let isRemoved: Bool
     /// See ``Replica/isUpgraded``.
     let isUpgraded: Bool
-    /// True if all members run this node's release, so that they know the same operations.
-    let isUniform: Bool
     /// See ``StateMachine/StateMachine/contentBytes``.
     let contentBytes: Int
     /// The smallest limit of the state that a member has published, or this node's own.
@@ -35,7 +33,7 @@ extension Replica {
             configuration: raft.configurationPosition)
         guard admission?.basis != basis else { return }
         admission = Admission(
-            basis: basis, isRemoved: raft.isRemoved, isUpgraded: isUpgraded, isUniform: isUniform,
+            basis: basis, isRemoved: raft.isRemoved, isUpgraded: isUpgraded,
             contentBytes: stateMachine.contentBytes,
             stateLimit: stateMachine.memberAttributes.reduce(stateLimit ?? .max) { min($0, $1.maxStateSize) })
     }
