@@ -52,18 +52,23 @@ let package = Package(
         .target(name: "Raft", dependencies: ["Bytes"], swiftSettings: pure),
         .target(name: "Etcd", dependencies: ["Bytes"], swiftSettings: pure),
         .target(name: "StateMachine", dependencies: ["Bytes", "Raft", "Etcd"], swiftSettings: pure),
+        .target(name: "ReplicaTypes", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], swiftSettings: pure),
+        .target(name: "Diagnostics", dependencies: ["Bytes", "Raft", "StateMachine"], swiftSettings: pure),
         .target(name: "Replica", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], swiftSettings: pure),
         .target(name: "HTTP", dependencies: ["Bytes"], swiftSettings: pure),
         // The operator's page, as bytes.
         .target(name: "Page", exclude: ["page.html"]),
         .target(
-            name: "API", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Page", "Etcd"],
+            name: "API",
+            dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page", "Etcd"],
             swiftSettings: pure),
 
         .target(
-            name: "MCP", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API"], swiftSettings: pure),
+            name: "MCP", dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API"],
+            swiftSettings: pure),
         .target(
-            name: "EtcdAPI", dependencies: ["Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Etcd"],
+            name: "EtcdAPI",
+            dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "API", "Etcd"],
             swiftSettings: pure),
 
         // What clients saw, judged: knows nothing of how raftd works.
@@ -185,11 +190,23 @@ let package = Package(
     ] + fuzzer
 )
 
+/// The names of the targets of this package that a target depends on directly.
+func dependencyNames(of target: Target) -> [String] {
+    target.dependencies.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } }
+}
+
+// `Replica` re-exports these two, and SwiftPM rebuilds a target only when a direct dependency changes.
+for target in package.targets where target.name == "Replica" || dependencyNames(of: target).contains("Replica") {
+    target.dependencies += ["ReplicaTypes", "Diagnostics"]
+}
+
+/// The targets that are not on the path of a request. `scripts/build` does not optimize them.
+let cold: Set<String> = ["raftctl", "Backups", "Startup", "Diagnostics"]
+
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
-    // `scripts/build` passes -Onone, for the dependencies, raftctl, Backups and Startup. These flags override it; a
-    // module that is emitted
-    // separately has no cross-module optimization (docs/decisions/0032-build-time.md).
-    let optimized = ["raftctl", "Backups", "Startup"].contains(target.name) ? [] : ["-Xfrontend", "-O"]
+    // `scripts/build` passes -Onone, for the dependencies and the cold targets. These flags override it; a module that
+    // is emitted separately has no cross-module optimization (docs/decisions/0032-build-time.md).
+    let optimized = cold.contains(target.name) ? [] : ["-Xfrontend", "-O"]
     target.swiftSettings?.append(
         .unsafeFlags(optimized + ["-no-emit-module-separately-wmo"], .when(configuration: .release)))
     guard target.name != "Invariants" else { continue }
@@ -204,13 +221,17 @@ if let names = Context.environment["RAFTD_TARGETS"] {
     var needed = Set(names.split(separator: " ").map(String.init))
     while let name = needed.popFirst() {
         guard kept.insert(name).inserted else { continue }
-        let dependencies = package.targets.first { $0.name == name }?.dependencies ?? []
-        for case .byNameItem(let dependency, _) in dependencies { needed.insert(dependency) }
+        needed.formUnion(package.targets.first { $0.name == name }.map(dependencyNames) ?? [])
     }
     package.targets.removeAll { !kept.contains($0.name) }
     package.products.removeAll { !kept.contains($0.name) }
+}
 
-    // Build order only: these wait until StateMachine can start, instead of delaying the longest chain of targets.
-    let waiting: [String: [Target.Dependency]] = ["HTTP": ["Raft", "Etcd"], "TLS": ["HTTP"], "HTTP2": ["HTTP"]]
-    for target in package.targets where kept.contains("raftd") { target.dependencies += waiting[target.name] ?? [] }
+// Build order only: these targets wait until a core is idle, instead of delaying the longest chain of targets. The
+// binaries then link code that they do not use, so `scripts/build` asks for this only when it has no options.
+if Context.environment["RAFTD_BUILD_ORDER"] != nil {
+    let waiting: [String: [Target.Dependency]] = [
+        "HTTP": ["Raft", "Etcd"], "TLS": ["HTTP"], "HTTP2": ["HTTP"], "Backups": ["EtcdAPI", "MCP"],
+    ]
+    for target in package.targets { target.dependencies += waiting[target.name] ?? [] }
 }

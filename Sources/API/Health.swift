@@ -1,6 +1,7 @@
+import Diagnostics
 import HTTP
 import Raft
-import Replica
+import ReplicaTypes
 
 /// `GET /livez` and `GET /readyz`.
 enum Health {

@@ -1,6 +1,6 @@
 import Bytes
 import HTTP
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// `/v1/kv`: keys and their values.

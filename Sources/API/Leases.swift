@@ -1,6 +1,6 @@
 import Bytes
 import HTTP
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// `/v1/leases`: rights that one client has at a time, for as long as it renews them.

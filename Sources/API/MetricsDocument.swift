@@ -1,3 +1,4 @@
+public import Bytes
 public import HTTP
 
 /// The body of `GET /metrics` in the Prometheus text format, version 0.0.4.

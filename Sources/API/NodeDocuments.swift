@@ -1,3 +1,4 @@
+public import Diagnostics
 import HTTP
 
 /// The bodies of all responses in which a node describes itself, for callers without a server.

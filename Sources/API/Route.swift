@@ -1,3 +1,4 @@
+public import Diagnostics
 import Bytes
 public import HTTP
 public import Raft

@@ -1,3 +1,4 @@
+import Diagnostics
 import HTTP
 
 /// The HTTP API of a node, one route per row. The first matching row handles a request.

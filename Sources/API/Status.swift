@@ -1,7 +1,8 @@
+public import Diagnostics
 import Bytes
-import HTTP
+public import HTTP
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// `GET /raft/status`.
@@ -44,4 +45,21 @@ enum Status {
         }
         return .json(.ok, body)
     }
+}
+
+extension MemberReport {
+    /// `GET /raft/report`.
+    @Sendable static func response(_ node: NodeState) -> HTTPResponse {
+        .json(.ok, JSONValue.object(MemberReport(node).document).encoded)
+    }
+
+    /// The same from a node that is still reading its log.
+    public static func starting(_ nodeID: String, _ progress: String) -> HTTPResponse {
+        .json(.ok, document(starting: nodeID, progress: progress).encoded)
+    }
+}
+
+extension ClusterHealth {
+    /// `GET /v1/cluster`.
+    public var response: HTTPResponse { .json(.ok, document.encoded) }
 }

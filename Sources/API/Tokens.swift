@@ -1,7 +1,7 @@
 import Bytes
 import HTTP
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// `/v1/tokens`: the access tokens. The client makes a token's secret and sends only its SHA-256, so that a repeated request does no harm.

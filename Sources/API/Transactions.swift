@@ -1,6 +1,6 @@
 import Bytes
 import HTTP
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// `POST /v1/txn`: compares keys, then executes one of two lists of operations atomically.

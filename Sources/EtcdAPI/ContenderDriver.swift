@@ -1,6 +1,6 @@
 import API
 import Etcd
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Sends the requests of a ``Contender`` and retries them. It outlives the call until the cleanup is done.

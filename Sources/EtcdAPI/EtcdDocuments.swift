@@ -1,7 +1,8 @@
+import Diagnostics
 import API
 import Etcd
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 // A node, its cluster and its refusals in etcd's terms. A member's id is its number, which is never used twice.

@@ -1,7 +1,7 @@
 import API
 import Etcd
 import HTTP
-import Replica
+import ReplicaTypes
 import StateMachine
 
 // Who calls. A login takes the name and the text of a token, and the answer is that token: so it holds on every node, and does not time out.

@@ -1,7 +1,7 @@
 import API
 import Bytes
 import Etcd
-import Replica
+import ReplicaTypes
 import StateMachine
 
 // The service Lease.

@@ -1,7 +1,8 @@
+import Diagnostics
 import API
 import Etcd
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 // The services Cluster, Maintenance and Health.

@@ -1,6 +1,6 @@
 import API
 import Etcd
-import Replica
+import ReplicaTypes
 import StateMachine
 
 // The requests that calls send to the replica. Not inlined: every handler would get a copy of the retry logic.

@@ -1,7 +1,8 @@
+import Diagnostics
 public import API
 import Etcd
 import HTTP
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// etcd's v3 API at one node, without I/O. `EtcdMethods.swift` lists the calls, and each service has an extension.

@@ -1,7 +1,7 @@
 import API
 import Bytes
 import Etcd
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// The keep-alives of one stream. Those that arrive while a round is in flight share the next one.

@@ -1,6 +1,6 @@
 import Bytes
 import API
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Turns MCP requests into ``Work``. It has no state.

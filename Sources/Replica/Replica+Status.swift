@@ -1,5 +1,5 @@
 public import Raft
-public import StateMachine
+import StateMachine
 
 /// Counters for `/metrics`.
 public struct ReplicaStatistics: Sendable {
@@ -9,45 +9,6 @@ public struct ReplicaStatistics: Sendable {
     public internal(set) var retriedWrites: UInt64 = 0
     public internal(set) var leaderChanges: UInt64 = 0
     public internal(set) var electionsStarted: UInt64 = 0
-}
-
-/// The state of a node and its cluster, as the node sees them.
-public struct ReplicaStatus: Sendable {
-    public let nodeID: String
-    public let role: Raft.Role
-    public let term: Term
-    public let leaderID: String?
-    public let commitIndex: LogIndex
-    public let lastApplied: LogIndex
-    public let lastLogIndex: LogIndex
-    public let firstLogIndex: LogIndex
-    public let clusterID: ClusterID
-    public let configuration: Configuration
-    /// The index of the newest snapshot on this node's disk; 0 without one.
-    public let snapshotIndex: LogIndex
-    public let isLearner: Bool
-    /// True if this node was removed from its cluster.
-    public let isRemoved: Bool
-    /// The client addresses of the members that have published one, by node id, in the order of the members.
-    public let clientAddresses: [(nodeID: String, address: String)]
-    /// The number of voters that may be lost before no majority answers; 0 without a leader.
-    public let faultTolerance: Int
-    /// True if this node can serve linearizable requests: it belongs to a cluster and knows a leader.
-    public let isReady: Bool
-    /// The reason why it is not ready; empty if it is.
-    public let reason: String
-    /// The time for which it has known no leader, in milliseconds; 0 while it knows one.
-    public var leaderlessMilliseconds: UInt64 = 0
-    public var peers: [PeerStatus] = []
-    /// The size of the state as `--max-state-size` counts it, and the smallest limit of the members, in bytes.
-    public var contentBytes = 0
-    public var contentLimit = UInt64.max
-    public var heapContents = ContentsStatus()
-    /// The contents of the log that this node's `FORMAT` permits.
-    public var logContents = FormatFile.LogContents.first
-    /// The reason why what came with this release may not be logged yet; `nil` if it may.
-    public var upgradeNeed: String?
-    public var backups: BackupState = BackupState()
 }
 
 extension Replica {
@@ -81,18 +42,23 @@ extension Replica {
         let listed = formation?.formation.listedMembers ?? .none
         let configuration = raft.configuration.isEmpty ? listed : raft.configuration
         let reason = unreadiness(now: now)
-        return ReplicaStatus(
+        var status: ReplicaStatus = ReplicaStatus(
             nodeID: identity.nodeID, role: raft.role, term: raft.currentTerm, leaderID: raft.leader?.nodeID,
             commitIndex: raft.commitIndex, lastApplied: stateMachine.lastApplied, lastLogIndex: raft.log.lastIndex,
             firstLogIndex: raft.log.lastIndex == 0 ? 0 : raft.log.firstIndex, clusterID: raft.clusterID,
             configuration: configuration, snapshotIndex: snapshots.newestIndex,
             isLearner: configuration.member(of: identity.instance)?.isLearner ?? false, isRemoved: raft.isRemoved,
             clientAddresses: clientAddresses(of: configuration),
-            faultTolerance: raft.faultTolerance(now: now), isReady: reason == nil, reason: reason ?? "",
-            leaderlessMilliseconds: raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0,
-            peers: peerStatuses(configuration, now: now), contentBytes: admission.contentBytes,
-            contentLimit: admission.stateLimit, heapContents: contentsStatus, logContents: storage.logContents,
-            upgradeNeed: mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades), backups: stateMachine.backups)
+            faultTolerance: raft.faultTolerance(now: now), isReady: reason == nil, reason: reason ?? "")
+        status.leaderlessMilliseconds = raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0
+        status.peers = peerStatuses(configuration, now: now)
+        status.contentBytes = admission.contentBytes
+        status.contentLimit = admission.stateLimit
+        status.heapContents = contentsStatus
+        status.logContents = storage.logContents
+        status.upgradeNeed = mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades)
+        status.backups = stateMachine.backups
+        return status
     }
 
     /// The reason why clients should use another node; `nil` if this one is ready.
@@ -151,21 +117,6 @@ extension Replica {
                 : leader.map { "follows \($0) in term \(raft.currentTerm)" }
                     ?? "knows no leader in term \(raft.currentTerm)")
     }
-}
-
-/// The little that every answer of etcd's API tells of its node.
-public struct ReplicaStanding: Sendable {
-    public var clusterID = ClusterID.none
-    /// 0 for a node that is no member.
-    public var member: Member.Number = 0
-    public var term: Term = 0
-    public var hasLeader = true
-    /// False if to wait at this node is of no use: it stops, was taken out, or has a wrong state.
-    public var mayRecover = true
-    /// The revision of etcd's API.
-    public var revision: Int64 = 1
-
-    public init() {}
 }
 
 extension Replica {

@@ -1,5 +1,5 @@
 public import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// A line of the audit log: who has administered the cluster, and who was refused. It names no secret.

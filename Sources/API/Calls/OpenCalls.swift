@@ -1,5 +1,5 @@
 import Bytes
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// The registry of all requests that outlast their turn of the event loop.

@@ -1,5 +1,6 @@
+public import Diagnostics
 public import Raft
-public import Replica
+public import ReplicaTypes
 public import StateMachine
 
 /// The replica as REST, MCP and etcd's API use it. Implemented by the daemon and by the simulator.

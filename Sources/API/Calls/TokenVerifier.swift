@@ -1,6 +1,6 @@
 import Bytes
 public import HTTP
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Finds the caller of a request among the cluster's tokens, and asks the leader when they may have changed.

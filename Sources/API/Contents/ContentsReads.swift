@@ -1,7 +1,7 @@
 import Bytes
 public import HTTP
 import Raft
-public import Replica
+public import ReplicaTypes
 public import StateMachine
 
 /// `GET` and `HEAD /v1/heaps/HEAP`: a question for the manifest, and what follows from its answer.

@@ -1,7 +1,7 @@
 import Bytes
 public import HTTP
 public import Raft
-public import Replica
+public import ReplicaTypes
 public import StateMachine
 
 /// `PUT /v1/heaps/HEAP`, as far as its head tells.

@@ -1,7 +1,8 @@
+import Diagnostics
 import Bytes
 public import Etcd
 public import HTTP
-import Replica
+import ReplicaTypes
 
 /// The forms of etcd's JSON gateway.
 public enum Gateway {

@@ -1,5 +1,5 @@
 public import HTTP
-public import Replica
+public import ReplicaTypes
 import StateMachine
 
 /// A request to the replica, and the HTTP response to make of its answer.

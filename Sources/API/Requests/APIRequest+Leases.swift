@@ -1,6 +1,6 @@
 import Bytes
 import HTTP
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// The leases that a write depends on, or ends with.

@@ -1,6 +1,6 @@
 import Bytes
 public import HTTP
-import Replica
+import ReplicaTypes
 public import StateMachine
 
 /// A request with its route, and parsers for what several routes read.

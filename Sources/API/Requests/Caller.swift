@@ -1,5 +1,5 @@
 import HTTP
-public import Replica
+public import ReplicaTypes
 public import StateMachine
 
 /// The sender of a request, and what it may do. A class, since each request hands it on several times.

@@ -1,5 +1,5 @@
 public import HTTP
-public import Replica
+public import ReplicaTypes
 import StateMachine
 
 extension Answer {

@@ -64,9 +64,13 @@ public struct MalformedMessage: Error, Equatable, CustomStringConvertible {
 }
 
 /// The two forms in which messages travel: over gRPC and in the log, and through the JSON gateway.
+///
+/// Its functions are hidden from cross-module optimization. Otherwise every target that calls them would compile the
+/// codec of every message again.
 public enum Encoding: Sendable {
     case protobuf, json
 
+    @_semantics("optimize.no.crossmodule")
     public func encode(_ message: some Message) -> [UInt8] {
         switch self {
         case .protobuf:
@@ -81,6 +85,7 @@ public enum Encoding: Sendable {
     }
 
     /// Encodes a message of any size, without one long buffer.
+    @_semantics("optimize.no.crossmodule")
     public func encodeInPieces(_ message: some Message) -> [[UInt8]] {
         switch self {
         case .protobuf:
@@ -101,6 +106,7 @@ public enum Encoding: Sendable {
     /// Unknown fields are skipped, as both formats demand. No bytes are the empty message.
     /// - Parameter isRequest: true to stop at the first limit that a client's request exceeds. Log entries may exceed
     ///   them.
+    @_semantics("optimize.no.crossmodule")
     public func decode<Decoded: Message>(_ bytes: ArraySlice<UInt8>, isRequest: Bool = false) throws(MalformedMessage)
         -> Decoded
     {

@@ -1,5 +1,5 @@
 import HTTP
-public import Replica
+public import ReplicaTypes
 
 /// The consequence of a request: a reply, or a request to the replica and the conversion of its answer.
 public enum Work: Sendable {

@@ -1,6 +1,6 @@
 import Bytes
 import API
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// The methods `resources/…`.

@@ -2,7 +2,7 @@ import API
 import Bytes
 import HTTP
 import Raft
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// The tools for the contents of heaps, as far as they fit into a message.

@@ -1,6 +1,6 @@
 import Bytes
 import API
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// A call of a tool: its arguments, and the limits that hold for it.

@@ -1,6 +1,6 @@
 import Bytes
 import API
-import Replica
+import ReplicaTypes
 import StateMachine
 
 /// Encodes the result of a tool call, with the same content as text and as structured content.

@@ -1,3 +1,4 @@
+import Etcd
 import API
 import Bytes
 import HTTP

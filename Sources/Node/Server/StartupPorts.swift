@@ -1,3 +1,4 @@
+import Diagnostics
 import API
 import HTTP
 import Reactor

@@ -1,29 +1,18 @@
 public import Raft
 
-/// The figures of a node's `contents/`. Sizes are in bytes.
-public struct ContentsStatus: Sendable, Equatable {
-    /// The room that its files take, garbage included, and the most that they may.
-    public var size: UInt64 = 0
-    public var limit = UInt64.max
-    /// The chunks that heaps have and this disk has not.
-    public var missing: UInt64 = 0
-    /// The chunks that no heap names.
-    public var garbage: UInt64 = 0
-    /// The number of heaps with chunks that were on no member that answered.
-    public var lostHeaps: UInt64 = 0
-    /// The number of files that were found damaged or gone since the start.
-    public var damaged: UInt64 = 0
-}
-
 extension Replica {
     /// A member is a little behind after most uploads. That is a trouble from this time on, in milliseconds, or from this size.
     private static let tolerableLack = (milliseconds: 2_000 as UInt64, bytes: 256 << 20 as UInt64)
 
     public var contentsStatus: ContentsStatus {
-        ContentsStatus(
-            size: UInt64(contents.ledger.usedBytes), limit: settings.contents.maxSize,
-            missing: UInt64(contents.ledger.missingBytes), garbage: UInt64(contents.ledger.garbageBytes),
-            lostHeaps: UInt64(contents.repair.lostHeaps.count), damaged: contents.scrub.damaged)
+        var status: ContentsStatus = ContentsStatus()
+        status.size = UInt64(contents.ledger.usedBytes)
+        status.limit = settings.contents.maxSize
+        status.missing = UInt64(contents.ledger.missingBytes)
+        status.garbage = UInt64(contents.ledger.garbageBytes)
+        status.lostHeaps = UInt64(contents.repair.lostHeaps.count)
+        status.damaged = contents.scrub.damaged
+        return status
     }
 
     /// The worst that can be said of this node's contents; `nil` if all is well.

@@ -1,5 +1,5 @@
-public import Raft
-public import StateMachine
+import Raft
+import StateMachine
 
 // The members compare the hashes of their states: docs/decisions/0015-replica-hash.md. The reports are entries of the log, so every node
 // comes to the same verdict.
@@ -14,26 +14,6 @@ struct CorruptionCheckSchedule {
     /// The entry whose hash was reported last, and the time of another attempt if that report was lost.
     var reportedIndex: LogIndex = 0
     var nextReport = Instant.zero
-}
-
-/// The result of the last comparison of the members' states.
-public struct ComparisonStatus: Sendable {
-    /// The entry at which the states were compared; 0 before the first comparison.
-    public var index: LogIndex = 0
-    /// The hash of this node's own state there; `nil` if it did not apply that entry itself.
-    public var hash: StateHash?
-    /// True while the states of members differ.
-    public var isMismatch = false
-    /// The members whose states are known to be corrupt.
-    public var corruptMembers: [String] = []
-    /// The reason why this node serves no reads; `nil` unless its state is corrupt.
-    public var corruptionReason: String?
-
-    public init() {}
-
-    public var troubles: [Trouble] {
-        corruptMembers.isEmpty && isMismatch ? [.statesDiffer] : corruptMembers.map { .corrupt($0) }
-    }
 }
 
 extension Replica {

@@ -173,17 +173,3 @@ struct Reachability {
         return isReachable(address, now: now, settings: settings) ? "reachable" : "silent for \(silence) ms"
     }
 }
-
-/// The state of another member, as far as a node knows it.
-public struct PeerStatus: Sendable {
-    public let name: String
-    public let address: String
-    /// The time since it was heard last, or since it fails to answer; `nil` if it was not asked since this process began.
-    public let silentMilliseconds: UInt64?
-    /// True once an election would have begun without it; `nil` on a node that does not lead.
-    public let isSilent: Bool?
-    /// The number of entries that it has not confirmed; `nil` on a node that does not lead.
-    public let lag: UInt64?
-    /// About their size, if it is so large that the member counts as lagging; else `nil`.
-    public var lagBytes: UInt64?
-}

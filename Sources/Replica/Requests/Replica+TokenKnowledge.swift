@@ -41,18 +41,6 @@ struct TokenKnowledge {
     mutating func confirm(at time: Instant) { end = max(end, time.advanced(byMilliseconds: Self.validityMilliseconds)) }
 }
 
-/// The relation of the tokens that a node knows to those of its cluster.
-public enum TokenStanding: Sendable {
-    /// Requests may be judged by them.
-    case current
-    /// The same, but not for long: the leader should be asked.
-    case aging
-    /// The leader must be asked first (any linearizable read does).
-    case outdated
-    /// The same, and there has been no leader for a while.
-    case leaderless
-}
-
 extension Replica {
     public func tokenStanding(now: Instant) -> TokenStanding {
         if unapplied.changesTokens { return .outdated }

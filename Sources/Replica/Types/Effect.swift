@@ -77,14 +77,6 @@ public struct DiskJob: Sendable {
     public let operations: [DiskOperation]
 }
 
-/// A line for the program's log, not the Raft log.
-public struct Report: Sendable, Equatable {
-    public enum Level: String, Sendable { case info, warning, error }
-
-    public let level: Level
-    public let message: String
-}
-
 /// A chunk of a snapshot file to be read for a follower.
 public struct SnapshotRead: Sendable, Equatable {
     /// Relative to the data directory.

@@ -1,5 +1,5 @@
 import Bytes
-import Etcd
+public import Etcd
 public import Raft
 
 // The changes that entries can make. The bytes of each are defined beside its kind of state; the numbers are given here,

@@ -1,5 +1,5 @@
 public import Bytes
-import Etcd
+public import Etcd
 
 /// The result of an applied command: the same on every node.
 public enum Outcome: Sendable, Equatable {

@@ -1,3 +1,4 @@
+import Bytes
 import API
 import Reactor
 import Replica

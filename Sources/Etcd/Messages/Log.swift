@@ -1,6 +1,3 @@
-import Bytes
-public import Etcd
-
 /// A request of etcd's API in the log: its own message, in protobuf.
 public enum EtcdCommand: Message {
     /// Starts etcd's revision counter, as every other command does too. Encoded as no bytes.
@@ -29,9 +26,9 @@ public enum EtcdCommand: Message {
         if let request = fields.alternative(5, "alarm", alarm) { self = .alarm(request) }
     }
 
-    var byteCount: Int { operation?.byteCount ?? 16 }
+    public var byteCount: Int { operation?.byteCount ?? 16 }
 
-    var mayGrowState: Bool {
+    public var mayGrowState: Bool {
         switch self {
         case .operation(let operation): operation.contains { $0.put != nil }
         case .grant: true
@@ -43,12 +40,12 @@ public enum EtcdCommand: Message {
 /// The outcome of an ``EtcdCommand``, or the answer to a read.
 public struct EtcdResult: Message {
     /// That of the store afterwards.
-    public internal(set) var revision: Int64 = 0
+    public var revision: Int64 = 0
     /// If there is one, nothing was changed.
-    public internal(set) var error: EtcdError?
-    public internal(set) var response: ResponseOp?
+    public var error: EtcdError?
+    public var response: ResponseOp?
     /// Those that were raised or disarmed.
-    public internal(set) var alarms: [AlarmMember] = []
+    public var alarms: [AlarmMember] = []
 
     public init() {}
 
@@ -64,7 +61,7 @@ public struct EtcdResult: Message {
 }
 
 extension ResponseOp {
-    var byteCount: Int {
+    public var byteCount: Int {
         if let txn { return txn.responses.reduce(0) { $0 + 256 + $1.byteCount } }
         return put?.prevKV?.byteCount ?? (range?.kvs ?? deleteRange?.prevKVs ?? []).reduce(0) { $0 + $1.byteCount }
     }
@@ -73,16 +70,4 @@ extension ResponseOp {
 extension KeyValue {
     /// About the bytes that it takes in a message.
     public var byteCount: Int { 40 + key.count + value.count }
-}
-
-extension ByteReader {
-    /// Reads a message in protobuf behind its length.
-    mutating func readMessage<Decoded: Message>() throws(Failure) -> Decoded {
-        let bytes = try readLengthPrefixedSlice(maxCount: remaining)
-        do {
-            return try Encoding.protobuf.decode(bytes)
-        } catch {
-            throw .malformed("a message of etcd's API cannot be read: \(error.description.suffix(200))")
-        }
-    }
 }

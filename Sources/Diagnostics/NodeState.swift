@@ -1,26 +1,25 @@
-public import Replica
 import Raft
 
 /// The state of a node at one moment, of its replica and its process.
 public struct NodeState {
     /// One condition of a node's readiness.
-    struct Check {
-        let name: String
+    public struct Check {
+        public let name: String
         /// The reason why the check fails; nil if it passes.
-        var failure: String?
+        public var failure: String?
         /// A remark to show when the check passes.
-        var note: String?
+        public var note: String?
     }
 
     public let status: ReplicaStatus
     /// The node's address for clients; nil without a client port.
-    let clientAddress: String?
+    public let clientAddress: String?
     /// True once the node is shutting down.
-    var isStopping: Bool
+    public var isStopping: Bool
     /// The reason why the disk accepts no writes; nil if it does.
-    var diskTrouble: String?
+    public var diskTrouble: String?
     /// The reason why the log is not compacted; nil if it is.
-    var compactionTrouble: String?
+    public var compactionTrouble: String?
     /// The last comparison of the members' state hashes.
     public var comparison: ComparisonStatus
     public let figures: NodeFigures
@@ -47,7 +46,7 @@ public struct NodeState {
         return (own + others).sorted { $0.nodeID < $1.nodeID }
     }
 
-    var checks: [Check] {
+    public var checks: [Check] {
         [
             Check(name: "leader", failure: leaderTrouble, note: status.leaderID),
             membership,
@@ -91,7 +90,7 @@ extension ReplicaStatus {
     }
 
     /// A pre-candidate is shown as a candidate, since it follows nobody either.
-    var roleName: String {
+    public var roleName: String {
         switch role {
         case .leader: "Leader"
         case .follower: "Follower"

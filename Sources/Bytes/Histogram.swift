@@ -1,13 +1,13 @@
 /// A histogram of durations with fixed buckets, as Prometheus has it.
 public struct Histogram: Sendable {
     /// Upper bounds in nanoseconds, from 100 µs to 10 s.
-    static let bounds: [UInt64] = [
+    public static let bounds: [UInt64] = [
         100_000, 250_000, 500_000, 1_000_000, 2_500_000, 5_000_000, 10_000_000, 25_000_000, 50_000_000, 100_000_000,
         250_000_000, 500_000_000, 1_000_000_000, 2_500_000_000, 5_000_000_000, 10_000_000_000,
     ]
 
-    private(set) var counts = [UInt64](repeating: 0, count: Histogram.bounds.count + 1)
-    private(set) var totalNanoseconds: UInt64 = 0
+    public private(set) var counts = [UInt64](repeating: 0, count: Histogram.bounds.count + 1)
+    public private(set) var totalNanoseconds: UInt64 = 0
 
     public init() {}
 
@@ -20,7 +20,7 @@ public struct Histogram: Sendable {
     public var count: UInt64 { counts.reduce(0, +) }
 
     /// The duration that this share of all is below, in seconds, interpolated within its bucket; `nil` without any.
-    func quantile(_ share: Double) -> Double? {
+    public func quantile(_ share: Double) -> Double? {
         let rank = share * Double(count)
         guard rank > 0 else { return nil }
         var below: UInt64 = 0

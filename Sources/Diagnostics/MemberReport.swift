@@ -1,19 +1,13 @@
-import Bytes
-public import HTTP
+public import Bytes
 import Raft
-import Replica
 import StateMachine
 
 /// The report that a member gives the others of itself: `GET /raft/report`, from which any node makes `/v1/cluster`. Members of another release may lack
 /// fields, or have more.
 public struct MemberReport {
-    let document: JSONObject
+    public let document: JSONObject
 
-    @Sendable static func response(_ node: NodeState) -> HTTPResponse {
-        .json(.ok, JSONValue.object(MemberReport(node).document).encoded)
-    }
-
-    init(_ node: NodeState) {
+    public init(_ node: NodeState) {
         let (status, figures) = (node.status, node.figures)
         var document = JSONObject()
         document["node_id"] = .string(status.nodeID)
@@ -56,14 +50,13 @@ public struct MemberReport {
 
     /// The report of a node that still reads its log.
     /// - Parameter progress: how far it is, in words.
-    public static func starting(_ nodeID: String, _ progress: String) -> HTTPResponse {
+    public static func document(starting nodeID: String, progress: String) -> JSONValue {
         let trouble = Trouble(
             .degraded, "\(nodeID) is starting: \(progress).", cure: "Wait: it takes its place by itself")
-        let document: JSONValue = [
+        return [
             "node_id": .string(nodeID), "role": "starting", "version": .string(Version.current),
             "troubles": [trouble.document],
         ]
-        return .json(.ok, document.encoded)
     }
 
     /// - Returns: nil if it is no report, as from a member of a release before 0.3.

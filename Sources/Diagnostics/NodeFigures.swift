@@ -1,4 +1,4 @@
-public import Replica
+public import Bytes
 
 /// The figures of a node's process, beside the state of its replica.
 public struct NodeFigures: Sendable {

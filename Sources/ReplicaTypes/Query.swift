@@ -37,7 +37,7 @@ public enum Query: Sendable {
     }
 
     /// True if the answer may have many things, and so be large.
-    var isPage: Bool {
+    public var isPage: Bool {
         switch self {
         case .list, .level, .tokens: true
         case .session(let query):
@@ -57,9 +57,9 @@ public enum Query: Sendable {
 public struct ExcerptQuery: Sendable {
     public let heap: [UInt8]
     /// It may reach beyond their end.
-    let range: Range<UInt64>
+    public let range: Range<UInt64>
     /// True if no bytes are wanted of contents that reach beyond the range.
-    let isWholeOrNothing: Bool
+    public let isWholeOrNothing: Bool
 
     public init(heap: [UInt8], range: Range<UInt64>, isWholeOrNothing: Bool = false) {
         self.heap = heap

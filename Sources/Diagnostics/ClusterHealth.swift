@@ -1,7 +1,5 @@
-import Bytes
-public import HTTP
+public import Bytes
 import Raft
-import Replica
 
 /// The health of the whole cluster, as one node finds it by asking all members at once: `GET /v1/cluster`.
 ///
@@ -165,7 +163,7 @@ public struct ClusterHealth {
 
     // MARK: The document
 
-    public var response: HTTPResponse {
+    public var document: JSONValue {
         let troubles = troubles
         var document = JSONObject()
         document["status"] = .string(troubles.first?.severity.rawValue ?? "healthy")
@@ -182,7 +180,7 @@ public struct ClusterHealth {
         document["backups"] =
             informed.max { $0.number("last_applied") < $1.number("last_applied") }?.document["backups"] ?? .null
         document["events"] = .array(events)
-        return .json(.ok, JSONValue.object(document).encoded)
+        return .object(document)
     }
 
     private func row(_ member: Member) -> JSONValue {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import API
+@testable import Bytes
 
 @Suite struct HistogramTests {
     private func histogram(_ milliseconds: [UInt64]) -> Histogram {

@@ -1,0 +1,3 @@
+// These two are targets of their own so that the APIs compile without `Replica` (docs/decisions/0032-build-time.md).
+@_exported public import Diagnostics
+@_exported public import ReplicaTypes
