@@ -59,6 +59,8 @@ public final class Route: Sendable {
         case administer(@Sendable (APIRequest) throws(APIError) -> AdminRequest)
         /// The response is made from the state of this node.
         case tell(@Sendable (NodeState) -> HTTPResponse)
+        /// The same for a health probe, whose parameters select its checks.
+        case probe(@Sendable (APIRequest, NodeState) -> HTTPResponse)
         /// A handler in `Node`, for requests that need several responses or several requests to the replica.
         case handler(Handler)
     }

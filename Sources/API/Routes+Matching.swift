@@ -78,7 +78,7 @@ public struct Routes: Sendable {
     public func needsNoLeader(_ request: HTTPRequest, isClosed: Bool) -> Bool {
         guard let route = request.route.map({ routes[$0] }) else { return true }
         switch route.action {
-        case .tell, .handler(.cluster), .handler(.metrics), .handler(.page): return true
+        case .tell, .probe, .handler(.cluster), .handler(.metrics), .handler(.page): return true
         case .ask, .handler(.download):
             let consistency = QueryParameters(request.query)?.first("consistency")
             return !isClosed && request.method.isSafe && consistency == Array("stale".utf8)

@@ -63,7 +63,7 @@ extension Routes {
             Route([.post], "/v3/{call...}", .etcd, .handler(.etcd), parameters: nil),
             Route([.post], "/v3beta/{call...}", .etcd, .handler(.etcd), parameters: nil),
             Route(read, "/version", .everybody, .tell { _ in Gateway.version }, parameters: nil),
-            Route(read, "/health", .everybody, .tell(Gateway.health), parameters: nil),
+            Route(read, "/health", .everybody, .probe(EtcdProbes.health), parameters: nil),
 
             // Session logs
             Route(
@@ -230,8 +230,8 @@ extension Routes {
                 [.post], "/raft/transfer", .administrator, .administer(Administration.transfer), on: .cluster,
                 body: .administration),
             Route(read, "/livez", .everybody, .tell(Health.live), on: .both, parameters: nil),
-            Route(read, "/readyz", .everybody, .tell(Health.ready), on: .both, parameters: nil),
+            Route(read, "/readyz", .everybody, .probe(Health.ready), on: .both, parameters: nil),
             Route(read, "/metrics", .metrics, .handler(.metrics), on: .both, parameters: nil),
-        ]
+        ] + EtcdProbes.routes
     }
 }

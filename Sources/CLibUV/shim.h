@@ -6,6 +6,7 @@
 #include <spawn.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <malloc.h> // malloc_trim, which Swift's Glibc lacks
 #include <uv.h>
 
 // libuv's handles share their first fields and are cast into one another in C. Swift does not know the kinship of

@@ -56,6 +56,12 @@ public struct NodeState {
         ]
     }
 
+    /// True if the disk or the state has no space for further writes.
+    public var isFull: Bool {
+        figures.troubles.contains(.diskFull(status.nodeID))
+            || Double(status.contentBytes) >= 0.99 * Double(status.contentLimit)
+    }
+
     /// The checks by name, with 1 for those that pass.
     public var passedChecks: [(String, UInt64)] { checks.map { ($0.name, $0.failure == nil ? 1 : 0) } }
 

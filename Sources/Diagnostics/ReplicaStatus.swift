@@ -37,6 +37,8 @@ public struct ReplicaStatus: Sendable {
     public var logContents = FormatFile.LogContents.first
     /// The reason why what came with this release may not be logged yet; `nil` if it may.
     public var upgradeNeed: String?
+    /// The member ids of etcd's NOSPACE alarms that were raised by hand.
+    public var spaceAlarms: [UInt64] = []
     public var backups: BackupState = BackupState()
 
     public init(

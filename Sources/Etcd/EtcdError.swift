@@ -31,10 +31,13 @@ public struct EtcdError: Error, Message {
     public static let valueProvided = EtcdError(.invalidArgument, server: "value is provided")
     public static let leaseProvided = EtcdError(.invalidArgument, server: "lease is provided")
     public static let tooManyOperations = EtcdError(.invalidArgument, server: "too many operations in txn request")
-    static let tooManyFields: EtcdError = EtcdError(
-        .invalidArgument,
-        "the request exceeds the limit of \(Encoding.maximumRequestFields) fields. Nothing was changed: send it in smaller parts"
-    )
+
+    static func tooManyFields(limit: Int) -> EtcdError {
+        EtcdError(
+            .invalidArgument,
+            "the request exceeds the limit of \(limit) fields. Nothing was changed: send it in smaller parts")
+    }
+
     public static let duplicateKey = EtcdError(.invalidArgument, server: "duplicate key given in txn request")
     public static let requestTooLarge = EtcdError(.invalidArgument, server: "request is too large")
     public static let compacted = EtcdError(.outOfRange, server: "mvcc: required revision has been compacted")

@@ -2,9 +2,6 @@ import Bytes
 
 // What can be said of an operation without a look at the keys.
 extension RequestOp {
-    /// The most comparisons, and operations of a branch, along any path through nested transactions.
-    public static let maximumOperations = 128
-
     /// True if it or any operation within it is such.
     public func contains(where isSuch: (RequestOp) -> Bool) -> Bool {
         guard !isSuch(self) else { return true }
@@ -42,12 +39,24 @@ extension RequestOp {
         }
     }
 
-    /// - Parameter longestKey: that may be written, in bytes.
+    /// The number of its puts and deletes, with both branches of its transactions.
+    public var writeCount: Int {
+        switch self {
+        case .put, .deleteRange: 1
+        case .txn(let txn): txn.success.writeCount + txn.failure.writeCount
+        case .range, .empty, .ambiguous: 0
+        }
+    }
+
     /// - Throws: what etcd refuses before it logs a request.
-    public func validate(longestKey: Int) throws(EtcdError) {
-        try validate(longestKey, operations: RequestOp.maximumOperations)
-        // discarded: only that there is no clash matters here
-        if let txn { _ = try (Writes(txn.success), Writes(txn.failure)) }
+    public func validate(_ limits: RequestLimits) throws(EtcdError) {
+        try validate(limits.keyBytes, operations: limits.operations)
+        guard case .txn(let txn) = self else { return }
+        for branch in [txn.success, txn.failure] {
+            guard branch.writeCount <= limits.writes else { throw .tooManyOperations }
+            // discarded: only that there is no conflict matters here
+            if branch.count > 1 || branch.first?.txn != nil { _ = try Writes(branch) }
+        }
     }
 
     private func validate(_ longestKey: Int, operations: Int) throws(EtcdError) {
@@ -72,49 +81,38 @@ extension RequestOp {
     }
 }
 
-/// The keys that a branch may write. A key is put once, and not both put and deleted; the two branches of a transaction exclude each other.
-private struct Writes {
-    /// The most of them in one branch with all that is nested in it.
-    private static let maximumCount = 1024
-
-    /// Ascending.
-    var puts: [[UInt8]] = []
-    var deletes: [KeyRange] = []
-
-    init(_ branch: [RequestOp]) throws(EtcdError) {
-        for operation in branch {
-            var (newPuts, newDeletes) = (
-                operation.put.map { [$0.key] } ?? [], operation.deleteRange.map { [$0.keys] } ?? []
-            )
-            if let txn = operation.txn {
-                let (success, failure) = (try Writes(txn.success), try Writes(txn.failure))
-                newPuts = success.puts.merged(with: failure.puts)
-                newDeletes = success.deletes + failure.deletes
-            }
-            guard puts.count + deletes.count + newPuts.count + newDeletes.count <= Writes.maximumCount else {
-                throw .tooManyOperations
-            }
-            guard !newPuts.contains(where: { puts.hasKey(in: KeyRange($0)) }),
-                newPuts.isEmpty || !deletes.contains(where: newPuts.hasKey), !newDeletes.contains(where: puts.hasKey)
-            else { throw .duplicateKey }
-            puts = puts.merged(with: newPuts)
-            deletes += newDeletes
-        }
-    }
+extension [RequestOp] {
+    fileprivate var writeCount: Int { reduce(0) { $0 + $1.writeCount } }
 }
 
-// Keys in ascending order.
-extension [[UInt8]] {
-    fileprivate func hasKey(in range: KeyRange) -> Bool {
-        let first: Int = partitionPoint { !KeyOrder.precedes($0, range.key) }
-        return first < count && range.contains(self[first])
-    }
+/// The keys that a branch may write. A key is put once, and not both put and deleted; the two branches of a transaction exclude each other.
+private struct Writes {
+    /// Each with the index of the branch's operation that it belongs to. The puts ascend by key.
+    private var puts: [(key: [UInt8], owner: Int)] = []
+    private var deletes: [(keys: KeyRange, owner: Int)] = []
 
-    /// - Complexity: O(log n) comparisons for each key of the shorter list.
-    fileprivate func merged(with other: [[UInt8]]) -> [[UInt8]] {
-        guard other.count <= count else { return other.merged(with: self) }
-        var all: [[UInt8]] = self
-        for key in other { all.insert(key, at: all.partitionPoint { KeyOrder.precedes(key, $0) }) }
-        return all
+    /// - Complexity: O(n log n) for each level of nesting.
+    init(_ branch: [RequestOp]) throws(EtcdError) {
+        for (owner, operation) in branch.enumerated() {
+            if let put = operation.put { puts.append((put.key, owner)) }
+            if let delete = operation.deleteRange { deletes.append((delete.keys, owner)) }
+            guard let txn = operation.txn else { continue }
+            for nested in [try Writes(txn.success), try Writes(txn.failure)] {
+                for put in nested.puts { puts.append((put.key, owner)) }
+                for delete in nested.deletes { deletes.append((delete.keys, owner)) }
+            }
+        }
+        puts.sort { KeyOrder.precedes($0.key, $1.key) }
+        // The puts whose owner is not that of the one before.
+        let boundaries: [Int] = puts.indices.dropFirst().filter { puts[$0].owner != puts[$0 - 1].owner }
+        if boundaries.contains(where: { puts[$0].key == puts[$0 - 1].key }) { throw .duplicateKey }
+        for delete in deletes {
+            var other: Int = puts.partitionPoint { !KeyOrder.precedes($0.key, delete.keys.key) }
+            if other < puts.count, puts[other].owner == delete.owner {
+                let next: Int = boundaries.partitionPoint { $0 > other }
+                other = next < boundaries.count ? boundaries[next] : puts.count
+            }
+            if other < puts.count, delete.keys.contains(puts[other].key) { throw .duplicateKey }
+        }
     }
 }

@@ -16,8 +16,10 @@ extension ResponseHeader {
 }
 
 extension NodeState {
-    /// - Parameter peerScheme: `nil` to leave the cluster addresses out.
-    func etcdMembers(peerScheme: String?) -> [EtcdMember] {
+    /// - Parameters:
+    ///   - peerScheme: `nil` to leave the cluster addresses out.
+    ///   - advertised: the `--advertise-client-urls` of a member, as far as they are known.
+    func etcdMembers(peerScheme: String?, advertised: (Member) -> [String]) -> [EtcdMember] {
         let addresses = clientAddresses
         return status.configuration.members.map { member in
             .with {
@@ -26,6 +28,8 @@ extension NodeState {
                 $0.clientURLs = addresses.filter { $0.nodeID == member.nodeID }.map {
                     $0.address.hasPrefix("https://") ? $0.address : "http://\($0.address)"
                 }
+                // Settings are published later than the address, and only if they add to it.
+                if case let urls = advertised(member), urls.first == $0.clientURLs.first { $0.clientURLs = urls }
             }
         }
     }
@@ -42,15 +46,18 @@ extension NodeState {
             ($0.raftIndex, $0.raftTerm, $0.raftAppliedIndex) = (status.commitIndex, status.term, status.lastApplied)
             $0.errors =
                 (status.leaderID == nil ? [EtcdError.noLeader.message] : status.upgradeNeed.map { [$0] } ?? [])
-                + figures.troubles.filter { $0.severity == .critical }.map(\.description)
+                + figures.troubles.filter { $0.severity == .critical }.map(\.description) + alarmTexts
         }
+    }
+
+    /// As etcd prints them.
+    private var alarmTexts: [String] {
+        status.spaceAlarms.map { "memberID:\($0) alarm:NOSPACE " }
+            + etcdAlarms.map { "memberID:\($0.memberID) alarm:\(AlarmMember.Kind.names[$0.alarm.rawValue]) " }
     }
 
     /// The alarms that this node's troubles stand for. They end by themselves.
     var etcdAlarms: [AlarmMember] {
-        let isFull =
-            figures.troubles.contains(.diskFull(status.nodeID))
-            || Double(status.contentBytes) >= 0.99 * Double(status.contentLimit)
         let kinds: [AlarmMember.Kind] =
             (isFull ? [.noSpace] : []) + (comparison.corruptionReason == nil ? [] : [.corrupt])
         let id = UInt64(status.configuration.member(named: status.nodeID)?.number ?? 0)

@@ -38,11 +38,12 @@ public final class EtcdMethod: @unchecked Sendable {
                     try handler(call.server)(request, call)
                 }
             }
+            let limits: RequestLimits = call.server.settings.limits
             guard call.encoding == .json, bytes.count > JSONParser.inlineBytes else {
-                return try serve(try call.encoding.request(from: bytes))
+                return try serve(try call.encoding.request(from: bytes, limits))
             }
             call.server.environment.offload(.short, while: { call.isOpen }) {
-                Result { () throws(EtcdError) -> Request in try Encoding.json.request(from: bytes) }
+                Result { () throws(EtcdError) -> Request in try Encoding.json.request(from: bytes, limits) }
             } then: { result in
                 call.attempt { () throws(EtcdError) in try serve(try result.get()) }
             }
@@ -129,9 +130,11 @@ public final class EtcdMethod: @unchecked Sendable {
 }
 
 extension Encoding {
-    fileprivate func request<Request: Message>(from bytes: ArraySlice<UInt8>) throws(EtcdError) -> Request {
+    fileprivate func request<Request: Message>(from bytes: ArraySlice<UInt8>, _ limits: RequestLimits) throws(EtcdError)
+        -> Request
+    {
         do {
-            return try decode(bytes, isRequest: true)
+            return try decode(bytes, limits: limits)
         } catch {
             throw error.limitError ?? EtcdError(.invalidArgument, "the request cannot be read: \(error)")
         }

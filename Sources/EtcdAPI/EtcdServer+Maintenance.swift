@@ -16,7 +16,13 @@ extension EtcdServer {
     /// A caller without a token is told only where clients are served.
     private func tellMembers(_ call: EtcdCall, without id: UInt64? = nil) {
         let scheme = knows(call.credentials) ? settings.peerScheme : nil
-        call.reply(MemberListResponse.with { $0.members = node.etcdMembers(peerScheme: scheme).filter { $0.id != id } })
+        let state: NodeState = node
+        let published: PublishedSettings = replica.stateMachine.settings
+        let members: [EtcdMember] = state.etcdMembers(peerScheme: scheme) { member in
+            member.nodeID == state.status.nodeID
+                ? settings.clientURLs : member.instance.flatMap { published[$0] }?.clientURLs ?? []
+        }
+        call.reply(MemberListResponse.with { $0.members = members.filter { $0.id != id } })
     }
 
     func removeMember(_ request: MemberRequest, _ call: EtcdCall) throws(EtcdError) {

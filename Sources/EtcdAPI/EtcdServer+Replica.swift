@@ -47,6 +47,11 @@ extension EtcdServer {
     ) throws(EtcdError) {
         try validate(operation)
         guard !operation.mayWrite else {
+            guard !replica.stateMachine.needsUpgrade(for: operation) else {
+                return try awaitUpgrade(for: call) { [self] () throws(EtcdError) in
+                    try perform(operation, for: call, then: step)
+                }
+            }
             if operation.put == nil { try checkWrite(operation) }
             return write(.operation(operation), for: call, then: step)
         }
@@ -62,6 +67,18 @@ extension EtcdServer {
         }
     }
 
+    /// Retries a write that needs disk format 7. A new cluster reaches it within seconds, and a single node with its
+    /// first command of this API.
+    private func awaitUpgrade(for call: EtcdCall, retry: @escaping () throws(EtcdError) -> Void) throws(EtcdError) {
+        guard mayWait(call) else {
+            throw EtcdError(
+                .failedPrecondition,
+                "the request exceeds the limits of release 0.4 (keys of 1024 bytes, 128 operations, 1024 writes, 25000 deleted keys). Nothing was changed: upgrade every member to 0.5 or later, and start any that is down"
+            )
+        }
+        countRevisions(for: call) { [self] in later(call) { call.attempt(retry) } }
+    }
+
     private func checkWrite(_ operation: RequestOp) throws(EtcdError) {
         guard operation.depth <= RequestOp.maximumWriteDepth else {
             throw EtcdError(
@@ -73,7 +90,7 @@ extension EtcdServer {
     }
 
     func validate(_ operation: RequestOp) throws(EtcdError) {
-        try operation.validate(longestKey: Key.maximumCount)
+        try operation.validate(settings.limits)
         guard operation.byteCount <= maximumRequestBytes else { throw .requestTooLarge }
     }
 }

@@ -1,15 +1,18 @@
 import Bytes
+import CLibUV
 import Synchronization
 
-/// Two threads for computations that would take too long on the event loop: docs/decisions/0035-bounded-turns.md.
+/// Threads for computations that would take too long on the event loop: docs/decisions/0035-bounded-turns.md.
 public final class Workers {
     /// Each lane has a thread, so that short jobs never wait for long ones.
     public enum Lane: Int, Sendable {
         /// Jobs of up to some tens of milliseconds.
         case short
         case long
+        /// Log entries, which must not wait for reads.
+        case apply
 
-        fileprivate var jobClass: DiskWorker.JobClass { self == .short ? .side : .bulk }
+        fileprivate var jobClass: DiskWorker.JobClass { self == .short ? .side : self == .long ? .bulk : .log }
         /// The jobs handed to the thread in advance, which can no longer be cancelled.
         fileprivate var depth: Int { self == .short ? 8 : 1 }
     }
@@ -17,7 +20,7 @@ public final class Workers {
     private let loop: EventLoop
     private let threads: DiskWorker
     /// For each lane, closures that submit a job.
-    private var waiting: [FIFO<() -> Void>] = [FIFO(), FIFO()]
+    private var waiting: [FIFO<() -> Void>] = [FIFO(), FIFO(), FIFO()]
 
     init(on loop: EventLoop) {
         self.loop = loop
@@ -54,6 +57,12 @@ public final class Workers {
     public func release(_ value: some Sendable, then completion: @escaping () -> Void) {
         let pending: PendingWork<Void> = PendingWork { withExtendedLifetime(value) {} }
         loop.deferLong { [self] in run(.short, { pending.finish(running: false) ?? () }, then: completion) }
+    }
+
+    /// Returns the allocator's free pages to the system. The loop's allocations wait meanwhile, so this is for rare use.
+    public func returnFreeMemory() {
+        // discarded: whether there were any does not matter
+        run(.long, { _ = malloc_trim(0) }, then: {})
     }
 
     private func submit(_ lane: Lane) {

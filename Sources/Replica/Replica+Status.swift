@@ -1,3 +1,4 @@
+import Etcd
 public import Raft
 import StateMachine
 
@@ -57,6 +58,7 @@ extension Replica {
         status.heapContents = contentsStatus
         status.logContents = storage.logContents
         status.upgradeNeed = mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades)
+        status.spaceAlarms = stateMachine.etcdAlarms.map(\.memberID)
         status.backups = stateMachine.backups
         return status
     }

@@ -73,6 +73,7 @@ public final class Replica {
     var listedNodes: ListedNodes
     var releaseChecks = ReleaseChecks()
     var upgrade = Upgrade()
+    var history: HistoryUpkeep = HistoryUpkeep()
     /// Set since `init`.
     var admission: Admission!
     /// The limit of the state that this node sets; `nil` until it is known.
@@ -144,6 +145,7 @@ public final class Replica {
         case .peerRequest(let request, let token): handlePeerRequest(request, token: token, now: now)
         case .peerResponse(let response, let context): handlePeerResponse(response, context: context, now: now)
         case .sendFailed(let context, let failure): sendFailed(context, failure, now: now)
+        case .entryApplied(let result): entryApplied(result)
         case .diskCompleted(let id): diskCompleted(id, now: now)
         case .diskStalled(let id, let completed, let reason): diskStalled(id, completed, reason: reason, now: now)
         case .logRead(let read, let bytes, let member): finishLogRead(read, bytes: bytes, member: member, now: now)
@@ -205,6 +207,7 @@ public final class Replica {
         makeSnapshot(now: now)
         settleStateLimit()
         updateAdmission()
+        driveHistory(now: now)
         recordConfiguration()
         startDiskJobs(now: now)
         reportChanges(now: now)
@@ -219,7 +222,7 @@ public final class Replica {
         let retried = min(
             storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,
             corruptionCheckDeadline, leaseDeadline, tokenDeadline, upgradeDeadline, flowControl.deadline,
-            contents.deadline)
+            contents.deadline, history.deadline)
         // A step that is due and could not be taken waits for another input.
         return min(ready.deadline, own, max(retried, now.advanced(byMilliseconds: 1)))
     }
@@ -240,7 +243,9 @@ public final class Replica {
         isStopping = true
         refusesClients = !servesClients
         wantsSeal = true
-        for write in [publication.write, corruptionCheck.comparison, corruptionCheck.report] { abandonWrite(write) }
+        for write in [publication.write, history.write, corruptionCheck.comparison, corruptionCheck.report] {
+            abandonWrite(write)
+        }
         endAdministration()
         prepareTransfer(now: now)
     }

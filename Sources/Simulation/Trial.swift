@@ -41,6 +41,8 @@ public struct Trial {
         settings.replica.maxPendingBytes = random.pick([2 << 10, 64 << 20])
         settings.namesPeers = random.pick([true, false])
         settings.publishesAttributes = true
+        if seed.isMultiple(of: 2) { settings.replica.maxHistorySize = 16 << 10 }
+        if seed % 5 == 1 { settings.replica.maxInlineChanges = 3 }
         settings.hasShortTurns = seed.isMultiple(of: 3)
         if random.pick([true, false]) {
             (settings.replica.maxLagBytes, settings.replica.smallWriteBytes) = (2 << 10, 0)

@@ -218,6 +218,7 @@ extension Options {
         for address in [client?.listenAddress, cluster?.listenAddress].compactMap(\.self) {
             names += address.isWildcard ? SocketAddress.ofThisMachine : [address.ip]
         }
+        names += clientURLs.map(\.address.host)
         if case .only(let hosts) = allowedHosts { names += hosts.sorted() }
         var unique: [String] = []
         for name in names.map({ Host.canonical($0) }) where !unique.contains(name) { unique.append(name) }

@@ -9,21 +9,25 @@ extension StateMachine {
     /// - Precondition: `entry.index == lastApplied + 1`
     @discardableResult
     public mutating func apply(_ entry: LogEntry) -> Outcome? {
+        // discarded: no entry exceeds this limit
+        (try? apply(entry, changingAtMost: .max)) ?? nil
+    }
+
+    /// The same, unless the entry may change more than `limit` keys.
+    /// - Throws: with the state unchanged.
+    public mutating func apply(_ entry: LogEntry, changingAtMost limit: Int) throws(LongEntry) -> Outcome? {
         precondition(
             entry.index == lastApplied + 1, "entry \(entry.position) applied after \(lastApplied): entries come densely"
         )
-        position = entry.position
-        switch entry.kind {
-        case .noop: return nil
-        case .configuration:
-            configure(entry)
+        guard entry.kind == .command else {
+            position = entry.position
+            if entry.kind == .configuration { configure(entry) }
             return nil
-        case .command:
-            let outcome = applyCommand(entry.payload, index: entry.index)
-            history.trim(keeping: entry.index)
-            if history.revisions.isCounting { trimRevisions() }
-            return outcome
         }
+        guard let outcome = applyCommand(entry, limit: limit) else { throw LongEntry() }
+        history.trim(keeping: entry.index)
+        if history.revisions.isCounting { trimRevisions() }
+        return outcome
     }
 
     /// Takes the members that a configuration entry tells. One that does not decode changes nothing, on every node alike.
@@ -32,26 +36,40 @@ extension StateMachine {
         self.configuration = configuration
         configurationIndex = entry.index
         members.keepMembers(of: configuration)
+        settings.keepMembers(of: configuration)
         comparison.keepMembers(of: configuration)
     }
 
     /// Carries out a command. One that does not decode is invalid on every node alike: it was committed, so none may stop at it. But one of a kind
     /// that is unknown here was carried out by others.
-    private mutating func applyCommand(_ payload: [UInt8], index: LogIndex) -> Outcome {
+    /// - Returns: `nil`, with the state unchanged, if it may change more than `limit` keys.
+    private mutating func applyCommand(_ entry: LogEntry, limit: Int) -> Outcome? {
+        var time: LeaderTime?
         do {
-            var reader = ByteReader(payload)
-            let time = try LeaderTime(reading: &reader)
-            lastTimestamp = time.following(lastTimestamp)
-            clock.advance(to: time.milliseconds)
-            retries.expire(at: clock.now)
-            idempotencyTable.expire(at: clock.now)
-            return once(try Command(readingToEndOf: &reader), index: index)
+            var reader = ByteReader(entry.payload)
+            time = try LeaderTime(reading: &reader)
+            let command: Command = try Command(readingToEndOf: &reader)
+            if changesManyKeys(command.operation, limit: limit) { return nil }
+            advance(to: entry.position, at: time)
+            return once(command, index: entry.index)
         } catch {
+            advance(to: entry.position, at: time)
             if case .unknown(let reason) = error, unknownEntry == nil {
                 unknownEntry = UnknownEntry(position: position, reason: reason)
             }
             return .invalid(reason: error.description)
         }
+    }
+
+    /// - Parameter time: `nil` if the entry has none that can be read.
+    @inline(__always)
+    private mutating func advance(to next: LogPosition, at time: LeaderTime?) {
+        position = next
+        guard let time else { return }
+        lastTimestamp = time.following(lastTimestamp)
+        clock.advance(to: time.milliseconds)
+        retries.expire(at: clock.now)
+        idempotencyTable.expire(at: clock.now)
     }
 
     /// Carries a command out unless it is a copy of one that was (thesis 6.3).
@@ -99,6 +117,9 @@ extension StateMachine {
         return idempotencyTable.makeRoom(for: key, extraBytes: extraBytes, at: now)
     }
 }
+
+/// An entry that was not applied, since it would take long.
+public struct LongEntry: Error {}
 
 /// A committed entry of a kind that this release does not know.
 public struct UnknownEntry: Error, Sendable, Equatable, CustomStringConvertible {

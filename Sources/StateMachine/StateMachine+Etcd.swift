@@ -66,6 +66,29 @@ extension StateMachine {
 
     // MARK: Keys
 
+    /// True if a valid write must wait for disk format 7, since members of release 0.4 would reject it.
+    public func needsUpgrade(for operation: RequestOp) -> Bool {
+        guard logContents < .backups else { return false }
+        let limit: Int = TransactionPlan.formerDeleted
+        // discarded: which limit it exceeds does not matter
+        return (try? operation.validate(.former)) == nil || keyspace.deletedCount(by: operation, limit: limit) > limit
+    }
+
+    /// True if an operation may change more than `limit` keys.
+    func changesManyKeys(_ operation: Operation, limit: Int) -> Bool {
+        switch operation {
+        case .etcd(let command):
+            if case .revoke(let request) = command { return keys.count(ofLease: request.id) > limit }
+            guard let request = command.operation, request.put == nil else { return false }
+            return request.writeCount > limit
+                || request.contains { $0.deleteRange?.keys.isSingle == false }
+                    && keyspace.deletedCount(by: request, limit: limit) > limit
+        case .lease(.expire(let claims, _)):
+            return claims.reduce(0) { $0 + (EtcdLease.id($1.name).map(keys.count(ofLease:)) ?? 0) } > limit
+        default: return false
+        }
+    }
+
     /// Rejects a write that costs too much, as long as apply does not: members of release 0.4 would execute it.
     public func checkCostBeforeLogging(of operation: RequestOp) throws(EtcdError) {
         guard logContents < .backups else { return }
@@ -87,7 +110,8 @@ extension StateMachine {
     }
 
     private func plan(_ operation: RequestOp) throws(EtcdError) -> TransactionPlan {
-        try operation.validate(longestKey: Key.maximumCount)
+        // `--max-txn-ops` is checked before logging: it may differ between members, and between runs of one.
+        try operation.validate(logContents >= .backups ? RequestLimits(operations: .max) : .former)
         let keyspace = keyspace
         if logContents >= .backups {
             try checkCost(of: operation)
@@ -97,7 +121,7 @@ extension StateMachine {
         var plan: TransactionPlan = TransactionPlan(operation)
         try plan.proceed(in: keyspace)
         for step in plan.steps { if let put = step.put { try check(put) } }
-        try plan.checkDeletes(in: keyspace)
+        if logContents < .backups { try plan.checkDeletes(in: keyspace) }
         try plan.checkOutcome(
             in: keyspace,
             maximumBytes: logContents >= .backups
@@ -156,12 +180,6 @@ extension StateMachine {
             // discarded: nobody asks for the values
             _ = keys.remove(key, at: history.position(at: position.index), history: &history, isExpiry: isExpiry)
         }
-    }
-
-    /// Keeps the past within its limit: a quarter of the smallest `--max-state-size` at most.
-    mutating func trimRevisions() {
-        let limit = members.attributes.reduce(KeyRevisions.maximumBytes) { min($0, Int(clamping: $1.maxStateSize / 4)) }
-        history.revisions.trim(toBytes: limit)
     }
 
     // MARK: Leases

@@ -37,6 +37,7 @@ extension StateMachine {
         case .expiring(let expiry, let operation): return perform(operation, until: expiry, index: index)
         case .backup(let command): return .backup(backups.perform(command, index: index, now: lastTimestamp))
         case .announce(let attributes): members.announce(attributes, in: configuration)
+        case .publishSettings(let published): settings.publish(published, in: configuration)
         case .compareHashes:
             comparison.begin(at: index)
             noted = NotedHash(index: index, hash: hash)
@@ -107,8 +108,10 @@ extension StateMachine {
         case .contents: ContentsOutcome.extraByteCount
         case .lease: Name.maximumCount + Lease.maximumValueCount
         case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
-        case .deleteAll: Key.maximumCount
-        case .put, .delete, .mcpSession, .token, .announce, .compareHashes, .reportHash, .upgrade, .etcd, .backup: 0
+        case .deleteAll: logContents >= .backups ? Key.maximumEtcdCount : Key.maximumCount
+        case .put, .delete, .mcpSession, .token, .announce, .publishSettings, .compareHashes, .reportHash, .upgrade,
+            .etcd, .backup:
+            0
         }
     }
 

@@ -15,6 +15,7 @@ extension StateMachine {
         state.configuration = configuration
         state.configurationIndex = position.index
         state.members.keepMembers(of: configuration)
+        state.settings = PublishedSettings()
         state.comparison = CorruptionCheck()
         // Of nodes that are no members here.
         state.retries = RetryTable()

@@ -50,6 +50,7 @@ public struct StateMachine: Sendable {
     var leases = Leases()
     var alarms = EtcdAlarms()
     public internal(set) var backups: BackupState = BackupState()
+    public internal(set) var settings: PublishedSettings = PublishedSettings()
     /// The contents that the log may have, as far as it has told that.
     public internal(set) var logContents = FormatFile.LogContents.first
 
@@ -96,6 +97,7 @@ extension StateMachine {
         case keyRevisions = 18
         case alarms = 19
         case backups = 20
+        case settings = 21
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -113,7 +115,7 @@ extension StateMachine {
         case .mcpSessions: mcpSessions.bytes
         case .tokens: tokens.bytes
         case .leases: leases.bytes
-        case .logContents, .alarms, .backups: 0
+        case .logContents, .alarms, .backups, .settings: 0
         case .keyLives: 0  // Counted with their keys.
         case .keyRevisions: history.revisions.bytes
         case .heapContents: contents.bytes
@@ -141,6 +143,7 @@ extension StateMachine {
         case .keyRevisions: history.revisions.hash
         case .alarms: alarms.hash
         case .backups: backups.hash
+        case .settings: settings.hash
         }
     }
 
@@ -157,7 +160,7 @@ extension StateMachine {
         case .heapTags: [heapTags.count]
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
-        case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups: []
+        case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings: []
         }
     }
 
@@ -186,6 +189,9 @@ extension StateMachine {
             return true
         case .backups:
             backups.encode(into: &writer)
+            return true
+        case .settings:
+            settings.encode(into: &writer)
             return true
         case .logContents:
             logContents.encode(into: &writer)

@@ -26,12 +26,28 @@ import Testing
         return state
     }
 
-    private func response(_ line: String, of node: NodeState? = nil) throws -> HTTPResponse {
-        let routes = Routes.of([.client, .cluster])
-        guard case .tell(let response) = try routes.admit(try request(line, to: routes)).0.action else {
-            throw NoRequest(text: line)
+    private func response(_ line: String, of node: NodeState? = nil, on ports: Route.Ports = .both) throws
+        -> HTTPResponse
+    {
+        let routes = Routes.of(ports)
+        let (route, admitted) = try routes.admit(try request(line, to: routes))
+        switch route.action {
+        case .tell(let response): return response(node ?? self.node())
+        case .probe(let response): return response(admitted, node ?? self.node())
+        default: throw NoRequest(text: line)
         }
-        return response(node ?? self.node())
+    }
+
+    @Test(arguments: [
+        ("/health", 503), ("/health?serializable=true", 200), ("/health?serializable=false", 503),
+        ("/livez/serializable_read", 200), ("/readyz/linearizable_read", 503),
+        ("/readyz/serializable_read", 200), ("/readyz/data_corruption", 200), ("/readyz/non_learner", 200),
+        ("/readyz?exclude=linearizable_read", 200), ("/readyz?exclude=disk", 503),
+    ])
+    func etcdsProbesWithoutALeader(path: String, status: Int) throws {
+        #expect(
+            try response("GET \(path)", of: node(isReady: false, reason: "no leader"), on: .client).status.code
+                == status)
     }
 
     /// Probes and proxies add parameters of their own.

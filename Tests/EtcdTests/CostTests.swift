@@ -126,7 +126,7 @@ import Testing
         ]
         #expect(
             operations.map { store.state.keyspace.cost(of: $0, limit: .max) } == [
-                8, 1032, 5136, 16, 67, 9248, 708, 3159,
+                8, 16, 5136, 16, 67, 9248, 303, 3159,
             ])
     }
 
@@ -151,7 +151,7 @@ import Testing
                 }
             }
             let operation = RequestOp.together(groups.map { .txn(TxnRequest(if: [], then: [$0[0]], else: [$0[1]])) })
-            #expect(((try? operation.validate(longestKey: 9)) == nil) == isDuplicate, "seed \(seed): \(groups)")
+            #expect(((try? operation.validate(RequestLimits())) == nil) == isDuplicate, "seed \(seed): \(groups)")
             verdicts.insert(isDuplicate)
         }
         #expect(verdicts.count == 2)
@@ -173,7 +173,7 @@ import Testing
         // The garbage at the end is never reached.
         let text = encoding.encode(nested)
         let failure = #expect(throws: MalformedMessage.self) {
-            let _: TxnRequest = try encoding.decode((text + [0xFF])[...], isRequest: true)
+            let _: TxnRequest = try encoding.decode((text + [0xFF])[...], limits: RequestLimits())
         }
         #expect(failure?.description.contains("limit of 32768") == true)
         #expect(try encoding.decode(text[...]) == nested, "entries of release 0.4 may be that large")
@@ -182,7 +182,7 @@ import Testing
     @Test func decodingStopsAtTheFirstListThatIsTooLong() {
         let text: [UInt8] = Array(repeatElement([0x12, 0], count: 129).joined()) + [0xFF]
         let failure = #expect(throws: MalformedMessage.self) {
-            let _: TxnRequest = try Encoding.protobuf.decode(text[...], isRequest: true)
+            let _: TxnRequest = try Encoding.protobuf.decode(text[...], limits: RequestLimits())
         }
         #expect(failure?.limitError == .tooManyOperations)
     }

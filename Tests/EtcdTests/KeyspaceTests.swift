@@ -55,7 +55,7 @@ import Testing
         store.write(.together([.set("a"), .set("b")]))
         store.write(.set("c"))
         store.state.history.revisions.trim(toBytes: store.state.history.revisions.bytes - 1)
-        #expect(store.state.history.revisions.count == 1 && store.state.keyspace.eventFloor == 3)
+        #expect(store.state.history.revisions.count == 1 && store.state.keyspace.oldestStart == 3)
         #expect(store.listing(at: 2) == "a=@2 b=@2" && store.listing(at: 1) == EtcdError.compacted.message)
     }
 

@@ -43,7 +43,7 @@ import Testing
     func anOperationIsExactlyOneRequest(json: String) throws {
         let operation: RequestOp = try Encoding.json.decode(bytes(json)[...])
         #expect(operation == (json == "{}" ? .empty : .ambiguous))
-        #expect(throws: EtcdError.self) { try operation.validate(longestKey: 10) }
+        #expect(throws: EtcdError.self) { try operation.validate(RequestLimits()) }
     }
 
     @Test func aLargeMessageIsRefusedByItsPrefix() {

@@ -10,10 +10,20 @@ func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 final class Store {
     var state = StateMachine()
 
-    @discardableResult
-    func apply(_ operation: Operation) -> Outcome? {
+    func entry(_ operation: Operation) -> LogEntry {
         let payload = Command.payload(timestamp: 1, commandBytes: Command(operation).encode())
-        return state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+        return LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload)
+    }
+
+    @discardableResult
+    func apply(_ operation: Operation) -> Outcome? { state.apply(entry(operation)) }
+
+    func configure(_ instances: [InstanceID]) {
+        let members = instances.map {
+            Member(number: Member.Number($0.low), nodeID: "n\($0.low)", address: "h:\($0.low)", instance: $0)
+        }
+        let payload = ConfigurationCodec.encode(Configuration(clusterID: ClusterID(high: 1, low: 1), members: members))
+        state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .configuration, payload: payload))
     }
 
     @discardableResult
@@ -36,7 +46,10 @@ final class Store {
         return result.error?.message ?? (result.response?.range?.kvs ?? []).map(\.text).joined(separator: " ")
     }
 
-    func forgetThePast() { state.history.revisions.trim(toBytes: 0) }
+    func forgetThePast() {
+        state.history.revisions.trim(toBytes: 0)
+        _ = state.releaseHistory(before: .max)
+    }
 
     func reload() throws {
         var (encoder, decoder) = (SnapshotEncoder(state), SnapshotDecoder())

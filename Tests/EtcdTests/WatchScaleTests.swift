@@ -43,7 +43,7 @@ import Testing
         scheduler.runAll()
         #expect(sent.flatMap(\.events).count == 100 && scheduler.offloadCount == 1)
         let watch = WatchCreateRequest.with { $0.keys = KeyRange(prefix: bytes("own/7/")) }
-        #expect(store.state.keyspace.events(of: watch, from: 1, using: hub.catchUp.index).examined == 1)
+        #expect(store.state.keyspace.events(of: watch, from: 1, using: hub.catchUp.index)?.examined == 1)
     }
 
     /// Watches come and go while routing stops anywhere, and while an index is in use.
@@ -84,7 +84,7 @@ import Testing
             var expected: [WatchEvent] = []
             var next = request.startRevision
             while next <= keyspace.revision {
-                let page = keyspace.events(of: request, from: next)
+                let page = keyspace.events(of: request, in: next)
                 expected += page.events
                 next = page.through + 1
             }

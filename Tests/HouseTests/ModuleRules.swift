@@ -32,7 +32,7 @@ import Testing
         "Storage": ["Raft", "StateMachine", "CWriteback", "Glibc", "Synchronization"],
         "Startup": [
             "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "Reactor", "Storage", "Console", "TLS",
-            "ArgumentParser", "Logging", "Glibc",
+            "Etcd", "ArgumentParser", "Logging", "Glibc",
         ],
         "Node": [
             "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "Reactor", "Transport", "Storage",

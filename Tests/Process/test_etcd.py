@@ -36,7 +36,7 @@ def test_a_lease_is_renewed_at_once_anywhere_and_then_ends(cluster):
 
 def test_keys_that_are_no_text_are_listed_and_large_requests_refused(node):
     assert call(api(node), "kv/put", key=b"\xff", value=bytes(1_500_000)).status == 200
-    for fields in [{"key": bytes(1025)}, {"key": b"a", "value": bytes(1_600_000)}]:
+    for fields in [{"key": bytes(4097)}, {"key": b"a", "value": bytes(1_600_000)}]:
         assert b"etcdserver: request is too large" in call(api(node), "kv/put", **fields).body
     entries = json.loads(api(node).ask("GET", "/v1/kv?values=false").body)["entries"]
     assert [entry["key_base64"] for entry in entries] == ["/w=="]

@@ -111,6 +111,8 @@ struct CommandTests {
         Command(.backup(.cancel(id: .max))), Command(.backup(.expire(id: 1, renewedAt: 2))),
         Command(.backup(.unschedule)),
         Command(
+            .publishSettings(MemberSettings(instance: attributes.instance, maxHistorySize: 1, clientURLs: ["ü", ""]))),
+        Command(
             .reportHash(HashReport(instance: request.instance, index: 9, hash: StateHash(high: .max, low: 1))),
             requestID: request),
     ]

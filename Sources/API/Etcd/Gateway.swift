@@ -1,25 +1,13 @@
-import Diagnostics
 import Bytes
 public import Etcd
 public import HTTP
-import ReplicaTypes
 
 /// The forms of etcd's JSON gateway.
 public enum Gateway {
-    /// The release of etcd whose API this is. kube-apiserver asks for progress from 3.5.13 on.
-    public static let etcdVersion = "3.5.21"
+    /// The release of etcd whose API this is. kubeadm's minimum rises with its own patch releases.
+    public static let etcdVersion = "3.5.30"
 
     static let version = HTTPResponse.json(.ok, Array(#"{"etcdserver":"\#(etcdVersion)","etcdcluster":"3.5.0"}"#.utf8))
-
-    /// Healthy is a node that is ready, in a cluster that takes etcd's writes. Anybody may ask, so the reason names no member.
-    @Sendable static func health(_ node: NodeState) -> HTTPResponse {
-        let failed = node.checks.first { $0.failure != nil }.map { "\($0.name): see /readyz" }
-        let upgrade = node.status.upgradeNeed.map { _ in
-            "not every member has confirmed its release: see etcdctl endpoint status"
-        }
-        guard let reason = failed ?? upgrade else { return .json(.ok, Array(#"{"health":"true"}"#.utf8)) }
-        return .json(.serviceUnavailable, (["health": "false", "reason": .string(reason)] as JSONValue).encoded)
-    }
 
     /// The path of a call, behind `/v3/` or the like.
     public static func call(of request: APIRequest) -> ArraySlice<UInt8> { request.chosenPart ?? [] }

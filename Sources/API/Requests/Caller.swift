@@ -126,7 +126,8 @@ extension Caller {
             }
         // A caller finds only its own sessions.
         case .mcpSession: break
-        case .token, .backup, .lease(.expire), .contents(.sweep), .announce, .compareHashes, .reportHash, .upgrade:
+        case .token, .backup, .lease(.expire), .contents(.sweep), .announce, .publishSettings, .compareHashes,
+            .reportHash, .upgrade:
             throw forbidden("administer the cluster")
         }
     }

@@ -100,23 +100,24 @@ public enum Encoding: Sendable {
         }
     }
 
-    /// The most fields of a client's request at all levels, or values of its JSON.
-    public static let maximumRequestFields: Int = 32_768
+    /// The most levels of JSON: three for each nested transaction.
+    private static let maximumJSONDepth: Int = 100
 
     /// Unknown fields are skipped, as both formats demand. No bytes are the empty message.
-    /// - Parameter isRequest: true to stop at the first limit that a client's request exceeds. Log entries may exceed
-    ///   them.
+    /// - Parameter limits: to stop at the first one that a client's request exceeds. Log entries have none.
     @_semantics("optimize.no.crossmodule")
-    public func decode<Decoded: Message>(_ bytes: ArraySlice<UInt8>, isRequest: Bool = false) throws(MalformedMessage)
+    public func decode<Decoded: Message>(_ bytes: ArraySlice<UInt8>, limits: RequestLimits? = nil)
+        throws(MalformedMessage)
         -> Decoded
     {
         guard self == .json, !bytes.isEmpty else {
-            var reader = ProtobufReader(bytes, isRequest: isRequest)
+            var reader = ProtobufReader(bytes, limits: limits)
             return try Decoded(from: &reader)
         }
         let document: JSONValue
         do {
-            document = try JSONParser.parse(Array(bytes), maxValues: isRequest ? Self.maximumRequestFields : .max)
+            document = try JSONParser.parse(
+                Array(bytes), maxDepth: Self.maximumJSONDepth, maxValues: limits?.fields ?? .max)
         } catch {
             throw MalformedMessage("the body is not JSON: \(error)")
         }

@@ -71,14 +71,16 @@ public struct ProtobufReader: FieldVisitor {
     private var type = WireType.varint
     private var failure: MalformedMessage?
 
-    private let isRequest: Bool
+    private let maximumOperations: Int
+    private let maximumFields: Int
     private var fieldCount: Int = 0
 
-    init(_ bytes: ArraySlice<UInt8>, isRequest: Bool = false) {
+    init(_ bytes: ArraySlice<UInt8>, limits: RequestLimits? = nil) {
         self.bytes = bytes
         position = bytes.startIndex
         end = bytes.endIndex
-        self.isRequest = isRequest
+        maximumOperations = limits?.operations ?? .max
+        maximumFields = limits?.fields ?? .max
     }
 
     @inline(__always)
@@ -96,7 +98,7 @@ public struct ProtobufReader: FieldVisitor {
         guard number == self.number else { return }
         elements += 1
         // The only lists of messages in a request are those of a transaction.
-        if isRequest, Value.wireType == .lengthDelimited, values.count == RequestOp.maximumOperations {
+        if Value.wireType == .lengthDelimited, values.count == maximumOperations {
             return failure = MalformedMessage(.tooManyOperations)
         }
         take(name, mayBePacked: true) { values.append($0) }
@@ -150,7 +152,7 @@ public struct ProtobufReader: FieldVisitor {
 
     private mutating func countField() throws(MalformedMessage) {
         fieldCount += 1
-        if isRequest, fieldCount > Encoding.maximumRequestFields { throw MalformedMessage(.tooManyFields) }
+        if fieldCount > maximumFields { throw MalformedMessage(.tooManyFields(limit: maximumFields)) }
     }
 
     private mutating func skip() throws(MalformedMessage) {

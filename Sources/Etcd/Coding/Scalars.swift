@@ -97,9 +97,12 @@ extension String: Scalar {
 /// An enumeration whose cases count from 0. JSON has their names, and is read by name or number.
 public protocol Enumeration: Scalar, RawRepresentable<Int> {
     static var names: [String] { get }
+    /// The case that stands for any other number; `nil` to reject such numbers.
+    static var other: Self? { get }
 }
 
 extension Enumeration {
+    public static var other: Self? { nil }
     public static var wireType: WireType { .varint }
     public var isDefault: Bool { rawValue == 0 }
 
@@ -112,7 +115,7 @@ extension Enumeration {
     public init(json: JSONValue) throws(MalformedMessage) {
         let number =
             json.string.flatMap { Self.names.firstIndex(of: $0) ?? Int($0) } ?? json.uint64.map { Int(clamping: $0) }
-        guard let known = number.flatMap(Self.init(rawValue:)) else {
+        guard let known = number.flatMap({ Self(rawValue: $0) ?? Self.other }) else {
             throw MalformedMessage("it is none of \(Self.names.joined(separator: ", "))")
         }
         self = known

@@ -45,7 +45,7 @@ public enum RequestOp: Message {
     case put(PutRequest)
     case deleteRange(DeleteRangeRequest)
     case txn(TxnRequest)
-    /// The client has set no alternative, or several. ``validate(longestKey:)`` rejects both.
+    /// The client has set no alternative, or several. ``validate(_:)`` rejects both.
     case empty, ambiguous
 
     public init() { self = .empty }

@@ -22,9 +22,11 @@ public enum WatchRequest: Message {
 
 public struct WatchCreateRequest: RangedMessage {
     public enum Filter: Int, Enumeration {
-        case noPut, noDelete
+        /// An unknown filter has no effect, as in etcd.
+        case noPut, noDelete, unknown
 
-        public static let names = ["NOPUT", "NODELETE"]
+        public static let names = ["NOPUT", "NODELETE", "UNKNOWN"]
+        public static let other: Filter? = .unknown
     }
 
     public var key: [UInt8] = []

@@ -67,7 +67,6 @@ extension WatchHub {
     /// Sends a watch its next events.
     /// - Returns: the work that it was.
     func serve(_ watch: Watch, _ keyspace: Keyspace) -> Int {
-        let stream: WatchStream = watch.stream
         let first: Int64 = watch.next
         watch.isDue = false
         guard watch.isActive, first <= horizon else { return 1 }
@@ -75,25 +74,40 @@ extension WatchHub {
             endCompacted(watch, keyspace)
             return 1
         }
-        let page: Keyspace.EventPage = keyspace.events(
-            of: watch.request, from: first, through: horizon, using: catchUp.index)
+        guard let page = keyspace.events(of: watch.request, from: first, through: horizon, using: catchUp.index) else {
+            serveOnWorker(watch, keyspace)
+            return 1
+        }
         noteScan(of: page, in: keyspace)
-        let work: Int = 1 + page.byteCount >> 10 + page.examined / 100
-        guard stream.output?.makeRoomForEvents(byteCount: page.byteCount) == true else {
-            watch.isDue = true
-            stream.due.prepend([watch])
-            return work
+        if makeRoom(for: page, of: watch) {
+            let size: Int = watch.request.fragment ? watch.stream.fragmentBytes : .max
+            send(page, as: WatchStream.responses(for: page, to: watch.id, fragmentBytes: size), to: watch)
         }
-        watch.next = page.through + 1
-        if page.through < horizon { makeDue(watch, from: watch.next) }
-        if !page.events.isEmpty {
-            watch.isQuiet = false
-            stream.send(page, to: watch)
-        }
-        return work
+        return 1 + page.byteCount >> 10 + page.examined / 100
     }
 
-    private func noteScan(of page: Keyspace.EventPage, in keyspace: Keyspace) {
+    /// - Returns: false if the watch must wait. It stays due then.
+    func makeRoom(for page: Keyspace.EventPage, of watch: Watch) -> Bool {
+        if watch.stream.output?.makeRoomForEvents(byteCount: page.byteCount) == true { return true }
+        keepDue(watch)
+        return false
+    }
+
+    /// Puts a watch that was not served back, first in its stream.
+    func keepDue(_ watch: Watch) {
+        watch.isDue = true
+        watch.stream.due.prepend([watch])
+    }
+
+    func send(_ page: Keyspace.EventPage, as responses: [WatchResponse], to watch: Watch) {
+        watch.next = page.through + 1
+        if page.through < horizon { makeDue(watch, from: watch.next) }
+        guard !responses.isEmpty else { return }
+        watch.isQuiet = false
+        watch.stream.output?.send(events: responses, byteCount: page.byteCount)
+    }
+
+    func noteScan(of page: Keyspace.EventPage, in keyspace: Keyspace) {
         let wasted: Int = page.examined - page.events.count
         guard wasted >= CatchUp.longScan, !catchUp.isBuilding else { return }
         catchUp.wasted += wasted

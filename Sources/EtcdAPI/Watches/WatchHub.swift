@@ -31,6 +31,7 @@ final class WatchHub {
     var routed: Int64 = 0
     var routedOfNext: Int = 0
     var catchUp: CatchUp = CatchUp()
+    var largeRevisions: LargeRevisions = LargeRevisions()
     private var isPlanned = false
     private(set) var count = 0
 
@@ -46,7 +47,7 @@ final class WatchHub {
         guard request.watchID == 0 || stream.watches[request.watchID] == nil else {
             return refuse("mvcc: duplicate watch ID provided on the WatchStream", on: stream)
         }
-        guard max(request.key.count, request.rangeEnd.count, request.filters.count) <= 2 * Key.maximumCount else {
+        guard max(request.key.count, request.rangeEnd.count, request.filters.count) <= 2 * Key.maximumEtcdCount else {
             return refuse(EtcdError.requestTooLarge.message, on: stream)
         }
         guard count < WatchHub.maximumWatches else {
@@ -131,7 +132,7 @@ final class WatchHub {
         plan()
     }
 
-    private func plan() {
+    func plan() {
         guard !isPlanned else { return }
         isPlanned = true
         scheduler.deferLong { [self] in
@@ -142,7 +143,9 @@ final class WatchHub {
 
     /// Does a slice of the work, unless one is planned. Must be called when keys may have changed.
     func serve() {
-        guard !isPlanned, count > 0 || !awake.isEmpty || !closing.isEmpty else { return }
+        guard !isPlanned, count > 0 || !awake.isEmpty || !closing.isEmpty || !largeRevisions.waiting.isEmpty else {
+            return
+        }
         isPlanned = true
         scheduler.begin("etcd watches")
         removeClosedWatches()
@@ -153,12 +156,13 @@ final class WatchHub {
             while work < WatchHub.sliceWork, !stream.due.isEmpty, stream.isWritable {
                 work += serve(stream.due.removeFirst(), keyspace)
             }
-            stream.output?.releaseRoom()
+            if !stream.isSuspended { stream.output?.releaseRoom() }
             work += 1 + sendProgress(on: stream, atMost: WatchHub.sliceWork - work)
             stream.isAwake = false
             if stream.isWritable { wake(stream) }
         }
         isPlanned = false
         if !awake.isEmpty || !closing.isEmpty || routed < keyspace.revision { plan() }
+        resumeNextStream()
     }
 }

@@ -42,6 +42,8 @@ final class WatchStream {
     var due: FIFO<Watch> = FIFO()
     var nextID: Int64 = 0
     var isAwake: Bool = false
+    /// True while it waits for the events of a large revision.
+    var isSuspended: Bool = false
 
     /// The revision that the response to a progress request must reach; `nil` without a request.
     var wantedProgress: Int64?
@@ -57,23 +59,24 @@ final class WatchStream {
     }
 
     var isOpen: Bool { output != nil }
-    var isWritable: Bool { output?.isWritable ?? false }
+    var isWritable: Bool { !isSuspended && output?.isWritable == true }
     var hasWork: Bool { !due.isEmpty || wantedProgress != nil || unnotifiedCount > 0 }
 
     func send(to id: Int64, at revision: Int64, _ fill: (inout WatchResponse) -> Void = { _ in }) {
         output?.send(watch: WatchStream.response(to: id, at: revision, fill))
     }
 
-    /// Sends a page of events: as one message, or in fragments if the watch allows it.
-    func send(_ page: Keyspace.EventPage, to watch: Watch) {
+    /// The messages for a page of events: none if it is empty, and fragments if it exceeds `fragmentBytes`.
+    static func responses(for page: Keyspace.EventPage, to id: Int64, fragmentBytes: Int) -> [WatchResponse] {
+        guard !page.events.isEmpty else { return [] }
         var responses: [WatchResponse] = []
         var start: Int = 0
         var bytes: Int = 0
-        if watch.request.fragment, page.byteCount > fragmentBytes {
+        if page.byteCount > fragmentBytes {
             for (place, event) in page.events.enumerated() {
                 if place > start, bytes + event.byteCount > fragmentBytes {
                     responses.append(
-                        WatchStream.response(to: watch.id, at: page.through) {
+                        WatchStream.response(to: id, at: page.through) {
                             $0.events = Array(page.events[start..<place])
                             $0.fragment = true
                         })
@@ -84,8 +87,8 @@ final class WatchStream {
             }
         }
         responses.append(
-            WatchStream.response(to: watch.id, at: page.through) { $0.events = Array(page.events[start...]) })
-        output?.send(events: responses, byteCount: page.byteCount)
+            WatchStream.response(to: id, at: page.through) { $0.events = Array(page.events[start...]) })
+        return responses
     }
 
     private static func response(to id: Int64, at revision: Int64, _ fill: (inout WatchResponse) -> Void)

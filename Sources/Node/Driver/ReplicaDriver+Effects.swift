@@ -16,6 +16,9 @@ extension ReplicaDriver {
         case .loadSnapshot(let load): perform(load)
         case .readSnapshot(let read): self.read(read)
         case .chunkJob(let job, let id): disk.perform(job) { [weak self] in self?.receive(.chunkJobDone(id: id, $0)) }
+        case .apply(let job): loop.workers.run(.apply, job.perform) { [weak self] in self?.receive(.entryApplied($0)) }
+        case .free(let value, let returnsMemory):
+            loop.workers.release(value) { [loop] in if returnsMemory { loop.workers.returnFreeMemory() } }
         case .send(let request, let address, let channel, let context):
             links.send(request, to: address, channel, context)
         case .reply(let response, let token): answer(response, to: token)

@@ -111,6 +111,16 @@ extension ReplicaDriver {
                 ("heap", UInt64(state.taggedHeapCount)), ("lease", UInt64(state.leaseCount)),
                 ("mcp_session", UInt64(replica.stateMachine.mcpSessionCount)),
             ])
+        let history: HistoryStatus = state.historyStatus
+        document.add("raftd_etcd_revision", "The current revision of etcd's API.", state.etcdRevision)
+        document.add(
+            "raftd_history_oldest_revision", "The oldest revision at which an etcd watch can start.",
+            max(1, state.keyspace.oldestStart))
+        document.add("raftd_history_changes", "Changes in etcd's history.", history.changeCount)
+        document.add("raftd_history_size_bytes", "What --max-history-size limits.", history.byteCount)
+        document.add(
+            "raftd_history_limit_bytes", "The smallest --max-history-size of the members; 0 until one is published.",
+            state.historyLimit == .max ? 0 : state.historyLimit)
         document.add(
             "raftd_state_differs", "1 while the states of members are known to differ.",
             replica.comparisonStatus.isMismatch)

@@ -264,6 +264,7 @@ final class APIServer {
             replica.audit(.administered(change.words, by: sender))
             replica.submit(change) { handle.respond(Administration.response(to: $0)) }
         case .tell(let response): handle.respond(response(replica.nodeState(clientAddress: clientAddress)))
+        case .probe(let response): handle.respond(response(admitted, replica.nodeState(clientAddress: clientAddress)))
         case .handler(let handler): try perform(handler, admitted, handle, routes)
         }
     }
@@ -277,6 +278,7 @@ final class APIServer {
     /// The node's address for clients, with `https://` if it speaks TLS; nil without a client port.
     var clientAddress: String? {
         clientPort.map { port in
+            if let url = options.clientURLs.first { return url.clientAddress }
             let scheme = options.security.clientCertificate == nil ? "" : "https://"
             return scheme + options.reachableAddress(of: port.address)
         }

@@ -62,7 +62,7 @@ final class StartupPorts {
             HTTPResponse(status, contentType: "text/plain; charset=utf-8", body: Array(line.utf8))
         }
         switch String(decoding: request.path, as: UTF8.self) {
-        case "/livez": return text(.ok, "ok\n")
+        case "/livez", "/livez/serializable_read": return text(.ok, "ok\n")
         case "/readyz": return text(.serviceUnavailable, "log: failed: \(progress)\n")
         case "/raft/report": return MemberReport.starting(nodeID, progress)
         default:

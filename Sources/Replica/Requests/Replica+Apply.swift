@@ -9,7 +9,12 @@ struct ApplyQueue {
     /// The index of the last queued entry that changes the access tokens.
     private var lastTokenIndex: LogIndex = 0
 
+    /// True while a worker applies the first entry, and until its result is taken.
+    var isOnWorker: Bool = false
+    var result: ApplyJob.Result?
+
     var isEmpty: Bool { entries.isEmpty }
+    var first: LogEntry? { entries.first }
 
     /// True if a change of the tokens waits here. The leader may have acknowledged it already.
     var changesTokens: Bool { entries.first.map { $0.index <= lastTokenIndex } ?? false }
@@ -20,6 +25,7 @@ struct ApplyQueue {
         if entry.kind == .command, Command.mayChangeTokens(payload: entry.payload) { lastTokenIndex = entry.index }
     }
 
+    @discardableResult
     mutating func removeFirst() -> LogEntry {
         let entry: LogEntry = entries.removeFirst()
         byteCount -= entry.payload.count
@@ -31,31 +37,60 @@ extension Replica {
     /// Applies committed entries as far as the turn allows, and answers the requests that wait for them.
     func apply(_ committed: [LogEntry], now: Instant) {
         guard !committed.isEmpty || !unapplied.isEmpty else { return }
+        if let result = unapplied.result.take() {
+            unapplied.isOnWorker = false
+            effects.append(.free(stateMachine))
+            stateMachine = result.state
+            finishApplying(unapplied.removeFirst(), result.outcome, now: now)
+        }
         // A queue that outgrows its limit takes precedence over the turn's.
-        while !unapplied.isEmpty, allows(.applying) || unapplied.byteCount > settings.maxPendingBytes {
-            guard apply(unapplied.removeFirst(), now: now) else { return }
+        while !unapplied.isOnWorker, let entry = unapplied.first,
+            allows(.applying) || unapplied.byteCount > settings.maxPendingBytes
+        {
+            guard apply(entry, now: now) else { return }
+            if !unapplied.isOnWorker { unapplied.removeFirst() }
         }
         for entry in committed {
-            if unapplied.isEmpty, allows(.applying) {
-                guard apply(entry, now: now) else { return }
-            } else {
-                unapplied.append(entry)
-            }
+            let isNext: Bool = unapplied.isEmpty && allows(.applying)
+            if isNext, !apply(entry, now: now) { return }
+            if !isNext || unapplied.isOnWorker { unapplied.append(entry) }
         }
-        if !unapplied.isEmpty { needsFlush = true }
+        if !unapplied.isEmpty, !unapplied.isOnWorker { needsFlush = true }
         freshness.applied(stateMachine.lastApplied)
         answerReads()
     }
 
+    /// Takes the result of an ``ApplyJob``, unless a snapshot has replaced the state meanwhile.
+    func entryApplied(_ result: ApplyJob.Result) {
+        guard unapplied.isOnWorker, unapplied.first?.index == result.state.lastApplied else {
+            return effects.append(.free(result))
+        }
+        unapplied.result = result
+    }
+
+    /// Applies an entry, or hands it to a worker. Reads see the state before it until the worker is done.
     /// - Returns: false if the node must stop.
     private func apply(_ entry: LogEntry, now: Instant) -> Bool {
         budget?.begin("applying a log entry")
-        let outcome = stateMachine.apply(entry)
+        let outcome: Outcome?
+        do throws(LongEntry) {
+            outcome = try stateMachine.apply(entry, changingAtMost: settings.maxInlineChanges)
+        } catch {
+            unapplied.isOnWorker = true
+            effects.append(.apply(ApplyJob(state: stateMachine, entry: entry)))
+            return true
+        }
         if let unknown = stateMachine.unknownEntry {
             stop("\(unknown)")
             return false
         }
         if let activity = outcome?.activity { budget?.rename(activity) }
+        finishApplying(entry, outcome, now: now)
+        return true
+    }
+
+    @inline(__always)
+    private func finishApplying(_ entry: LogEntry, _ outcome: Outcome?, now: Instant) {
         noteGrants(now: now)
         if case .contents = outcome { contentsApplied() }
         if case .backup = outcome { contents.wake() }
@@ -71,7 +106,6 @@ extension Replica {
                 neverAppended(proposal.source)
             }
         }
-        return true
     }
 
     func allows(_ task: ReplicaTask) -> Bool { budget?.allows(task) ?? true }

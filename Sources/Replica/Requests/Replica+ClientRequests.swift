@@ -32,7 +32,10 @@ extension Replica {
     // MARK: Deadlines
 
     /// The time by which deadlines are extended: a request that waits for committed entries is making progress.
-    var deadlineGraceMilliseconds: UInt64 { unapplied.isEmpty ? 0 : settings.applyGraceMilliseconds }
+    var deadlineGraceMilliseconds: UInt64 {
+        unapplied.isOnWorker
+            ? settings.workerGraceMilliseconds : unapplied.isEmpty ? 0 : settings.applyGraceMilliseconds
+    }
 
     /// Answers every request whose time is up.
     func expireRequests(now: Instant) {
@@ -66,9 +69,11 @@ extension Replica {
 
     /// The time of the next deadline, or of the next attempt at a leader that did not answer.
     func requestDeadline(now: Instant) -> Instant {
-        min(
+        var first: Instant = min(
             writes.deadlines.first?.at ?? .never, reads.deadlines.first?.at ?? .never,
-            forwards.received.first?.deadline ?? .never, retryDeadline(now: now) ?? .never)
+            forwards.received.first?.deadline ?? .never)
+        if unapplied.isOnWorker, first != .never { first = first.advanced(byMilliseconds: deadlineGraceMilliseconds) }
+        return min(first, retryDeadline(now: now) ?? .never)
     }
 
     private func retryDeadline(now: Instant) -> Instant? {

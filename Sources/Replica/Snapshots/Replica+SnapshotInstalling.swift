@@ -33,6 +33,7 @@ extension Replica {
         contents.wake()
         stateMachine = state
         unapplied = ApplyQueue()
+        history.release = nil
         raft.step(
             .snapshotInstalled(
                 state.position, configuration: state.configuration, configurationIndex: state.configurationIndex),

@@ -14,6 +14,11 @@ public enum Effect: Sendable {
     case readSnapshot(SnapshotRead)
     /// `ChunkJob.perform` on a worker; answered by `Input.chunkJobDone`.
     case chunkJob(ChunkJob, id: UInt64)
+    /// `ApplyJob.perform` on a worker; answered by `Input.entryApplied`.
+    indirect case apply(ApplyJob)
+    /// Release a value on a worker, since it may be large.
+    /// - Parameter returnsMemory: true to give free memory back to the system afterwards.
+    indirect case free(any Sendable, returnsMemory: Bool = false)
     case send(PeerRequest, to: String, Channel, SendContext)
     case reply(PeerResponse, token: UInt64)
     case answer(Answer, to: ClientRequest.ID)

@@ -12,6 +12,8 @@ public enum Input: Sendable {
     case peerResponse(PeerResponse, SendContext)
     /// An `Effect.send` that will not be answered.
     case sendFailed(SendContext, SendFailure)
+    /// The result of an `Effect.apply`.
+    indirect case entryApplied(ApplyJob.Result)
 
     // MARK: The disk
 

@@ -9,6 +9,10 @@ public struct ReplicaSettings: Sendable {
     public var requestTimeoutMilliseconds: UInt64
     /// The time that a request may take longer while committed entries wait to be applied.
     public var applyGraceMilliseconds: UInt64 = 5_000
+    /// The same while a worker applies an entry.
+    public var workerGraceMilliseconds: UInt64 = 60_000
+    /// The most keys that an entry may change on the replica's thread; a worker applies larger ones.
+    public var maxInlineChanges: Int = 4096
     /// The time without a write after which the last batch is sealed (`SegmentedLog.seal`).
     public var sealDelayMilliseconds: UInt64 = 100
     /// The interval at which an empty node asks peers that it has not heard.
@@ -49,6 +53,10 @@ public struct ReplicaSettings: Sendable {
     public var maxStateSize = UInt64.max
     /// The limit instead for a state that is larger already when the node starts; `nil` if the operator has chosen `maxStateSize`.
     public var outgrownStateSize: UInt64?
+    /// The limit of etcd's history that this node publishes; `nil` for a quarter of its limit of the state.
+    public var maxHistorySize: UInt64?
+    /// The URLs of this node for etcd's clients, if the operator has given any.
+    public var clientURLs: [String] = []
     /// The interval at which a leader has all members compare their states.
     public var comparisonIntervalMilliseconds: UInt64 = 10_000
     /// The cluster to join; `nil` if this node forms one with its peers.

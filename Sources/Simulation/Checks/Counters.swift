@@ -60,6 +60,8 @@ public enum Counter: String, CaseIterable, Sendable {
     case logForked = "session logs forked"
     case tagsChanged = "changes of tags"
     case etcdAnswer = "answers of etcd's API"
+    case entryOnWorker = "entries applied on a worker"
+    case historyEvicted = "evictions from etcd's history"
     case lockAcquired = "locks acquired"
     case lockCallCancelled = "lock calls cancelled"
     case heapWritten = "contents of heaps written"

@@ -38,6 +38,7 @@ extension Simulation {
             try noteCommitted(after: committedBefore, node, raft, isLeader: raft.isLeader || wasLeader, news)
         }
         try checkState(node, replica)
+        try stateCheck?(replica.stateMachine, node.place)
     }
 
     private func noteLeader(_ raft: Raft) throws(Violation) {

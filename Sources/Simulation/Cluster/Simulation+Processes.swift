@@ -68,6 +68,7 @@ extension Simulation {
         node.endsWhenQuiet = false
         var settings = settings.replica
         settings.join = node.joinSettings
+        settings.maxHistorySize = settings.maxHistorySize.map { $0 * UInt64(node.place + 1) }
         let replica = Replica(
             start, settings: settings, boot: node.boot, seed: random.next(), now: node.clock.local(now))
         if self.settings.hasShortTurns { replica.budget = ShortTurns() }

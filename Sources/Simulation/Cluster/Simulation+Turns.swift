@@ -66,6 +66,12 @@ extension Simulation {
             if case .chunks(let answer) = response.body { noteChunkAnswer(answer, token: token, of: node) }
             reply(response, token: token)
         case .chunkJob(let job, let id): perform(job, id: id, at: node)
+        case .apply(let job):
+            counters.add(.entryOnWorker)
+            after(milliseconds: random.pick([0, 5, 100, 400])) { [place = node.place, boot = node.boot] in
+                $0.deliver(.entryApplied(job.perform()), to: place, boot: boot)
+            }
+        case .free: break
         case .writeSnapshot(let writer): write(writer, at: node)
         case .loadSnapshot(let load):
             queue.add(.snapshotLoad(load, node: node.place, boot: node.boot), at: diskTime(node))

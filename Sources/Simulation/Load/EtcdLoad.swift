@@ -11,6 +11,7 @@ final class EtcdLoad {
     private unowned let simulation: Simulation
     private var random: SeededRandom
     private var history = EtcdHistory()
+    private var events: EtcdEvents
     private var (lastValue, lastLease): (Int, Int64) = (0, 0)
     private var isRunning = false
     private var busy = 0
@@ -18,6 +19,10 @@ final class EtcdLoad {
     init(_ simulation: Simulation) {
         self.simulation = simulation
         random = SeededRandom(seed: simulation.random.next())
+        events = EtcdEvents(lowestLimit: Int(clamping: simulation.settings.replica.maxHistorySize ?? 2 << 30))
+        simulation.stateCheck = { [weak self] (state, place) throws(Violation) in
+            if let self, try events.observe(state, at: place) { self.simulation.counters.add(.historyEvicted) }
+        }
     }
 
     var isIdle: Bool { busy == 0 }
@@ -30,26 +35,8 @@ final class EtcdLoad {
 
     func stop() { isRunning = false }
 
-    /// Watches all keys from the beginning at each member. All must tell the same, and that must explain every answer.
-    func check() throws(Violation) {
-        let streams = simulation.members.compactMap { $0.replica.map { EtcdLoad.events(of: $0.stateMachine.keyspace) } }
-        let longest = streams.max { $0.count < $1.count } ?? []
-        guard streams.allSatisfy({ longest.starts(with: $0) }) else {
-            throw Violation("members tell etcd's watches different events")
-        }
-        try history.check(against: longest)
-    }
-
-    private static func events(of keyspace: Keyspace) -> [WatchEvent] {
-        let everything = WatchCreateRequest.with { ($0.keys, $0.prevKV) = (KeyRange([0], [0]), true) }
-        var (events, next): ([WatchEvent], Int64) = ([], keyspace.eventFloor)
-        while next <= keyspace.revision {
-            let page = keyspace.events(of: everything, from: next)
-            events += page.events
-            next = page.through + 1
-        }
-        return events
-    }
+    /// The events that the members have reported must explain every answer.
+    func check() throws(Violation) { try history.check(against: events.all) }
 
     private func askNext(within milliseconds: UInt64 = 80) {
         simulation.after(milliseconds: UInt64.random(in: 1...milliseconds, using: &random)) { [weak self] _ in
@@ -89,7 +76,10 @@ final class EtcdLoad {
             lastLease += 1
             return .grant(.with { ($0.id, $0.ttl) = (lastLease, 1) })
         case 1: return .revoke(.with { $0.id = lastLease - 1 })
-        case 2: return .compaction(.with { $0.revision = history.toldRevision - 40 })
+        case 2:
+            let revision: Int64 = history.toldRevision - random.pick([0, 40, 400, 400])
+            events.requestedCompaction = max(events.requestedCompaction, revision)
+            return .compaction(.with { $0.revision = revision })
         default: return .operation(operation(depth: 0))
         }
     }

@@ -9,6 +9,7 @@ enum FlagName: String, CaseIterable, Sendable {
     case join
     case joinAsLearner = "join-as-learner"
     case advertiseAddress = "advertise-addr"
+    case advertiseClientURLs = "advertise-client-urls"
     case heartbeatInterval = "heartbeat-interval"
     case electionTimeoutMin = "election-timeout-min"
     case electionTimeoutMax = "election-timeout-max"
@@ -20,6 +21,8 @@ enum FlagName: String, CaseIterable, Sendable {
     case clusterHost = "cluster-host"
     case maxValueSize = "max-value-size"
     case maxStateSize = "max-state-size"
+    case maxHistorySize = "max-history-size"
+    case maxTxnOps = "max-txn-ops"
     case maxHeapSize = "max-heap-size"
     case maxContentsSize = "max-contents-size"
     case sweepInterval = "sweep-interval"
@@ -97,6 +100,8 @@ struct DaemonFlags: SettingsCommand {
             .insecure: security.insecure ? "true" : nil, .sessionDBPath: storage.sessionDBPath,
             .maxValueSize: storage.maxValueSize, .maxHeapSize: storage.maxHeapSize,
             .maxContentsSize: storage.maxContentsSize, .sweepInterval: storage.sweepInterval,
+            .maxHistorySize: storage.maxHistorySize, .maxTxnOps: clients.maxTxnOps,
+            .advertiseClientURLs: Self.text(of: clients.advertiseClientUrls),
             .segmentSize: storage.segmentSize, .maxStateSize: storage.maxStateSize,
             .snapshotEntries: storage.snapshotEntries, .heartbeatInterval: timing.heartbeatInterval,
             .electionTimeoutMin: timing.electionTimeoutMin, .electionTimeoutMax: timing.electionTimeoutMax,
@@ -171,6 +176,14 @@ struct ClientFlags: ParsableArguments {
     var httpHost: String?
 
     @Option(
+        help: "The URLs at which clients reach this node, separated by commas. (default: its listening address)",
+        value: "list")
+    var advertiseClientUrls: [String] = []
+
+    @Option(help: "The most operations in a transaction of etcd's API, up to 30000. (default: 128)", value: "n")
+    var maxTxnOps: String?
+
+    @Option(
         help: "Connections served at once; more get 503. (default: the descriptor limit less a reserve)", value: "n")
     var maxConnections: String?
 
@@ -226,6 +239,11 @@ struct StorageFlags: ParsableArguments {
         help: "The most that the state may grow to; larger gets 507, on every member. (default: a quarter of memory)",
         value: "size")
     var maxStateSize: String?
+
+    @Option(
+        help: "The memory for etcd's history, on every member. (default: a quarter of --max-state-size, up to 2GiB)",
+        value: "size")
+    var maxHistorySize: String?
 
     @Option(help: "The largest contents of one heap, 1MiB to 16GiB; larger gets 413. (default: 1GiB)", value: "size")
     var maxHeapSize: String?

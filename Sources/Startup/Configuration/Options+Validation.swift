@@ -1,4 +1,5 @@
 import Bytes
+import Etcd
 import HTTP
 import Logging
 import Raft
@@ -39,6 +40,11 @@ extension Options {
         let stateSize = try settings.size(.maxStateSize, in: 1...UInt64.max)
         maxStateSize = stateSize.map { max($0, Default.leastStateSize) }
         isStateSizeRaised = stateSize != maxStateSize
+        maxHistorySize = try settings.size(.maxHistorySize, in: (64 << 10)...(256 << 30))
+        maxTxnOperations =
+            try settings.number(.maxTxnOps, in: 1...UInt64(RequestLimits.maximumOperations)).map { Int($0) }
+            ?? RequestLimits.defaultOperations
+        clientURLs = try ClientURL.list(settings)
         maxConnections = try settings.number(.maxConnections, in: 1...1_000_000).map { Int($0) }
         raftSettings = try Self.raftSettings(settings)
         progressMilliseconds = try settings.number(.progressInterval, in: 100...3_600_000) ?? 5_000

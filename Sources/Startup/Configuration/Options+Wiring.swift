@@ -21,6 +21,8 @@ extension Options {
         settings.snapshotEntries = snapshotEntries
         settings.maxStateSize = maxStateSize ?? MemoryLimit.available / 4
         if maxStateSize == nil { settings.outgrownStateSize = MemoryLimit.ofMachine / 4 }
+        settings.maxHistorySize = maxHistorySize
+        settings.clientURLs = clientURLs.map(\.description)
         if let maxContentsSize { settings.contents.maxSize = maxContentsSize }
         if let sweepMilliseconds { settings.contents.sweepMilliseconds = sweepMilliseconds }
         settings.join = cluster?.join.map { JoinSettings(target: $0.target.description, asLearner: $0.asLearner) }

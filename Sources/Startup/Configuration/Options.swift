@@ -27,6 +27,12 @@ public struct Options: Sendable, Equatable {
     public let maxStateSize: UInt64?
     /// True if the given limit was smaller than the least one.
     let isStateSizeRaised: Bool
+    /// Nil for the default, which follows from the limit of the state.
+    let maxHistorySize: UInt64?
+    /// `--max-txn-ops`
+    public let maxTxnOperations: Int
+    /// `--advertise-client-urls`; empty to advertise the listening address.
+    public let clientURLs: [ClientURL]
     /// Nil for as many as the descriptor limit allows (`ConnectionLimit`).
     public let maxConnections: Int?
 

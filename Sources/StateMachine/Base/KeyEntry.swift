@@ -42,7 +42,9 @@ struct KeyEntry: Sendable {
 }
 
 /// The revisions and the lease of a key in etcd's API. An object, so that clusters without etcd's clients spend one word on it.
-final class KeyLife: Sendable, ByteEncodable {
+///
+/// Unchecked: `place` is set before another thread can see the object.
+final class KeyLife: @unchecked Sendable, ByteEncodable {
     /// The bytes that it takes.
     static let overhead = 64
 
@@ -52,6 +54,8 @@ final class KeyLife: Sendable, ByteEncodable {
     let version: Int64
     /// 0 for none.
     let lease: Int64
+    /// The place of its change in this node's ``ChangeLog``, which sets and checks it. No part of the state.
+    var place: Int = -1
 
     init(created: Int64, modified: Int64, version: Int64, lease: Int64) {
         (self.created, self.modified, self.version, self.lease) = (created, modified, version, lease)

@@ -6,7 +6,7 @@ import Bytes
 /// step. It compares *heads* instead: the eight bytes that follow the prefix which all keys here share, side by side in
 /// one array. Only keys whose heads are equal are looked at themselves, which among neighbours is rare.
 struct SortedKeys: Sendable {
-    /// - Invariant: ascends strictly.
+    /// - Invariant: ascends; strictly, except in ``KeyedOffsets``.
     private(set) var keys: [[UInt8]] = []
 
     /// Every key begins with it; not always the longest such.

@@ -27,6 +27,8 @@ public enum Operation: Sendable, Equatable {
     case deleteAll(prefix: [UInt8])
     /// A member publishes its attributes.
     case announce(MemberAttributes)
+    /// A member publishes its settings.
+    indirect case publishSettings(MemberSettings)
     /// Every node records the hash of its state at this entry.
     case compareHashes
     /// A member reports the hash that it recorded at the last ``compareHashes``.
@@ -52,6 +54,7 @@ public enum Operation: Sendable, Equatable {
         case .expiring(let expiry, let operation): expiry.byteCount + operation.byteCount
         case .deleteAll(let prefix): prefix.count
         case .announce(let attributes): attributes.byteCount
+        case .publishSettings(let settings): settings.byteCount
         case .compareHashes: 0
         case .reportHash: HashReport.byteCount
         case .upgrade: 1
@@ -70,7 +73,9 @@ public enum Operation: Sendable, Equatable {
         case .lease(let command): if case .grant = command { true } else { false }
         case .underLease(_, _, let operation), .expiring(_, let operation): operation.mayGrowState
         // MCP sessions, tokens and backups have limits of their own.
-        case .delete, .deleteAll, .mcpSession, .token, .backup, .announce, .compareHashes, .reportHash, .upgrade: false
+        case .delete, .deleteAll, .mcpSession, .token, .backup, .announce, .publishSettings, .compareHashes,
+            .reportHash, .upgrade:
+            false
         }
     }
 }
@@ -93,7 +98,9 @@ extension Operation {
     public var mayBeUnderLease: Bool {
         switch self {
         case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll: true
-        case .underLease, .etcd, .mcpSession, .token, .backup, .announce, .compareHashes, .reportHash, .upgrade: false
+        case .underLease, .etcd, .mcpSession, .token, .backup, .announce, .publishSettings, .compareHashes, .reportHash,
+            .upgrade:
+            false
         }
     }
 
@@ -105,7 +112,7 @@ extension Operation {
         case .session(let command): command.firstRelease == nil ? .first : .tokens
         case .upgrade(let format): format
         case .contents, .etcd: .upgrades
-        case .backup: .backups
+        case .backup, .publishSettings: .backups
         case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: .first
         }
     }
@@ -125,7 +132,7 @@ extension Operation {
 //     13 expiring       expiry as in KeyExpiry.swift, then a put or a transaction
 //     14 deleteAll      prefix (length, bytes)
 //     15 upgrade        the number of the contents (u8)
-//     17 etcd           length, protobuf as in EtcdCommand.swift
+//     17 etcd           length, protobuf of ``EtcdCommand``
 //     others        see the file of the type that the case holds
 extension Operation: ByteEncodable {
     /// Commands of format 1 have no others.
@@ -155,6 +162,7 @@ extension Operation: ByteEncodable {
         case .contents(let command): writer.append(kind: 16, command)
         case .etcd(let command): writer.append(kind: 17, Encoding.protobuf.encode(command))
         case .backup(let command): writer.append(kind: 18, command)
+        case .publishSettings(let settings): writer.append(kind: 19, settings)
         case .upgrade(let contents):
             writer.append(kind: 15)
             writer.append(UInt8(contents.rawValue))
@@ -203,6 +211,7 @@ extension Operation: ByteEncodable {
         case 16: self = .contents(try ContentsCommand(reading: &reader))
         case 17: self = .etcd(try reader.readMessage())
         case 18: self = .backup(try BackupCommand(reading: &reader))
+        case 19: self = .publishSettings(try MemberSettings(reading: &reader))
         default: throw .unknown("the operation \(number) is unknown")
         }
     }

@@ -175,7 +175,7 @@ extension Outcome {
         case 16:
             let (revision, count) = (try reader.readUInt64(), try reader.readUInt64())
             self = .deletedAll(
-                revision: revision, count: count, next: try reader.readFlag() ? try reader.readKey() : nil)
+                revision: revision, count: count, next: try reader.readFlag() ? try reader.readStoredKey() : nil)
         case 17: self = .contents(try ContentsOutcome(reading: &reader))
         case 18: self = .etcd(try reader.readMessage())
         case 19: self = .backup(try BackupOutcome(reading: &reader))

@@ -35,7 +35,7 @@ public struct ChangeIndex: Sendable {
 
     /// The places in `history` of a range's changes from revision `first` on, ascending; `nil` if a scan is better.
     /// - Precondition: `history` has all changes from `first` on.
-    func places(of range: KeyRange, from first: Int64, in history: KeyRevisions) -> [Int]? {
+    func places(of range: KeyRange, from first: Int64, in history: ChangeLog) -> [Int]? {
         guard revisions.contains(first) else { return nil }
         let start: Int = entries.partitionPoint {
             KeyOrder.precedes(range.key, $0.key) || !KeyOrder.precedes($0.key, range.key) && $0.revision >= first

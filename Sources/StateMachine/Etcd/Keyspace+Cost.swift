@@ -8,11 +8,13 @@ public import Etcd
 extension Keyspace {
     /// The cost of any range, comparison, put or delete.
     private static let stepCost: Int = 8
-    /// The cost of returning a key, or of undoing a change.
+    /// The cost of returning a key, or of finding an earlier version of it.
     private static let itemCost: Int = 4
     /// The keys that are counted, and the bytes that are compared, for one unit.
     private static let countedKeys: Int = 128
     private static let comparedBytes: Int = 512
+    /// The changes after a revision whose index is searched for one unit.
+    private static let indexedChanges: Int = 512
 
     /// The cost of an operation, with both branches of its transactions.
     /// - Returns: any number above `limit` if the cost exceeds that.
@@ -32,8 +34,9 @@ extension Keyspace {
         case .put:
             sum.cost += Self.stepCost
             sum.puts += 1
-        // The number of deleted keys has a limit of its own.
-        case .deleteRange(let delete): sum.cost += Self.stepCost + count(in: delete.keys)
+        // Many keys are deleted on a worker: see ``deletedCount(by:limit:)``.
+        case .deleteRange(let delete):
+            sum.cost += Self.stepCost + count(in: delete.keys) / (delete.prevKV ? 1 : Self.countedKeys)
         case .txn(let txn):
             for compare in txn.compare where sum.cost <= limit { sum.cost += cost(of: compare) }
             for next in txn.success where sum.cost <= limit { add(next, to: &sum, limit: limit) }
@@ -50,33 +53,48 @@ extension Keyspace {
     /// - Returns: any number above `limit` if the cost exceeds that.
     func cost(of range: RangeRequest, limit: Int) -> Int {
         let later: Range<Int> = changes(after: range.revision)
-        guard later.count <= limit else { return later.count }
-        var undone: (count: Int, bytes: Int) = (0, 0)
-        for place in later where range.keys.contains(revisions[place].key) {
-            undone.count += 1
-            undone.bytes += revisions[place].before?.versioned.value.count ?? 0
-        }
-        let count: Int = count(in: range.keys) + undone.count
-        var cost: Int = Self.stepCost + later.count + Self.itemCost * undone.count + count / Self.countedKeys
+        var cost: Int = Self.stepCost + min(later.count, ChangeLog.runLength) / 2 + later.count / Self.indexedChanges
+        guard cost <= limit else { return cost }
+        let (created, deleted): (Int, Int) =
+            later.isEmpty ? (0, 0) : revisions.log.turnover(in: KeyBounds(range.keys), from: later.lowerBound)
+        let count: Int = count(in: range.keys) + deleted
+        cost += count / Self.countedKeys
         guard !range.countOnly else { return cost }
         let returned: Int = range.limit > 0 ? min(count, Int(range.limit)) : count
         let visited: Int = range.stopsAtLimit && !range.isFiltered ? min(count, returned + 1) : count
         // Keeping the first n keys in order takes about log2 n comparisons for each key.
         let depth: Int = range.sortTarget == .key ? 0 : Int.bitWidth - max(0, returned - 1).leadingZeroBitCount
         cost += visited * (1 + depth) + Self.itemCost * returned
+        // Each key may need a search among its versions, and any key that came or went since may be in the way.
+        if !later.isEmpty { cost += Self.itemCost * visited + created + deleted }
         guard range.sortTarget == .value, cost <= limit else { return cost }
-        var bytes: Int = undone.bytes
+        var bytes: Int = 0
         var left: Int = visited
-        keys.map.forEach(in: range.keys) { _, entry in
+        let visit: ([UInt8], KeyEntry) -> Bool = { _, entry in
             bytes += entry.versioned.value.count
             left -= 1
             return left > 0
+        }
+        if later.isEmpty {
+            keys.map.forEach(in: range.keys, visit)
+        } else {
+            forEachEarlier(in: range, before: later, visit)
         }
         return cost + bytes / Self.comparedBytes * (1 + depth)
     }
 
     /// A single key counts whether it exists or not.
     func count(in range: KeyRange) -> Int { range.isSingle ? 1 : keys.map.count(in: range) }
+
+    /// The most keys that an operation may delete, with both branches of its transactions.
+    /// - Returns: any number above `limit` if they exceed that.
+    public func deletedCount(by operation: RequestOp, limit: Int) -> Int {
+        guard case .txn(let txn) = operation else { return operation.deleteRange.map { count(in: $0.keys) } ?? 0 }
+        var sum: Int = 0
+        for next in txn.success where sum <= limit { sum += deletedCount(by: next, limit: limit - sum) }
+        for next in txn.failure where sum <= limit { sum += deletedCount(by: next, limit: limit - sum) }
+        return sum
+    }
 
     /// The keys and changes that an operation may look at: the measure of release 0.4, for entries before format 7.
     func formerCost(of operation: RequestOp) -> Int {

@@ -5,21 +5,24 @@ extension Keyspace {
     /// The most changes that one page looks at, and the bytes from which on it takes no more, unless a revision has more.
     private static let page = (changes: 2048, bytes: 64 << 10)
 
-    /// All events from this revision on are kept. A watch that runs goes on from there, whatever was compacted.
-    public var eventFloor: Int64 { revisions.floor }
+    /// The most changes of one revision that a page looks at on the event loop.
+    private static let largeRevision: Int = 8192
+
+    /// This node has all events from this revision on. A running watch continues from there, even if it is compacted.
+    public var eventFloor: Int64 { revisions.log.floor }
     /// The oldest revision at which a watch may begin.
     public var oldestStart: Int64 { max(revisions.compacted, revisions.floor) }
 
     /// The number of changes that are kept.
-    public var changeCount: Int { revisions.count }
+    public var changeCount: Int { revisions.log.count }
 
     /// Calls `body` with the key of every change from a revision on, until it returns false.
     /// - Parameter skipped: the number of changes to skip.
     public func forEachChange(
         from first: Int64, skipping skipped: Int = 0, _ body: (_ key: [UInt8], _ revision: Int64) -> Bool
     ) {
-        for place in revisions.places(from: first).dropFirst(skipped) {
-            guard body(revisions[place].key, revisions[place].revision) else { return }
+        for place in revisions.log.places(from: first).dropFirst(skipped) {
+            guard body(revisions.log[place].key, revisions.log[place].revision) else { return }
         }
     }
 
@@ -37,15 +40,27 @@ extension Keyspace {
     /// - Parameters:
     ///   - last: the newest revision to include.
     ///   - index: spares a narrow watch the changes of other keys.
+    /// - Returns: `nil` if revision `first` has too many changes for one turn. A page ends before such a revision.
     /// - Precondition: `first >= eventFloor`
     public func events(
         of watch: WatchCreateRequest, from first: Int64, through last: Int64 = .max, using index: ChangeIndex? = nil
-    ) -> EventPage {
+    ) -> EventPage? {
         let last: Int64 = min(last, revision)
-        if let index, let places = index.places(of: watch.keys, from: first, in: revisions) {
+        if let index, let places = index.places(of: watch.keys, from: first, in: revisions.log) {
             return page(of: watch, at: places, through: min(last, index.revisions.upperBound))
         }
-        return page(of: watch, at: revisions.places(from: first), through: last)
+        let places: Range<Int> = revisions.log.places(from: first)
+        guard places.count > Self.largeRevision + Self.page.changes else {
+            return page(of: watch, at: places, through: last)
+        }
+        // A page that reached this far would end within a large revision.
+        let far: Int64 = revisions.log[places.lowerBound + Self.page.changes + Self.largeRevision].revision
+        return far == first ? nil : page(of: watch, at: places, through: min(last, far - 1))
+    }
+
+    /// The events of one revision, however many changes it has.
+    public func events(of watch: WatchCreateRequest, in revision: Int64) -> EventPage {
+        page(of: watch, at: revisions.log.places(from: revision), through: revision)
     }
 
     private func page(of watch: WatchCreateRequest, at places: some Sequence<Int>, through end: Int64) -> EventPage {
@@ -54,7 +69,7 @@ extension Keyspace {
         let keys: KeyRange = watch.keys
         let wanted: (puts: Bool, deletes: Bool) = (!watch.filters.contains(.noPut), !watch.filters.contains(.noDelete))
         for place in places {
-            let change = revisions[place]
+            let change = revisions.log[place]
             guard change.revision <= end else { break }
             let isFull = page.examined >= Self.page.changes || page.byteCount >= Self.page.bytes
             if isFull, change.revision > last {

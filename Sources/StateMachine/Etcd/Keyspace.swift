@@ -25,11 +25,11 @@ public struct Keyspace: Sendable {
 
     /// - Precondition: its revision was checked.
     func range(_ request: RangeRequest) -> RangeResponse {
-        let (map, missing) = past(for: request)
+        let later: Range<Int> = changes(after: request.revision)
         var response = RangeResponse()
         response.header = .at(revision)
-        let count: Int = map.count(in: request.keys)
-        response.count = Int64(count + missing)
+        let count: Int = count(in: request.keys, before: later)
+        response.count = Int64(count)
         guard !request.countOnly, count > 0 else { return response }
         var selection: RangeSelection = RangeSelection(for: request)
         // Counting down spares each key a comparison with the end of the range.
@@ -38,10 +38,12 @@ public struct Keyspace: Sendable {
             left -= 1
             return (!request.admits(entry) || selection.add(key, entry)) && left > 0
         }
-        if request.isInReverseKeyOrder, !request.keys.isSingle {
-            map.forEachDescending(before: request.keys.isOpenEnded ? nil : request.rangeEnd, visit)
+        if !later.isEmpty {
+            forEachEarlier(in: request, before: later, visit)
+        } else if request.isInReverseKeyOrder, !request.keys.isSingle {
+            keys.map.forEachDescending(before: request.keys.isOpenEnded ? nil : request.rangeEnd, visit)
         } else {
-            map.forEach(from: request.key, visit)
+            keys.map.forEach(from: request.key, visit)
         }
         (response.kvs, response.more) = selection.finish()
         if request.keysOnly { for place in response.kvs.indices { response.kvs[place].value = [] } }

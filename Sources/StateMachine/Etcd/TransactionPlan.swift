@@ -3,9 +3,10 @@ import Etcd
 /// The way of an operation through its transactions. As in etcd, all comparisons see the state before, nested ones too; what would fail
 /// on the way refuses the whole; then the operations run in order, and later ones see what earlier ones wrote.
 struct TransactionPlan {
-    /// The most that one entry of the log may cost and delete: every member waits for it.
+    /// The most that one entry of the log may cost: every member waits for it.
     static let maximumCost = 250_000
-    static let maximumDeleted = 25_000
+    /// The most keys that an entry before format 7 deletes.
+    static let formerDeleted: Int = 25_000
     /// The largest response to a write, in bytes. It is encoded in one step for the node that has forwarded it.
     static let maximumOutcomeBytes: Int = 16 << 20
     /// The same for entries before format 7.
@@ -58,7 +59,7 @@ struct TransactionPlan {
 
     func checkDeletes(in keyspace: Keyspace) throws(EtcdError) {
         let deleted: Int = steps.reduce(0) { $0 + ($1.deleteRange.map { keyspace.count(in: $0.keys) } ?? 0) }
-        guard deleted <= Self.maximumDeleted else { throw .beyondLimit("deletes \(deleted) keys", Self.maximumDeleted) }
+        guard deleted <= Self.formerDeleted else { throw .beyondLimit("deletes \(deleted) keys", Self.formerDeleted) }
     }
 
     /// Executes the reads on the state before, to find the size of the response.

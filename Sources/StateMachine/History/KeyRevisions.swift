@@ -1,82 +1,36 @@
 import Bytes
 
-/// A change of a key, with what it has replaced.
-final class KeyChange: Sendable {
-    let revision: Int64
-    let key: [UInt8]
-    /// `nil` for a creation, and for a delete.
-    let before, after: KeyEntry?
-
-    /// The memory that it alone keeps: what it wrote is the next change's, or the store's.
-    fileprivate let byteCount: Int
-    /// Kept, like `byteCount`, so that eviction reads neither key nor value.
-    fileprivate let hash: StateHash
-
-    init(revision: Int64, key: [UInt8], before: KeyEntry?, after: KeyEntry?) {
-        self.revision = revision
-        self.key = key
-        self.before = before
-        self.after = after
-        byteCount = 256 + key.count + (before?.versioned.value.count ?? 0)
-        var hasher = ElementHasher(.keyChange)
-        hasher.add(UInt64(revision))
-        hasher.add(before?.hash.low ?? 0, after?.hash.low ?? 0)
-        hash = hasher.finish()
-    }
-}
-
-/// etcd's revisions, which rise by one with each entry that changes keys, and the last changes by them. The past is the present with later
-/// changes undone.
+/// etcd's revisions, which rise by one with each entry that changes keys, and the history of changes by them.
 ///
 /// Empty, and no part of hash or snapshot, until the first command of etcd's API. A copy takes O(1).
-struct KeyRevisions: Sendable, RandomAccessCollection {
-    static let maximumCount = 100_000
-    static let maximumBytes = 256 << 20
-    private static let runLength = 256
-    /// The most runs that one entry frees: more than it can add.
-    private static let freedRuns: Int = 8
-
+struct KeyRevisions: Sendable {
     /// 0 while nothing is counted.
     private(set) var present: Int64 = 0
-    /// All changes from this revision on are kept.
+    /// All changes from this revision on are part of the state.
     private(set) var floor: Int64 = 0
     /// Clients have given up the revisions before this one.
     var compacted: Int64 = 0
-    private(set) var bytes = 0
-    private var changesHash = StateHash.zero
-    /// Those before `startIndex` are evicted.
-    private var runs: [[KeyChange?]] = []
-    /// Runs that a large eviction has dropped. Later entries free them.
-    private var retired: [[KeyChange?]] = []
-    private(set) var startIndex = 0
-    private(set) var endIndex = 0
+    /// Those changes, behind evicted ones that this node has not released yet.
+    private(set) var log: ChangeLog = ChangeLog()
+    /// The place of the first change that is not evicted, and the totals before it.
+    private var start: Int = 0
+    private var evicted: ChangeLog.Totals = ChangeLog.Totals()
     /// The index of the entry whose changes belong to `present`.
     private var openIndex: UInt64?
 
     init() {}
 
     /// Begins the count. Nothing before `revision` can be read, unless that is the first of all.
-    init(at revision: Int64) { (present, floor) = (revision, revision == 1 ? 0 : revision + 1) }
+    init(at revision: Int64) {
+        present = revision
+        floor = revision == 1 ? 0 : revision + 1
+        log = ChangeLog(floor: floor)
+    }
 
     var isCounting: Bool { present > 0 }
-
-    subscript(place: Int) -> KeyChange {
-        guard let change = runs[place / Self.runLength][place % Self.runLength] else {
-            preconditionFailure("change \(place) is evicted")
-        }
-        return change
-    }
-
-    /// The places of the changes from a revision on.
-    /// - Complexity: O(log n).
-    func places(from revision: Int64) -> Range<Int> {
-        var (low, high) = (startIndex, endIndex)
-        while low < high {
-            let middle = (low + high) / 2
-            if self[middle].revision < revision { low = middle + 1 } else { high = middle }
-        }
-        return low..<endIndex
-    }
+    var count: Int { log.endIndex - start }
+    var bytes: Int { log.totals.bytes - evicted.bytes }
+    var evictedBytes: Int { start == log.startIndex ? 0 : evicted.bytes - log.totals(before: log.startIndex).bytes }
 
     /// The revision of a change that the entry at `index` makes.
     mutating func revision(forEntryAt index: UInt64) -> Int64 {
@@ -87,41 +41,41 @@ struct KeyRevisions: Sendable, RandomAccessCollection {
     /// Gives the next change a revision of its own, though the same entry makes it.
     mutating func closeRevision() { openIndex = nil }
 
-    mutating func append(_ change: KeyChange) {
-        if endIndex.isMultiple(of: Self.runLength) { runs.append([]) }
-        runs[runs.count - 1].append(change)
-        endIndex += 1
-        bytes += change.byteCount
-        changesHash += change.hash
+    mutating func append(_ change: KeyChange) { log.append(change) }
+
+    /// Evicts whole revisions until the rest is within these limits; never the present one.
+    /// - Complexity: O(log n).
+    mutating func trim(toBytes limit: Int, count maximum: Int = .max) {
+        guard bytes > limit || count > maximum else { return }
+        let fitting: Int = (start..<log.endIndex).partitionPoint {
+            log.totals.bytes - log.totals(before: $0).bytes <= limit && log.endIndex - $0 <= maximum
+        }
+        let kept: Int64 = Swift.min(log[fitting - 1].revision + 1, present)
+        if log[start].revision < kept { evict(before: kept) }
     }
 
-    /// Drops what is too much, a whole revision at a time; never the present one.
-    mutating func trim(toBytes limit: Int) {
-        if !retired.isEmpty { retired.removeLast(Swift.min(retired.count, Self.freedRuns)) }
-        var evicted: Int = 0
-        while let oldest = first, oldest.revision < present,
-            oldest.revision < floor || count > Self.maximumCount || bytes > limit
-        {
-            floor = oldest.revision + 1
-            bytes -= oldest.byteCount
-            changesHash -= oldest.hash
-            evicted += 1
-            if evicted <= Self.runLength { runs[0][startIndex] = nil }
-            startIndex += 1
-            guard startIndex == Self.runLength else { continue }
-            let run: [KeyChange?] = runs.removeFirst()
-            if evicted > Self.runLength { retired.append(run) }
-            (startIndex, endIndex) = (0, endIndex - Self.runLength)
-        }
-        if evicted > Self.runLength { for place in 0..<startIndex { runs[0][place] = nil } }
+    /// Keeps the changes of the compacted revision itself, since a watch may start there.
+    mutating func evictCompacted() {
+        if compacted > floor { evict(before: compacted) }
     }
+
+    private mutating func evict(before revision: Int64) {
+        floor = revision
+        start = log.places(from: revision).lowerBound
+        evicted = log.totals(before: start)
+    }
+
+    /// Drops the evicted changes before a revision.
+    mutating func release(before revision: Int64) { log.drop(before: Swift.min(revision, floor)) }
 
     var hash: StateHash {
         guard isCounting else { return .zero }
         var hasher = ElementHasher(.keyRevisions)
         hasher.add(UInt64(present), UInt64(floor))
         hasher.add(UInt64(compacted))
-        return changesHash + hasher.finish()
+        var sum: StateHash = log.totals.hash + hasher.finish()
+        sum -= evicted.hash
+        return sum
     }
 }
 
@@ -131,7 +85,7 @@ struct KeyRevisions: Sendable, RandomAccessCollection {
 // it is 1 what the key had: index u64, value (length, bytes), u8 (0: no life), life. What a change wrote follows from the next one, or the keys.
 extension KeyRevisions: SnapshotItems {
     func forEach(from place: Int, _ body: (KeyChange) -> Bool) {
-        for change in dropFirst(place) where !body(change) { return }
+        for change in log[(start + place)...] where !body(change) { return }
     }
 
     func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
@@ -156,12 +110,13 @@ extension KeyRevisions: SnapshotItems {
                     revision, try reader.readRevision(), try reader.readRevision()
                 )
                 guard revision > 0 else { throw .malformed("revisions are counted from 1") }
+                revisions.log = ChangeLog(floor: revisions.floor)
                 return
             }
             guard revision >= changes.last?.revision ?? revisions.floor, revision <= revisions.present else {
                 throw .malformed("a change of revision \(revision) is out of order")
             }
-            let key = try reader.readKey()
+            let key = try reader.readStoredKey()
             var before: KeyEntry?
             if try reader.readFlag() {
                 let (index, value) = (

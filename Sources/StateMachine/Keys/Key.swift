@@ -1,9 +1,12 @@
 import Bytes
+import Etcd
 
 /// The rules for a key.
 public enum Key {
     /// The longest key, in bytes.
     public static let maximumCount = 1024
+    /// The longest key that etcd's API writes, from disk format 7 on. The other APIs list and watch such keys.
+    public static let maximumEtcdCount: Int = RequestLimits().keyBytes
     /// The longest key that may expire, in bytes: the name of its lease has it.
     public static let maximumExpiringCount = Name.maximumCount - Lease.keyPrefix.count
 
@@ -39,11 +42,14 @@ public enum Key {
 
 extension ByteReader {
     /// Reads a key behind its length.
-    mutating func readKey() throws(Failure) -> [UInt8] {
-        let key = try readLengthPrefixedBytes(maxCount: Key.maximumCount)
+    mutating func readKey(maxCount: Int = Key.maximumCount) throws(Failure) -> [UInt8] {
+        let key = try readLengthPrefixedBytes(maxCount: maxCount)
         guard !key.isEmpty else { throw .malformed("the key is empty") }
         return key
     }
+
+    /// The same for a key that any API may have written.
+    mutating func readStoredKey() throws(Failure) -> [UInt8] { try readKey(maxCount: Key.maximumEtcdCount) }
 
     /// Reads a key behind its length, and looks at its bytes too.
     mutating func readValidKey() throws(Failure) -> [UInt8] {

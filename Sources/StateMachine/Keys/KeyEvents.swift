@@ -36,7 +36,7 @@ extension ChangeHistory {
     ) throws(ByteReader.Failure) {
         let position = try reader.readPosition(following: keys, end: end)
         let kind = try reader.readUInt8()
-        let key = try reader.readKey()
+        let key = try reader.readStoredKey()
         let event: Event
         switch kind {
         case ItemKind.delete: event = Event(position: position, key: key, kind: .delete)

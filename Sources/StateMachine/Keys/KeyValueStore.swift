@@ -160,7 +160,7 @@ extension KeyValueStore {
     }
 
     mutating func restoreLife(from reader: inout ByteReader) throws(ByteReader.Failure) {
-        let (key, life) = (try reader.readKey(), try KeyLife(reading: &reader))
+        let (key, life) = (try reader.readStoredKey(), try KeyLife(reading: &reader))
         guard var entry = map.get(key), entry.life == nil else {
             throw .malformed("a life is of no key, or stands twice")
         }
@@ -192,7 +192,7 @@ extension KeyValueStore {
 
         /// - Parameter end: the last index applied.
         mutating func restore(from reader: inout ByteReader, end: UInt64) throws(ByteReader.Failure) {
-            let key = try reader.readKey()
+            let key = try reader.readStoredKey()
             let revision = try reader.readVarint()
             guard revision >= 1, revision <= end else {
                 throw .malformed("an entry of revision \(revision) in a state at \(end)")

@@ -60,6 +60,7 @@ struct StateLoader: Sendable {
         case .keyRevisions: try revisions.restore(from: &reader)
         case .alarms: try state.alarms.restore(from: &reader)
         case .backups: try state.backups.restore(from: &reader)
+        case .settings: try state.settings.restore(from: &reader)
         case .logContents: state.logContents = try FormatFile.LogContents(reading: &reader)
         }
     }

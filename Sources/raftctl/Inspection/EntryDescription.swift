@@ -68,6 +68,8 @@ struct EntryDescription {
             return "\(words(operation)) if \(words(claim)) is held\(ends ? ", which ends then" : "")"
         case .expiring(let expiry, let operation): return "\(words(operation)) \(words(expiry))"
         case .deleteAll(let prefix): return "delete all \(ShownText.shown(prefix))*"
+        case .publishSettings(let settings):
+            return "settings of \(settings.instance): history of \(settings.maxHistorySize) bytes"
         case .announce(let attributes):
             let place = attributes.clientAddress.map { "takes clients at \($0)" } ?? "takes no clients"
             return "\(attributes.nodeID) \(place), version \(attributes.version)"

@@ -32,6 +32,13 @@ import Testing
         Refusal("--http-port 1 --peers b:4", "--peers b:4 needs --cluster-port: a node without it is a group of one"),
         Refusal("--http-port 1 --join b:4", "--join b:4 needs --cluster-port: a node without it is a group of one"),
         Refusal(
+            "--http-port 1 --advertise-client-urls a:1",
+            "--advertise-client-urls a:1 lists a:1, which is not a URL: give http://host:port or https://host:port"),
+        Refusal(
+            "--http-port 1 --advertise-client-urls http://0.0.0.0:1",
+            "--advertise-client-urls http://0.0.0.0:1 lists http://0.0.0.0:1, which no client can reach: give a name or an address of this node"
+        ),
+        Refusal(
             "--http-port 1 --advertise-addr b:4",
             "--advertise-addr b:4 needs --cluster-port: a node without it is a group of one"),
     ]

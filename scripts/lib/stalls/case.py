@@ -46,10 +46,8 @@ class Bench:
     async def put_keys(self, count: int, value: bytes = b"v", **fields: int) -> None:
         await self.client.write(etcd.put(self.key(number), value, **fields) for number in range(count))
 
-    async def delete_keys(self, count: int = 0) -> None:
-        """Deletes the keys of this run. `count` is their number, if that is above the limit of one request."""
-        for end in range(20_000, count, 20_000):
-            await self.client.call("KV/DeleteRange", etcd.DeleteRange(key=self.prefix, range_end=self.key(end)))
+    async def delete_keys(self) -> None:
+        """Deletes the keys of this run."""
         await self.client.call("KV/DeleteRange", etcd.DeleteRange(**etcd.under(self.prefix)))
 
     async def grant(self, count: int, seconds: int = 3600) -> range:

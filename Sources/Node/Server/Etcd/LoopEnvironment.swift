@@ -1,3 +1,4 @@
+import Etcd
 import EtcdAPI
 import Raft
 import Reactor
@@ -50,6 +51,8 @@ extension EtcdSettings {
     init(_ options: Options) {
         self.init()
         maxValueSize = options.maxValueSize
+        limits.operations = options.maxTxnOperations
+        clientURLs = options.clientURLs.map(\.description)
         progressMilliseconds = options.progressMilliseconds
         electionTimeoutMilliseconds = options.raftSettings.electionTimeoutMinMilliseconds
         peerScheme = options.security.clusterAuthority == nil ? "http" : "https"

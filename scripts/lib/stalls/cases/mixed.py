@@ -79,7 +79,7 @@ async def random_transactions(bench: Bench, count: int) -> None:
             await client.grpc("KV/Txn", requests, OK_OR_TOO_COSTLY)
         else:
             await client.gateway("KV/Txn", requests, OK_OR_TOO_COSTLY)
-    await bench.delete_keys(count * 1000)
+    await bench.delete_keys()
 
 
 @case(sizes=(1, 8), is_exclusive=True)

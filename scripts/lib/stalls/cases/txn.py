@@ -3,7 +3,8 @@
 import asyncio
 
 from ..case import Bench, case
-from ..outcomes import OK, OVERLOADED, TOO_COSTLY, TOO_MANY_VALUES
+from ..client import marks
+from ..outcomes import OK, OVERLOADED, TOO_COSTLY, TOO_MANY_VALUES, require
 from ..state import MIB, pod
 from ..wire import etcd
 from .ranges import ALL_KEYS, churn
@@ -162,6 +163,19 @@ async def largest_deletes(bench: Bench, count: int) -> None:
         overlapping = etcd.Txn(success=etcd.tree([etcd.remove(**keys)] * 1024))
         await bench.client.call("KV/Txn", overlapping, OK_OR_TOO_COSTLY)
         await bench.follower.call("KV/DeleteRange", etcd.DeleteRange(**keys, prev_kv=True))
+
+
+@case(sizes=(30_000, 500_000), grows=True, is_exclusive=True)
+async def delete_on_a_worker(bench: Bench, count: int) -> None:
+    """One revision deletes all keys within a transaction, through a follower, under a watch of all of them."""
+    keys = etcd.under(bench.prefix)
+    await bench.put_keys(count)
+    calls = await bench.client.watch([etcd.watch(**keys)], marker=bench.prefix)
+    before = await bench.client.revision()
+    async with bench.measured():
+        await bench.follower.call("KV/Txn", etcd.Txn(success=[etcd.remove(**keys)]))
+        await marks(calls, count)
+    require(await bench.client.revision() == before + 1, "the delete took several revisions")
 
 
 @case(sizes=(10, 20))

@@ -1,0 +1,49 @@
+import Raft
+
+// The retention of etcd's history: docs/decisions/0037-etcd-history.md.
+
+/// The state of etcd's history. Sizes are in bytes.
+public struct HistoryStatus: Sendable {
+    /// All changes from this revision on are part of the state.
+    public let floor: Int64
+    public let changeCount: Int
+    public let byteCount: Int
+    /// The changes that have left the state, and are still in this node's memory for running watches.
+    public let evictedBytes: Int
+}
+
+extension StateMachine {
+    /// The limits before disk format 7, beside a quarter of the smallest `--max-state-size`.
+    private static let formerHistoryLimits: (count: Int, bytes: Int) = (100_000, 256 << 20)
+
+    public var historyStatus: HistoryStatus {
+        HistoryStatus(
+            floor: history.revisions.floor, changeCount: history.revisions.count, byteCount: history.revisions.bytes,
+            evictedBytes: history.revisions.evictedBytes)
+    }
+
+    /// The most bytes that the history may take.
+    public var historyLimit: Int {
+        guard logContents < .backups else { return settings.historyLimit }
+        return members.attributes.reduce(Self.formerHistoryLimits.bytes) { min($0, Int(clamping: $1.maxStateSize / 4)) }
+    }
+
+    /// Evicts compacted revisions, and the oldest ones if the history exceeds its limit.
+    mutating func trimRevisions() {
+        let limit: Int = historyLimit
+        guard logContents >= .backups else {
+            return history.revisions.trim(toBytes: limit, count: Self.formerHistoryLimits.count)
+        }
+        history.revisions.evictCompacted()
+        // A large step, so that the oldest revision is still there when a client that was sent to it comes back.
+        if history.revisions.bytes > limit { history.revisions.trim(toBytes: limit - limit / 4) }
+    }
+
+    /// Drops the evicted changes before a revision from memory. The replicated state does not change.
+    /// - Returns: a value that retains them, so that another thread can free them.
+    public mutating func releaseHistory(before revision: Int64) -> any Sendable {
+        let garbage: ChangeLog = history.revisions.log
+        history.revisions.release(before: revision)
+        return garbage
+    }
+}
