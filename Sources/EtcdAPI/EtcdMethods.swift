@@ -1,5 +1,5 @@
 import Bytes
-import Etcd
+public import Etcd
 
 /// A call of etcd's API: its name in gRPC, its paths in the gateway, and its handler.
 /// Unchecked: nothing changes after `init`, and handlers capture nothing.
@@ -22,6 +22,8 @@ public final class EtcdMethod: @unchecked Sendable {
     let name: String
     let paths: [String]
     public let shape: Shape
+    /// The error of a call that raftd does not serve.
+    public private(set) var rejection: EtcdError?
     /// Decodes a request, finds out who sends it, and runs the handler.
     let handle: (ArraySlice<UInt8>, EtcdCall) throws(EtcdError) -> Void
 
@@ -51,6 +53,7 @@ public final class EtcdMethod: @unchecked Sendable {
 
     private init(_ name: String, _ paths: [String], refusing reason: String) {
         (self.name, self.paths, shape) = ("/etcdserverpb.\(name)", paths, .unary)
+        rejection = EtcdError(.unimplemented, reason)
         handle = { (_, _) throws(EtcdError) in throw EtcdError(.unimplemented, reason) }
     }
 

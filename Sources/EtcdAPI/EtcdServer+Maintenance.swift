@@ -76,7 +76,11 @@ extension EtcdServer {
         }
     }
 
-    func health(_: EmptyRequest, _ call: EtcdCall) { tellHealth(call, unless: .unknown) }
+    func health(_ request: HealthCheckRequest, _ call: EtcdCall) {
+        guard !request.service.isEmpty else { return tellHealth(call, unless: .unknown) }
+        guard call.method.shape == .stream else { return call.finish(EtcdError(.notFound, "unknown service")) }
+        call.send(encoded: call.encoding.encode(HealthCheckResponse.with { $0.status = .serviceUnknown }))
+    }
 
     private func tellHealth(_ call: EtcdCall, unless told: HealthCheckResponse.Status) {
         let response = HealthCheckResponse.with {

@@ -5,18 +5,34 @@ public import Etcd
 public enum GRPC {
     /// A message follows a flag for compression and its length, four bytes big-endian.
     private static let prefixBytes = 5
+    private static let contentType: [UInt8] = Array("application/grpc".utf8)
+    private static let packages: [[UInt8]] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb.", "/grpc."].map {
+        Array($0.utf8)
+    }
+    private static let compressed: EtcdError = EtcdError(
+        .unimplemented, "grpc: compressed messages are not taken: switch compression off")
+
+    /// True for `application/grpc`, alone or with a suffix such as `+proto`.
+    public static func isContentType(_ value: [UInt8]?) -> Bool {
+        guard let value, value.starts(with: contentType) else { return false }
+        return value.count == contentType.count || "+;".utf8.contains(value[contentType.count])
+    }
+
+    /// True if a request of HTTP/2 is meant as a call of gRPC. Under `/v1` a value may have any content type.
+    public static func isCall(path: [UInt8], contentType: [UInt8]?) -> Bool {
+        packages.contains { path.starts(with: $0) } || isContentType(contentType) && !path.starts(with: "/v1/".utf8)
+    }
 
     public static func frame(_ message: [UInt8]) -> [UInt8] {
-        var writer = ByteWriter(reserving: prefixBytes + message.count)
-        writer.append(0 as UInt8)
-        writer.append(UInt32(message.count).byteSwapped)
-        writer.append(bytes: message)
-        return writer.bytes
+        var bytes: [UInt8] = prefix(byteCount: message.count, reserving: message.count)
+        bytes += message
+        return bytes
     }
 
     /// The bytes that precede a message of this size.
-    public static func prefix(byteCount: Int) -> [UInt8] {
-        var writer: ByteWriter = ByteWriter(reserving: prefixBytes)
+    /// - Parameter capacity: the spare capacity of the result.
+    public static func prefix(byteCount: Int, reserving capacity: Int = 0) -> [UInt8] {
+        var writer: ByteWriter = ByteWriter(reserving: prefixBytes + capacity)
         writer.append(0 as UInt8)
         writer.append(UInt32(byteCount).byteSwapped)
         return writer.bytes
@@ -28,9 +44,7 @@ public enum GRPC {
         -> ArraySlice<UInt8>?
     {
         guard bytes.count >= prefixBytes else { return nil }
-        guard bytes.first == 0 else {
-            throw EtcdError(.unimplemented, "grpc: compressed messages are not taken: switch compression off")
-        }
+        guard bytes.first == 0 else { throw compressed }
         let size = bytes.prefix(prefixBytes).reduce(0) { $0 << 8 | Int($1) }
         guard size <= maximumSize else {
             throw EtcdError(.resourceExhausted, "grpc: received message larger than max (\(size) vs. \(maximumSize))")
@@ -63,6 +77,9 @@ public enum GRPC {
         let text = error.message.utf8.prefix(1024).map {
             (0x20...0x7E).contains($0) && $0 != UInt8(ascii: "%") ? String(Unicode.Scalar($0)) : "%" + Hex.encode([$0])
         }
-        return [("grpc-status", "\(error.code.rawValue)"), ("grpc-message", text.joined())]
+        let fields: [(name: String, value: String)] = [
+            ("grpc-status", "\(error.code.rawValue)"), ("grpc-message", text.joined()),
+        ]
+        return error == compressed ? fields + [("grpc-accept-encoding", "identity")] : fields
     }
 }

@@ -9,21 +9,12 @@ extension HTTP2Connection {
         nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks) { _, frame, owner in
             withOwner(owner, frame) { $0.begin($1) }
         }
-        nghttp2_session_callbacks_set_on_header_callback(callbacks) {
-            _, frame, name, nameCount, value, valueCount, _, owner in
-            withOwner(owner, frame) {
-                $0.take(
-                    UnsafeBufferPointer(start: name, count: nameCount),
-                    UnsafeBufferPointer(start: value, count: valueCount), of: $1)
-            }
+        nghttp2_session_callbacks_set_on_header_callback2(callbacks) { _, frame, name, value, _, owner in
+            guard let name, let value else { return NGHTTP2_ERR_CALLBACK_FAILURE.rawValue }
+            return withOwner(owner, frame) { $0.take(name: name, value: value, of: $1) }
         }
         nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks) { _, _, id, data, count, owner in
-            withOwner(owner, data) { connection, data in
-                if let stream = connection.stream(id) {
-                    connection.events.append(.data(stream, Array(UnsafeBufferPointer(start: data, count: count))))
-                }
-                return 0
-            }
+            withOwner(owner, data) { $0.take(UnsafeBufferPointer(start: $1, count: count), of: id) }
         }
         nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks) { _, frame, owner in
             withOwner(owner, frame) { $0.received($1) }
@@ -56,30 +47,56 @@ extension HTTP2Connection {
         guard frame.pointee.isRequest else { return 0 }
         let stream = HTTP2Stream(id: frame.pointee.hd.stream_id, fieldCount: keptFields.count)
         streams[stream.id] = stream
+        incompleteHead = stream.id
+        head.removeAll()
+        // Streams take turns only if they are incremental. The client's priorities are ignored.
+        var priority: nghttp2_extpri = nghttp2_extpri(urgency: UInt32(NGHTTP2_EXTPRI_DEFAULT_URGENCY), inc: 1)
+        let status: Int32 = nghttp2_session_change_extpri_stream_priority(session, stream.id, &priority, 1)
+        guard status == 0 else { return NGHTTP2_ERR_CALLBACK_FAILURE.rawValue }
         return nghttp2_session_set_stream_user_data(session, stream.id, Unmanaged.passUnretained(stream).toOpaque())
     }
 
-    private func take(_ name: UnsafeBufferPointer<UInt8>, _ value: UnsafeBufferPointer<UInt8>, of frame: Frame) -> Int32
-    {
+    private func take(name nameBuffer: OpaquePointer, value valueBuffer: OpaquePointer, of frame: Frame) -> Int32 {
         guard let stream = stream(frame.pointee.hd.stream_id) else { return 0 }
+        let name: UnsafeBufferPointer<UInt8> = HTTP2Head.bytes(of: nameBuffer)
+        let value: UnsafeBufferPointer<UInt8> = HTTP2Head.bytes(of: valueBuffer)
         stream.headerBytes += name.count + value.count + 32
         // This resets the stream.
         guard stream.headerBytes <= Self.maximumHeaderBytes else {
             return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue
         }
-        if frame.pointee.isRequest,
-            let place = keptFields.firstIndex(where: { $0.count == name.count && $0.elementsEqual(name) })
-        {
+        guard frame.pointee.isRequest else { return 0 }
+        head.append(name: nameBuffer, value: valueBuffer)
+        if let place = keptFields.firstIndex(where: { $0.count == name.count && $0.elementsEqual(name) }) {
             stream.fields[place] = Array(value.prefix(Self.maximumFieldBytes))
+        } else if name.equals(":method") {
+            stream.isPost = value.equals("POST")
         }
         return 0
     }
 
+    private func take(_ data: UnsafeBufferPointer<UInt8>, of id: Int32) -> Int32 {
+        let stream: HTTP2Stream? = stream(id)
+        if let stream { events.append(.data(stream, Array(data))) }
+        // The connection's window always opens, so that a stream which is not read does not block the others.
+        return stream?.isClaimed == false
+            ? nghttp2_session_consume_connection(session, data.count) : nghttp2_session_consume(session, id, data.count)
+    }
+
     private func received(_ frame: Frame) -> Int32 {
         guard let stream = stream(frame.pointee.hd.stream_id) else { return 0 }
-        if frame.pointee.isRequest { events.append(.request(stream)) }
+        if frame.pointee.isRequest {
+            incompleteHead = nil
+            stream.hasBody = !frame.pointee.endsStream
+            stream.isClaimed = claims(stream)
+            if !stream.isClaimed {
+                stream.head = head
+                head = HTTP2Head()
+            }
+            events.append(.request(stream))
+        }
         if frame.pointee.endsStream { events.append(.end(stream)) }
-        if frame.pointee.hd.type == NGHTTP2_RST_STREAM.rawValue, !stream.hasResponded {
+        if frame.pointee.hd.type == NGHTTP2_RST_STREAM.rawValue, !stream.hasResponded, !stream.isAnswered {
             resetCredit -= 1
             if resetCredit == 0 { goAway() }
         }
@@ -88,9 +105,15 @@ extension HTTP2Connection {
 
     private func sent(_ frame: Frame) -> Int32 {
         let id = frame.pointee.hd.stream_id
-        if frame.pointee.endsStream, nghttp2_session_get_stream_remote_close(session, id) == 0 {
-            // The rest of the request is not needed (RFC 9113, section 8.1).
-            return nghttp2_submit_rst_stream(session, 0, id, NGHTTP2_NO_ERROR.rawValue)
+        if frame.pointee.endsStream, nghttp2_session_get_stream_remote_close(session, id) == 0, let stream = stream(id) {
+            // No reset yet: the client's END_STREAM may be on its way, and nghttp2 1.67 and later take frames on
+            // closed streams for an attack.
+            stream.isAnswered = true
+            if !stream.isResetByOwner {
+                if isGoingAway { reset(stream) } else { halfClosed.recent.append(id) }
+            }
+            events.append(.drained(stream))
+            return 0
         }
         guard frame.pointee.hd.type == NGHTTP2_RST_STREAM.rawValue,
             frame.pointee.rst_stream.error_code != NGHTTP2_NO_ERROR.rawValue
@@ -102,7 +125,8 @@ extension HTTP2Connection {
     private func closed(_ id: Int32) -> Int32 {
         guard let stream = streams.removeValue(forKey: id) else { return 0 }
         pendingBytes -= stream.pendingBytes
-        if stream.trailers != nil { finishingStreams -= 1 }
+        if stream.isComplete { finishingStreams -= 1 }
+        if incompleteHead == id { incompleteHead = nil }
         stream.close()
         events.append(.closed(stream))
         return 0
@@ -121,6 +145,10 @@ extension HTTP2Connection {
             let status = nghttp2_submit_trailer(session, id, trailers.pairs, trailers.pairs.count)
             return status == 0 ? Int32(count) : NGHTTP2_ERR_CALLBACK_FAILURE.rawValue
         }
+        if stream.isComplete {
+            flags |= NGHTTP2_DATA_FLAG_EOF.rawValue
+            return Int32(count)
+        }
         stream.isDeferred = count == 0
         if count > 0 { events.append(.drained(stream)) }
         return count == 0 ? NGHTTP2_ERR_DEFERRED.rawValue : Int32(count)
@@ -133,6 +161,12 @@ private func withOwner<Argument>(
 ) -> Int32 {
     guard let owner, let argument else { return NGHTTP2_ERR_CALLBACK_FAILURE.rawValue }
     return body(Unmanaged.fromOpaque(owner).takeUnretainedValue(), argument)
+}
+
+extension UnsafeBufferPointer<UInt8> {
+    fileprivate func equals(_ text: StaticString) -> Bool {
+        count == text.utf8CodeUnitCount && text.withUTF8Buffer { elementsEqual($0) }
+    }
 }
 
 extension nghttp2_frame {

@@ -11,6 +11,22 @@ public final class HTTP2Stream {
     /// Any object of the owner; released when the stream has closed.
     public var context: AnyObject?
 
+    /// True if `:method` is POST.
+    public internal(set) var isPost: Bool = false
+    /// False if the request has ended with its head.
+    public internal(set) var hasBody: Bool = true
+    /// See ``HTTP2Connection/init(keeping:claims:)``.
+    public internal(set) var isClaimed: Bool = true
+    /// True if the connection leaves it to the owner to reset the stream when the request outlasts the response.
+    public var isResetByOwner: Bool = false
+    /// True if all of the response was framed before the request had ended.
+    public internal(set) var isAnswered: Bool = false
+    public private(set) var isClosed: Bool = false
+    /// The bytes of the response's body that were framed.
+    public private(set) var framedBytes: Int = 0
+
+    /// All fields of a request that is not claimed.
+    var head: HTTP2Head?
     /// The size of the request's fields as RFC 9113, section 6.5.2 counts it.
     var headerBytes = 0
     /// The part of the response's body from `sent` on waits for the client's window.
@@ -18,11 +34,13 @@ public final class HTTP2Stream {
     var sent = 0
     /// The pieces of the body that follow `body`.
     var pieces: FIFO<[UInt8]> = FIFO()
-    /// Set once the response is complete; they follow the body.
+    /// True once all of the response was written.
+    var isComplete: Bool = false
+    /// They follow the body.
     var trailers: HTTP2Fields?
     var hasResponded = false
     var isDeferred = false
-    var isClosed = false
+    var isReset: Bool = false
 
     init(id: Int32, fieldCount: Int) {
         self.id = id
@@ -31,6 +49,9 @@ public final class HTTP2Stream {
 
     /// The bytes of the response that are not framed yet.
     public internal(set) var pendingBytes: Int = 0
+
+    /// Returns all fields of a request that is not claimed, in their order, once.
+    public func takeHead() -> [(name: [UInt8], value: [UInt8])] { head.take()?.copyFields() ?? [] }
 
     /// Appends to the body. Only small pieces are copied.
     func append(_ bytes: consuming [UInt8]) {
@@ -57,10 +78,12 @@ public final class HTTP2Stream {
             sent = 0
         }
         pendingBytes -= count
+        framedBytes += count
         return count
     }
 
     func close() {
+        head = nil
         body = []
         pieces = FIFO()
         pendingBytes = 0

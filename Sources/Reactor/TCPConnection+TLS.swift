@@ -26,11 +26,14 @@ struct TLSLayer {
 /// TLS: what is received is decrypted before the delegate gets it, and the writes of a turn are encrypted at its end.
 extension TCPConnection {
     /// Makes this the server's side of a TLS connection. Must be called before reading starts.
-    /// - Parameter isUrgent: true if the handshake comes before those of other connections.
+    /// - Parameters:
+    ///   - isUrgent: true if the handshake comes before those of other connections.
+    ///   - prefersHTTP1: see `TLSSession.init(server:prefersHTTP1:)`.
     public func beginTLS(
-        server context: TLSContext, plainText: PlainTextPolicy, isUrgent: Bool = false
+        server context: TLSContext, plainText: PlainTextPolicy, isUrgent: Bool = false, prefersHTTP1: Bool = false
     ) throws(TLSError) {
-        tls = TLSLayer(session: try TLSSession(server: context), plainText: plainText, isUrgent: isUrgent)
+        let session: TLSSession = try TLSSession(server: context, prefersHTTP1: prefersHTTP1)
+        tls = TLSLayer(session: session, plainText: plainText, isUrgent: isUrgent)
     }
 
     /// Makes this the client's side of a TLS connection, and begins the handshake. Writes wait until it is complete.

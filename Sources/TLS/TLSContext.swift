@@ -98,8 +98,8 @@ private enum ApplicationProtocol {
     static let http2: [UInt8] = [2] + "h2".utf8
 }
 
-/// Selects HTTP/1.1 among the protocols that a client offers, and HTTP/2 only without that: gRPC offers nothing else, browsers and curl
-/// do. An alert refuses other clients.
+/// Selects HTTP/2 among the protocols that a client offers, else HTTP/1.1. An alert rejects other clients. A proxy
+/// offers both, and can pass gRPC only over HTTP/2.
 /// - Parameter argument: not nil if the port speaks HTTP/2.
 private func selectProtocol(
     session: OpaquePointer?, selected: UnsafeMutablePointer<UnsafePointer<UInt8>?>?,
@@ -108,11 +108,12 @@ private func selectProtocol(
 ) -> Int32 {
     var rest = UnsafeBufferPointer(start: offered, count: Int(offeredCount))[...]
     var status = SSL_TLSEXT_ERR_ALERT_FATAL
+    let prefersHTTP1: Bool = SSL_get_ex_data(session, TLSSession.prefersHTTP1Index) != nil
     while let length = rest.first {
         let name = rest.prefix(1 + Int(length))
-        if name.elementsEqual(ApplicationProtocol.list)
-            || argument != nil && status != SSL_TLSEXT_ERR_OK && name.elementsEqual(ApplicationProtocol.http2)
-        {
+        let isHTTP1: Bool = name.elementsEqual(ApplicationProtocol.list)
+        let isSpoken: Bool = isHTTP1 || argument != nil && name.elementsEqual(ApplicationProtocol.http2)
+        if isSpoken, status != SSL_TLSEXT_ERR_OK || isHTTP1 == prefersHTTP1 {
             // OpenSSL copies the name, and the offer is there until then.
             selected?.pointee = offered.map { $0 + name.startIndex + 1 }
             selectedCount?.pointee = length

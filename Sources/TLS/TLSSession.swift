@@ -4,6 +4,8 @@ import CLibSSL
 public final class TLSSession {
     /// The bytes that a session may decrypt at once beyond those it receives: the rest of a record that had come before.
     public static let extraPlaintext = (16 << 10) + 512
+    /// OpenSSL's slot for the application's data. It is not nil if the session prefers HTTP/1.1.
+    static let prefersHTTP1Index: Int32 = 0
 
     /// True once both sides have finished the handshake, so that application data can be sent.
     public private(set) var isEstablished = false
@@ -50,8 +52,14 @@ public final class TLSSession {
     }
 
     /// A session for a connection that this side has accepted.
-    public convenience init(server context: TLSContext) throws(TLSError) {
+    /// - Parameter prefersHTTP1: true to select HTTP/2 only for a client that does not offer HTTP/1.1.
+    public convenience init(server context: TLSContext, prefersHTTP1: Bool = false) throws(TLSError) {
         try self.init(context, serverName: nil)
+        if prefersHTTP1 {
+            try check(
+                SSL_set_ex_data(ssl, TLSSession.prefersHTTP1Index, UnsafeMutableRawPointer(bitPattern: 1)),
+                "set the protocol over TLS")
+        }
         SSL_set_accept_state(ssl)
     }
 

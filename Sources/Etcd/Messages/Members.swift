@@ -85,11 +85,20 @@ public struct AuthStatusResponse: Response {
     }
 }
 
+public struct HealthCheckRequest: Message {
+    /// Empty for the whole server.
+    public var service: String = ""
+
+    public init() {}
+
+    public mutating func visit(_ fields: inout some FieldVisitor) { fields.field(1, "service", &service) }
+}
+
 public struct HealthCheckResponse: Message {
     public enum Status: Int, Enumeration {
-        case unknown, serving, notServing
+        case unknown, serving, notServing, serviceUnknown
 
-        public static let names = ["UNKNOWN", "SERVING", "NOT_SERVING"]
+        public static let names = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"]
     }
 
     public var status = Status.unknown

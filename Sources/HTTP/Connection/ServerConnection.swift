@@ -12,6 +12,8 @@ public struct ServerConnection {
     public struct RequestID: Hashable, Comparable, Sendable {
         let sequence: UInt64
 
+        public static var first: RequestID { RequestID(sequence: 0) }
+
         public static func < (left: RequestID, right: RequestID) -> Bool { left.sequence < right.sequence }
     }
 
@@ -177,8 +179,7 @@ extension ServerConnection {
             finish()
             return nil
         }
-        let part = parser.phase == .head ? "header" : "body"
-        let event = reject(HTTPParseError(.requestTimeout, "the request's \(part) did not arrive in time"))
+        let event = reject(.timeout(of: parser.phase == .head ? "header" : "body"))
         emit()
         return event
     }

@@ -1,4 +1,4 @@
-/// The reason why a message is refused. The connection must close, since the start of the next message is unknown.
+/// The reason why a message is refused. A connection of HTTP/1 must close, since the start of the next message is unknown.
 public struct HTTPParseError: Error, Sendable, Hashable, CustomStringConvertible {
     /// The status of a server's error response.
     public let status: HTTPStatus
@@ -20,6 +20,11 @@ public struct HTTPParseError: Error, Sendable, Hashable, CustomStringConvertible
     }
 
     static func badRequest(_ message: String) -> HTTPParseError { HTTPParseError(.badRequest, message) }
+
+    /// - Parameter part: "header" or "body".
+    public static func timeout(of part: String) -> HTTPParseError {
+        HTTPParseError(.requestTimeout, "the request's \(part) did not arrive in time")
+    }
 
     private static func code(of status: HTTPStatus) -> String {
         switch status {

@@ -13,7 +13,8 @@ public struct HTTPRequest: Sendable {
     public internal(set) var route: Int?
     /// True if the response may be a stream; see `RequestPolicy`.
     var mayStream = false
-    var responseHeaders: [HTTPHeader] = []
+    /// See ``RequestPolicy/responseHeaders``.
+    public internal(set) var responseHeaders: [HTTPHeader] = []
 
     let methodRange: Range<Int>
     let pathRange: Range<Int>
@@ -42,7 +43,7 @@ public struct HTTPRequest: Sendable {
     public func pathIs(_ text: String) -> Bool { headers.bytes.equals(text, in: pathRange) }
 }
 
-/// The supported HTTP versions. Any other is refused with 505.
+/// The versions on a request line; any other is rejected with 505. A request of HTTP/2 is translated to HTTP/1.1.
 public enum HTTPVersion: Sendable, Hashable {
     case http10, http11
 }

@@ -12,7 +12,7 @@ public struct HTTPResponse: Sendable {
     /// The `Content-Type`; nil leaves the header out.
     public var contentType: String?
     public var headers: [HTTPHeader]
-    /// True if the server closes the connection after this response.
+    /// True if the server closes a connection of HTTP/1 after this response.
     public var closesConnection = false
     private let content: Content
 

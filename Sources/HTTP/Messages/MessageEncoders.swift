@@ -84,6 +84,18 @@ public enum ResponseEncoder {
         appendRest(head, headers, date, connection, to: &output)
     }
 
+    /// The head of a response as the fields of HTTP/2 (RFC 9113, section 8.3.2).
+    public static func fields(
+        of response: HTTPResponse, _ headers: [HTTPHeader], _ date: DateHeader, length: Int?
+    ) -> [(name: String, value: String)] {
+        var fields: [(name: String, value: String)] = [(":status", String(response.status.code))]
+        if let contentType = response.contentType { fields.append(("content-type", contentType)) }
+        if let length { fields.append(("content-length", String(length))) }
+        fields.append(("date", date.value))
+        for header in response.headers + headers { fields.append((header.name.lowercased(), header.value)) }
+        return fields
+    }
+
     /// The status line and the content type.
     private static func appendStart(_ response: HTTPResponse, to output: inout [UInt8]) {
         if response.status == .ok {

@@ -96,7 +96,8 @@ final class APIServer {
                 options.security, isProtected: { [replica] in replica.isClosed })
         }
         server.plainText = .refuse(answer: PortProtection.tlsHint)
-        server.http2 = GRPCChannel.service(of: etcd)
+        server.servesHTTP2 = true
+        server.http2Service = GRPCChannel.service(of: etcd)
         clientPort = port
         etcd.clientAddress = clientAddress
         serve(.client, on: port, server)

@@ -22,10 +22,11 @@ final class StartupPorts {
         on loop: EventLoop, _ options: Options, _ certificates: NodeCertificates?, limit: ConnectionLimit,
         progress: @escaping () -> String
     ) throws(StartFailure) {
-        let open = { (address: SocketAddress, connections: Int, tls: TLSContext?) throws(ReactorError) in
+        let open = { (address: SocketAddress, connections: Int, tls: TLSContext?, servesHTTP2: Bool) throws(ReactorError) in
             var settings = HTTPServerOptions()
             settings.maxConnections = connections
             settings.maxLingering = limit.lingering
+            settings.servesHTTP2 = servesHTTP2
             settings.policy = { _, _ in StartupPorts.policy(progress()) }
             let server = try HTTPServer(on: loop, address: address, options: settings) { request, handle in
                 var response = StartupPorts.response(to: request, of: options.nodeID, progress())
@@ -38,10 +39,10 @@ final class StartupPorts {
         }
         do throws(ReactorError) {
             cluster = try options.cluster.map { (port) throws(ReactorError) in
-                try open(port.listenAddress, limit.peers, certificates?.clusterPort)
+                try open(port.listenAddress, limit.peers, certificates?.clusterPort, false)
             }
             client = try options.client.map { (port) throws(ReactorError) in
-                try open(port.listenAddress, limit.clients, certificates?.clientPort)
+                try open(port.listenAddress, limit.clients, certificates?.clientPort, true)
             }
         } catch {
             throw StartFailure("\(error): choose another port, or stop what listens there")

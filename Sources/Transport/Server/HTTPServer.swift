@@ -3,7 +3,7 @@ public import HTTP
 public import Reactor
 public import TLS
 
-/// An HTTP/1.1 server on one port, on the event loop.
+/// A server of HTTP/1.1, and optionally HTTP/2, on one port, on the event loop.
 public final class HTTPServer {
     /// Called for each request. The handle sends the response, at once or later.
     public typealias Handler = (HTTPRequest, ResponseHandle) -> Void
@@ -47,6 +47,8 @@ public final class HTTPServer {
     private var countOfAddress: [String: Int] = [:]
     private var lingering = 0
     public private(set) var budget: ResponseBudget
+    /// The sum over the connections of HTTP/2.
+    var exchangeLoad: ExchangeLoad = ExchangeLoad()
     let workers: Workers
     private var isStopping = false
 
@@ -62,7 +64,7 @@ public final class HTTPServer {
         self.handler = handler
         self.address = address
         workers = loop.workers
-        budget = ResponseBudget(poolBytes: options.responsePoolBytes, dispose: workers.release)
+        budget = HTTPServer.budget(for: options, workers)
         date.set(secondsSince1970: HTTPServer.secondsSince1970)
         let listener = try TCPListener(on: loop, address: address) { [weak self] tcp in
             guard let self else { return tcp.close() }
@@ -79,8 +81,12 @@ public final class HTTPServer {
     public func replace(options: HTTPServerOptions, idleMilliseconds: UInt64, handler: @escaping Handler) {
         self.options = options
         self.handler = handler
-        budget = ResponseBudget(poolBytes: options.responsePoolBytes, dispose: workers.release)
+        budget = HTTPServer.budget(for: options, workers)
         retireConnections(idleMilliseconds: idleMilliseconds)
+    }
+
+    private static func budget(for options: HTTPServerOptions, _ workers: Workers) -> ResponseBudget {
+        ResponseBudget(poolBytes: options.responsePoolBytes, dispose: workers.release)
     }
 
     /// The number of open connections, including those about to close.
@@ -159,7 +165,12 @@ public final class HTTPServer {
         if refusal != nil || !hasRoom { counters.connectionsRefused += 1 }
         guard hasRoom else { return tcp.close() }
         do throws(TLSError) {
-            if let tls { try tcp.beginTLS(server: tls, plainText: options.plainText, isUrgent: options.isUrgent) }
+            if let tls {
+                // A refusal is sent before the client's first byte, in HTTP/1.1.
+                try tcp.beginTLS(
+                    server: tls, plainText: options.plainText, isUrgent: options.isUrgent,
+                    prefersHTTP1: refusal != nil || !options.servesHTTP2)
+            }
         } catch {
             return tcp.close()
         }

@@ -20,8 +20,14 @@ public struct HTTPServerOptions {
     public var maxConnectionsPerAddress = Int.max
     /// True if an idle connection without a certificate and a `ResponseHandle.connectionTag` closes when a new one has no room.
     public var prefersKnownClients = false
-    /// Nil for a server of HTTP/1 alone.
-    public var http2: HTTP2Service?
+    /// True if connections that begin with HTTP/2's preface are served. `maxConnections` also limits their open requests.
+    public var servesHTTP2: Bool = false
+    /// Takes some streams of these connections in place of the handler.
+    public var http2Service: HTTP2Service?
+    /// The size of the whole bodies of all open HTTP/2 requests beyond which further ones get 503 `overloaded`.
+    public var multiplexedBodyBytes: Int = 256 << 20
+    /// The size of the parts that HTTP/2 clients have sent before they were asked for, beyond which their connections are not read.
+    public var readAheadBytes: Int = 64 << 20
     /// The treatment of clients without TLS, if the server has it.
     public var plainText = PlainTextPolicy.accept
     /// True if the TLS handshakes and large responses of this server come before those of others.

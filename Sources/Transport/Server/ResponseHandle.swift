@@ -4,32 +4,32 @@ public import Reactor
 /// Sends the response to one request, at any later time on the loop.
 ///
 /// Responding twice, or after the client has gone, has no effect. Every request must get a response: without one its connection waits until
-/// the client gives up.
+/// the client gives up. Over HTTP/2, what is said here about closing or resetting the connection applies to the request's stream.
 public struct ResponseHandle {
     /// The size of a body beyond which it takes long to make, and needs room in the server's budget.
     public static let largeBytes: Int = 64 << 10
 
-    let session: ServerSession
+    let responder: any Responder
     let id: ServerConnection.RequestID
 
     /// Sends a whole response. Pipelined requests may be answered in any order.
-    public func respond(_ response: HTTPResponse) { session.respond(id, response) }
+    public func respond(_ response: HTTPResponse) { responder.respond(id, response) }
 
     /// Sends the response that `make` returns. For a large one it runs on a worker, once the budget has room.
     /// - Parameter byteCount: an estimate of the body's size.
     public func respond(byteCount: Int, _ make: @escaping @Sendable () -> HTTPResponse) {
         guard byteCount > ResponseHandle.largeBytes else { return respond(make()) }
-        session.respond(id, byteCount: byteCount, make)
+        responder.respond(id, byteCount: byteCount, make)
     }
 
     /// Waits for room in the budget; see `ResponseBudget.Account.reserve`. Cancelled when the connection closes.
     public func reserve(_ byteCount: Int, isStreamed: Bool, then granted: @escaping (ResponseBudget.Permit) -> Void) {
-        session.reserve(byteCount, isStreamed: isStreamed, for: id, then: granted)
+        responder.reserve(byteCount, isEstimate: false, isStreamed: isStreamed, for: id, then: granted)
     }
 
     /// Sends a response that the caller has made room for.
     public func respond(_ response: HTTPResponse, holding permit: ResponseBudget.Permit?) {
-        session.deliver(response, to: id, holding: permit)
+        responder.deliver(response, to: id, holding: permit)
     }
 
     /// Sends the head of a response and returns a stream for its body. The request's policy must have `RequestPolicy.mayStream`.
@@ -43,31 +43,32 @@ public struct ResponseHandle {
         _ head: HTTPResponse, length: Int? = nil, isLive: Bool = false,
         onEvent: @escaping (ResponseStream.Event) -> Void
     ) -> ResponseStream {
-        session.startStream(id, head, length: length, isLive: isLive, onEvent)
+        responder.startStream(id, head, length: length, isLive: isLive, onEvent)
     }
 
     /// Reads the next `count` bytes of a body that comes in parts; fewer only at its end. One part at a time.
     /// - Parameter take: called later from the loop, unless the connection closes or the request is answered before.
     public func readPart(_ count: Int, _ take: @escaping (_ bytes: [UInt8], _ isLast: Bool) -> Void) {
-        session.readPart(of: id, count: count, take)
+        responder.readPart(of: id, count: count, take)
     }
 
     /// False once no response can reach the client.
-    public var isConnected: Bool { session.isConnected }
+    public var isConnected: Bool { responder.isConnected }
 
     /// True if the client has closed its sending side: only a write shows whether it still reads. Also true once it is gone.
-    public var hasClientEnded: Bool { session.hasClientEnded }
+    public var hasClientEnded: Bool { responder.hasClientEnded }
 
     /// Calls `hook` once if the connection closes before the response; replaces an earlier hook.
-    public func onClose(_ hook: @escaping () -> Void) { session.setCloseHook(id, hook) }
+    public func onClose(_ hook: @escaping () -> Void) { responder.setCloseHook(id, hook) }
 
     /// The client at the other end of the connection.
-    public var client: HTTPClientIdentity { session.client }
+    public var client: HTTPClientIdentity { responder.client }
 
     /// A value by which the handler identifies the client of the connection. `HTTPServer.onClientGone` receives it.
+    /// Over HTTP/2 it belongs to one request, and is never reported.
     public var connectionTag: AnyHashable? {
-        get { session.tag }
-        nonmutating set { session.tag = newValue }
+        get { responder.tag }
+        nonmutating set { responder.tag = newValue }
     }
 }
 
@@ -102,37 +103,37 @@ public struct ResponseStream {
         case closed
     }
 
-    let session: ServerSession
+    let responder: any Responder
     let id: ServerConnection.RequestID
 
     /// True while the stream can still reach the client.
-    public var isOpen: Bool { session.isOpen(id) }
+    public var isOpen: Bool { responder.isOpen(id) }
 
     /// True if more should be written: all earlier responses are sent, and few bytes wait for the client.
-    public var isWritable: Bool { session.isWritable(id) }
+    public var isWritable: Bool { responder.isWritable(id) }
 
     /// The number of bytes waiting for the client: at most `HTTPServerOptions.streamBytes` and one write, if the writer respects
     /// `isWritable`.
-    public var pendingBytes: Int { session.pendingBytes }
+    public var pendingBytes: Int { responder.pendingBytes }
 
     /// Appends to the body. Has no effect once the stream is closed.
-    public func write(_ bytes: [UInt8]) { session.write(id, bytes) }
+    public func write(_ bytes: [UInt8]) { responder.write(id, bytes) }
 
     /// Appends a large part, which `make` returns on a worker once the budget has room. Nothing else may be written
     /// before `written` is called, unless it ends the stream.
     /// - Parameter byteCount: an estimate of its size.
     public func write(byteCount: Int, _ make: @escaping @Sendable () -> [UInt8], then written: @escaping () -> Void) {
-        session.write(id, byteCount: byteCount, make, then: written)
+        responder.write(id, byteCount: byteCount, make, then: written)
     }
 
     /// Appends one part in pieces, and keeps the permit until it is sent.
     public func write(pieces: [[UInt8]], holding permit: ResponseBudget.Permit?) {
-        session.write(id, pieces: pieces, holding: permit)
+        responder.write(id, pieces: pieces, holding: permit)
     }
 
     /// Ends the body; the client sees that it is complete.
-    public func end() { session.endStream(id) }
+    public func end() { responder.endStream(id) }
 
     /// Resets the connection; the client sees that the body is incomplete.
-    public func abort() { session.abortStream(id) }
+    public func abort() { responder.abortStream(id) }
 }

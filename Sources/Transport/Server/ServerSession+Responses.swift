@@ -1,53 +1,13 @@
-import Bytes
 import HTTP
 import Reactor
 
-// Whole responses. A large one waits for room in the server's budget, and is encoded on a worker.
+// Whole responses, and their permits from the server's budget.
 
 extension ServerSession {
-    func respond(_ id: ServerConnection.RequestID, _ response: HTTPResponse) {
-        let byteCount: Int = response.bodyByteCount
-        guard byteCount > ResponseHandle.largeBytes else { return deliver(response, to: id) }
-        guard !response.isLate else { return respond(id, byteCount: byteCount) { response } }
-        reserve(byteCount, for: id) { [self] permit in
-            server.loop.deferLong(isUrgent: server.options.isUrgent) { [self] in
-                deliver(response, to: id, holding: permit)
-            }
-        }
-    }
-
-    /// - Parameter byteCount: an estimate.
-    func respond(_ id: ServerConnection.RequestID, byteCount: Int, _ make: @escaping @Sendable () -> HTTPResponse) {
-        reserve(byteCount, isEstimate: true, for: id) { [self] permit in
-            server.workers.run(.short, while: { [self] in isConnected }) {
-                make().inPieces()
-            } then: { [self] response in
-                permit.settle(byteCount: response.bodyByteCount)
-                deliver(response, to: id, holding: permit)
-            }
-        }
-    }
-
-    /// The same for a part of a stream.
-    func write(
-        _ id: ServerConnection.RequestID, byteCount: Int, _ make: @escaping @Sendable () -> [UInt8],
-        then written: @escaping () -> Void
-    ) {
-        reserve(byteCount, isEstimate: true, isStreamed: true, for: id) { [self] permit in
-            server.workers.run(.short, while: { [self] in isOpen(id) }) {
-                [[UInt8]](cutting: make())
-            } then: { [self] pieces in
-                permit.settle(byteCount: pieces.byteCount)
-                write(id, pieces: pieces, holding: permit)
-                written()
-            }
-        }
-    }
-
     /// Asks the budget once all earlier requests are answered. Before that, the permit could not be returned, while
     /// an earlier response might be waiting for it.
     func reserve(
-        _ byteCount: Int, isEstimate: Bool = false, isStreamed: Bool = false, for id: ServerConnection.RequestID,
+        _ byteCount: Int, isEstimate: Bool, isStreamed: Bool, for id: ServerConnection.RequestID,
         then granted: @escaping (ResponseBudget.Permit) -> Void
     ) {
         guard stage == .open, let first = connection.firstUnanswered, first <= id else { return }
@@ -60,7 +20,7 @@ extension ServerSession {
     }
 
     func deliver(
-        _ response: HTTPResponse, to id: ServerConnection.RequestID, holding permit: ResponseBudget.Permit? = nil
+        _ response: HTTPResponse, to id: ServerConnection.RequestID, holding permit: ResponseBudget.Permit?
     ) {
         guard stage == .open, connection.respond(id, response, now: server.loop.nowNanoseconds) else { return }
         permit?.keep(response.pieces ?? [])

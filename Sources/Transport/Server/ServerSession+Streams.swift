@@ -15,7 +15,7 @@ extension ServerSession {
         _ id: ServerConnection.RequestID, _ head: HTTPResponse, length: Int?, isLive: Bool,
         _ onEvent: @escaping (ResponseStream.Event) -> Void
     ) -> ResponseStream {
-        let stream = ResponseStream(session: self, id: id)
+        let stream = ResponseStream(responder: self, id: id)
         guard isConnected, connection.startStream(id, head, length: length, now: server.loop.nowNanoseconds) else {
             server.loop.defer { onEvent(.closed) }
             return stream

@@ -3,7 +3,7 @@ import HTTP2
 import Reactor
 
 /// One connection of a server: moves bytes between its `TCPConnection` and its `ServerConnection`, or hands them to an `HTTP2Session`.
-final class ServerSession: TCPConnectionDelegate {
+final class ServerSession: TCPConnectionDelegate, Responder {
     enum Stage {
         case open
         /// The last response was sent; further input is read and ignored.
@@ -23,8 +23,8 @@ final class ServerSession: TCPConnectionDelegate {
     private let handler: HTTPServer.Handler
     var connection: ServerConnection
     var stage = Stage.open
-    /// The first bytes, as long as they may be HTTP/2's preface.
-    private var opening: (bytes: [UInt8], service: HTTP2Service)?
+    /// The first bytes, as long as they may be HTTP/2's preface, and the options that belong to `handler`.
+    private var opening: (bytes: [UInt8], options: HTTPServerOptions)?
     private var http2: HTTP2Session?
     var closeHooks: [ServerConnection.RequestID: () -> Void] = [:]
     /// Waits for the next part of a body.
@@ -68,7 +68,7 @@ final class ServerSession: TCPConnectionDelegate {
             limits: options.limits, timeouts: options.timeouts, policy: policy, refusal: options.refusal,
             date: server.date, now: now
         )
-        opening = options.http2.map { ([], $0) }
+        opening = options.servesHTTP2 ? ([], options) : nil
         stalledSince = now
         tcp.delegate = self
     }
@@ -110,7 +110,7 @@ final class ServerSession: TCPConnectionDelegate {
     func windDown() {
         guard stage == .open, !isDraining else { return }
         isDraining = true
-        http2?.goAway()
+        http2?.windDown()
         connection.windDown()
         tellStreams(.serverStops)
     }
@@ -119,7 +119,7 @@ final class ServerSession: TCPConnectionDelegate {
     func drain() {
         guard stage == .open else { return }
         windDown()
-        guard http2 == nil else { return }
+        if let http2 { return http2.goAway() }
         connection.drain()
         settle()
     }
@@ -171,13 +171,13 @@ extension ServerSession {
 
     /// One look at the first bytes tells the version.
     private func receiveOpening(_ more: UnsafeRawBufferPointer) {
-        guard let (first, service) = opening.take() else { return }
+        guard let (first, options) = opening.take() else { return }
         let bytes = first + more
         if bytes.starts(with: HTTP2Connection.opening) {
-            http2 = HTTP2Session(service, of: self)
-            if isDraining { http2?.goAway() }
+            http2 = HTTP2Session(of: self, options: options, handler: handler)
+            if isDraining { http2?.windDown() }
         } else if HTTP2Connection.opening.starts(with: bytes) {
-            return opening = (bytes, service)
+            return opening = (bytes, options)
         }
         bytes.withUnsafeBytes { received($0, on: tcp) }
     }
@@ -219,7 +219,7 @@ extension ServerSession {
             switch event {
             case .request(let id, let request):
                 server.counters.requests += 1
-                handler(request, ResponseHandle(session: self, id: id))
+                handler(request, ResponseHandle(responder: self, id: id))
             case .part(let bytes, let isLast): partReader.take()?(bytes, isLast)
             case .rejected(let error): server.counters.count(error.status)
             }

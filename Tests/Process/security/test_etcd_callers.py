@@ -42,8 +42,8 @@ def test_only_a_certificate_of_the_clients_authority_names_a_token(programs, sec
     assert "user name is empty" in run(*ctl, "get", "a").output
 
 
-def test_http2_is_only_for_clients_that_offer_nothing_else(secure):
+def test_the_client_port_prefers_http2(secure):
     address = f"127.0.0.1:{secure.cluster.nodes[0].client_port}"
-    for offered, chosen in [("h2", "h2"), ("grpc-exp,h2", "h2"), ("h2,http/1.1", "http/1.1")]:
+    for offered, chosen in [("grpc-exp,h2", "h2"), ("h2,http/1.1", "h2"), ("http/1.1,h2", "h2"), ("http/1.1",) * 2]:
         told = run("sh", "-c", f"openssl s_client -connect {address} -alpn {offered} </dev/null").output
         assert f"ALPN protocol: {chosen}\n" in told

@@ -9,9 +9,9 @@ import Transport
 /// A call of etcd's API on a stream of HTTP/2.
 final class GRPCChannel: EtcdChannel {
     private enum Field: Int {
-        case path, contentType, timeout, hasLeader, token, authorization
+        case path, contentType, timeout, hasLeader, token, authorization, origin
 
-        static let names = [":path", "content-type", "grpc-timeout", "hasleader", "token", "authorization"]
+        static let names = [":path", "content-type", "grpc-timeout", "hasleader", "token", "authorization", "origin"]
     }
 
     /// The bytes that may wait for a connection outside of the server's budget.
@@ -29,7 +29,7 @@ final class GRPCChannel: EtcdChannel {
     private var hasSent = false
 
     static func service(of server: EtcdServer) -> HTTP2Service {
-        HTTP2Service(keeping: Field.names) { [unowned server] event, session in
+        HTTP2Service(keeping: Field.names, claims: claims) { [unowned server] event, session in
             switch event {
             case .request(let stream): GRPCChannel(stream, session, server).begin()
             case .data(let stream, let bytes): of(stream)?.receive(bytes)
@@ -38,6 +38,13 @@ final class GRPCChannel: EtcdChannel {
             case .closed(let stream): of(stream)?.call.take()?.close()
             }
         }
+    }
+
+    /// Requests of web pages are left to the routes, which check their origin.
+    private static func claims(_ stream: HTTP2Stream) -> Bool {
+        guard stream.fields[Field.origin.rawValue] == nil else { return false }
+        return GRPC.isCall(
+            path: stream.fields[Field.path.rawValue] ?? [], contentType: stream.fields[Field.contentType.rawValue])
     }
 
     private static func of(_ stream: HTTP2Stream) -> GRPCChannel? {
@@ -51,18 +58,27 @@ final class GRPCChannel: EtcdChannel {
     private subscript(field: Field) -> [UInt8]? { stream.fields[field.rawValue] }
 
     private func begin() {
-        // All else is served over HTTP/1.1.
-        guard self[.contentType]?.starts(with: "application/grpc".utf8) == true else {
-            return session.finish(stream, HTTP2Fields([(":status", "505")]))
+        guard GRPC.isContentType(self[.contentType]) else {
+            return reject("415", EtcdError(.invalidArgument, "a call of gRPC needs the content type application/grpc"))
+        }
+        guard stream.isPost else {
+            return reject("405", EtcdError(.internal, "a call of gRPC needs the method POST"), [("allow", "POST")])
         }
         let authorization = HTTPRequest.Authorization(etcd: (self[.token] ?? self[.authorization])?[...])
+        let method: EtcdMethod = .named(self[.path] ?? [])
+        let timeout: UInt64? = self[.timeout].flatMap(GRPC.milliseconds)
         let call = EtcdCall(
-            .named(self[.path] ?? []), on: self, of: server,
-            .init(authorization: authorization, commonName: session.client.commonName),
-            requiresLeader: self[.hasLeader]?.elementsEqual("true".utf8) == true,
-            timeoutMilliseconds: self[.timeout].flatMap(GRPC.milliseconds))
+            method, on: self, of: server, .init(authorization: authorization, commonName: session.client.commonName),
+            requiresLeader: self[.hasLeader]?.elementsEqual("true".utf8) == true, timeoutMilliseconds: timeout)
+        if let error = method.rejection { return call.finish(error) }
+        guard timeout != 0 else { return call.finish(.deadlineExceeded) }
         (self.call, stream.context) = (call, self)
         server.begin(call)
+    }
+
+    private func reject(_ status: String, _ error: EtcdError, _ more: [HTTP2Field] = []) {
+        let head: [HTTP2Field] = [(":status", status), ("content-type", "application/grpc")]
+        session.finish(stream, HTTP2Fields(head + more + GRPC.status(error)))
     }
 
     private func receive(_ bytes: [UInt8]) {

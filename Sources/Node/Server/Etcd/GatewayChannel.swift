@@ -4,7 +4,7 @@ import EtcdAPI
 import HTTP
 import Transport
 
-/// A call of etcd's API as one request of HTTP/1.1, in JSON.
+/// A call of etcd's API as one request of HTTP, in JSON.
 final class GatewayChannel: EtcdChannel {
     private let handle: ResponseHandle
     /// `nil` for a call with one response, and once it is over.

@@ -3,19 +3,6 @@ public import HTTP
 public import HTTP2
 import Reactor
 
-/// The treatment of connections that begin with HTTP/2's preface.
-public struct HTTP2Service {
-    /// The names of the request fields that the handler needs.
-    let keptFields: [[UInt8]]
-    /// Called from the loop with each event of each stream, never within a call to the session.
-    let handler: (HTTP2Connection.Event, HTTP2Session) -> Void
-
-    public init(keeping keptFields: [String], handler: @escaping (HTTP2Connection.Event, HTTP2Session) -> Void) {
-        self.keptFields = keptFields.map { Array($0.utf8) }
-        self.handler = handler
-    }
-}
-
 /// Moves bytes between a `TCPConnection` and an `HTTP2Connection`. All that a turn has written to any stream leaves together.
 public final class HTTP2Session {
     /// The most that is framed at once: so a large response takes turns with the streams beside it, and with other connections.
@@ -35,10 +22,16 @@ public final class HTTP2Session {
     private var holders: [ObjectIdentifier: Holder] = [:]
     /// The events that did not fit into their turn. Nothing is read until they are handled.
     private var backlog: FIFO<HTTP2Connection.Event> = FIFO()
-    private let connection: HTTP2Connection
-    private let service: HTTP2Service
+    let connection: HTTP2Connection
+    /// The server's when the connection was accepted.
+    let options: HTTPServerOptions
+    let handler: HTTPServer.Handler
+    let server: HTTPServer
     private let tcp: TCPConnection
-    private let server: HTTPServer
+    /// See `HTTP2Session+Exchanges.swift`.
+    var exchanges: [ObjectIdentifier: HTTP2Exchange] = [:]
+    var load: ExchangeLoad = ExchangeLoad()
+    private(set) var isDraining: Bool = false
     /// `nil` once the connection has closed.
     private weak var owner: ServerSession?
     private var isPlanned = false
@@ -46,13 +39,26 @@ public final class HTTP2Session {
     private var lastHeard, lastSecond: UInt64
     private var hasHeard = false
     private var isPinged = false
+    /// The stream whose head was incomplete at the last check, and since when.
+    private var incompleteHead: (id: Int32?, since: UInt64) = (nil, 0)
+    /// The last time at which an exchange was open; `nil` before the first one.
+    private var lastExchange: UInt64?
+    private var hasServiceStreams: Bool = false
 
-    init(_ service: HTTP2Service, of owner: ServerSession) {
-        (self.service, self.owner, tcp, server) = (service, owner, owner.tcp, owner.server)
+    init(of owner: ServerSession, options: HTTPServerOptions, handler: @escaping HTTPServer.Handler) {
+        self.owner = owner
+        self.options = options
+        self.handler = handler
+        tcp = owner.tcp
+        server = owner.server
         account = owner.account
-        connection = HTTP2Connection(keeping: service.keptFields)
-        (lastHeard, lastSecond) = (server.loop.nowNanoseconds, server.loop.nowNanoseconds)
+        connection = HTTP2Connection(
+            keeping: options.http2Service?.keptFields ?? [], claims: options.http2Service?.claims ?? { _ in false })
+        lastHeard = server.loop.nowNanoseconds
+        lastSecond = lastHeard
     }
+
+    var isConnected: Bool { owner != nil && !tcp.isClosed }
 
     public var client: HTTPClientIdentity { HTTPClientIdentity(connection: tcp) }
 
@@ -85,6 +91,15 @@ public final class HTTP2Session {
         hasHeard = true
         connection.receive(bytes)
         tell(connection.takeEvents())
+        if isReadAhead { tcp.stopReading() }
+        plan()
+    }
+
+    /// Asks the client to continue elsewhere, and streams to end. Requests on their way are served until ``goAway()``.
+    func windDown() {
+        isDraining = true
+        connection.announceGoAway()
+        for exchange in exchanges.values { exchange.reportServerStops() }
         plan()
     }
 
@@ -93,30 +108,48 @@ public final class HTTP2Session {
         plan()
     }
 
-    /// A connection may be idle for ever, as long as its client answers a ping.
+    /// Checks the deadlines of the client. A connection of the service may be idle for ever, if its client answers pings.
     func sweep(now: UInt64) {
         if now - lastSecond >= 1_000_000_000 {
             lastSecond = now
-            connection.secondPassed()
+            if connection.secondPassed() { plan() }
         }
         if !holders.isEmpty { resetStalledStreams(now: now) }
+        sweepRequests(now: now)
         if hasHeard { (lastHeard, hasHeard, isPinged) = (now, false, false) }
-        guard now - lastHeard >= server.options.timeouts.idleMilliseconds * 1_000_000 else { return }
+        guard now - lastHeard >= options.timeouts.idleMilliseconds * 1_000_000 else { return }
         guard !isPinged else { return tcp.abort() }
         (lastHeard, isPinged) = (now, true)
         connection.ping()
         plan()
     }
 
+    private func sweepRequests(now: UInt64) {
+        let isBlocked: Bool = tcp.isCongested || isReadAhead || !backlog.isEmpty
+        if isBlocked || incompleteHead.id != connection.incompleteHead {
+            incompleteHead = (connection.incompleteHead, now)
+        }
+        if incompleteHead.id != nil, now - incompleteHead.since >= options.timeouts.headMilliseconds * 1_000_000 {
+            return tcp.abort()
+        }
+        for exchange in exchanges.values { exchange.sweep(now: now, isBlocked: isBlocked) }
+        // Other connections may have made room for reading ahead.
+        if load.unreadBytes > 0 { plan() }
+        if !exchanges.isEmpty { lastExchange = now }
+        guard !hasServiceStreams, let last = lastExchange,
+            now - min(now, last) >= options.timeouts.idleMilliseconds * 1_000_000
+        else { return }
+        goAway()
+    }
+
     /// A stream that is not read must not keep other responses waiting, even if its connection is.
     private func resetStalledStreams(now: UInt64) {
-        let patience: UInt64 = server.options.writeStallMilliseconds * 1_000_000
+        let patience: UInt64 = options.writeStallMilliseconds * 1_000_000
         for (key, holder) in holders {
             if holder.stream.pendingBytes != holder.progress.pendingBytes {
                 holders[key]?.progress = (holder.stream.pendingBytes, now)
             } else if now - holder.progress.at >= patience, account.isContended {
-                connection.reset(holder.stream)
-                plan()
+                reset(holder.stream)
             }
         }
     }
@@ -144,7 +177,7 @@ public final class HTTP2Session {
         isPlanned = false
         guard let owner else { return }
         guard !tcp.isCongested else { return tcp.stopReading() }
-        if backlog.isEmpty { tcp.startReading() }
+        if backlog.isEmpty, !isReadAhead { tcp.startReading() }
         let output = connection.takeOutput(atMost: HTTP2Session.outputBytes)
         owner.write(output)
         if output.count >= HTTP2Session.outputBytes {
@@ -177,12 +210,15 @@ public final class HTTP2Session {
     }
 
     private func tell(_ event: HTTP2Connection.Event) {
+        let stream: HTTP2Stream = event.stream
         switch event {
-        case .drained(let stream), .closed(let stream):
+        case .drained, .closed:
             if !holders.isEmpty, stream.pendingBytes == 0 { holders[ObjectIdentifier(stream)] = nil }
-        case .request, .data, .end: break
+        case .request where stream.isClaimed: hasServiceStreams = true
+        case .request: lastExchange = server.loop.nowNanoseconds
+        case .data, .end: break
         }
-        service.handler(event, self)
-        if case .closed(let stream) = event { stream.context = nil }
+        if stream.isClaimed { options.http2Service?.handler(event, self) } else { dispatch(event, of: stream) }
+        if case .closed = event { stream.context = nil }
     }
 }
