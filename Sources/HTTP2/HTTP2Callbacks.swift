@@ -105,7 +105,8 @@ extension HTTP2Connection {
 
     private func sent(_ frame: Frame) -> Int32 {
         let id = frame.pointee.hd.stream_id
-        if frame.pointee.endsStream, nghttp2_session_get_stream_remote_close(session, id) == 0, let stream = stream(id) {
+        if frame.pointee.endsStream, nghttp2_session_get_stream_remote_close(session, id) == 0, let stream = stream(id)
+        {
             // No reset yet: the client's END_STREAM may be on its way, and nghttp2 1.67 and later take frames on
             // closed streams for an attack.
             stream.isAnswered = true

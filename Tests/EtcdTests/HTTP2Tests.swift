@@ -74,6 +74,27 @@ private enum Frame: UInt8 {
         }
     }
 
+    @Test func aStreamThatIsAnsweredEarlyWaitsForItsEnd() {
+        let (connection, head) = (HTTP2Connection(keeping: []), HTTP2Fields([(":status", "200")]))
+        (Self.opening + Self.request(1) + Self.request(3)).withUnsafeBytes(connection.receive)
+        for stream in connection.openStreams { connection.finish(stream, head) }
+        _ = connection.takeOutput(atMost: .max)
+        Frame.data(1, flags: 1).withUnsafeBytes(connection.receive)
+        #expect(connection.openStreams.count == 1)
+        for _ in 0..<2 { connection.secondPassed() }
+        #expect(connection.takeOutput(atMost: .max) == Frame.reset(3, [0, 0, 0, 0]))
+    }
+
+    @Test func streamsTakeTurns() {
+        let (connection, head) = (HTTP2Connection(keeping: []), HTTP2Fields([(":status", "200")]))
+        (Self.opening + Self.request(1) + Self.request(3)).withUnsafeBytes(connection.receive)
+        for stream in connection.openStreams {
+            connection.write(Array(repeating: 0, count: 1 << 20), to: stream, head: head)
+        }
+        _ = connection.takeOutput(atMost: .max)
+        #expect(connection.openStreams.allSatisfy { $0.framedBytes > 0 })
+    }
+
     @Test func continuations() {
         expectGuard(few: 7, many: 10) { [Frame.headers(1, [0x83])] + $0.map { _ in Frame.continuation(1) } }
     }
@@ -94,7 +115,7 @@ private enum Frame: UInt8 {
         let requests = (0...HTTP2Connection.maximumStreams).map { Self.request(2 * $0 + 1) }
         #expect(feed([Self.opening] + requests).events.count == HTTP2Connection.maximumStreams)
         #expect(
-            feed([Self.opening, Frame.headers(1, flags: 4, Array(repeating: 0x84, count: 500)), Self.request(3)]) == (
+            feed([Self.opening, Frame.headers(1, flags: 4, Array(repeating: 0x84, count: 2000)), Self.request(3)]) == (
                 "/", false
             ))
     }

@@ -22,7 +22,8 @@ final class StartupPorts {
         on loop: EventLoop, _ options: Options, _ certificates: NodeCertificates?, limit: ConnectionLimit,
         progress: @escaping () -> String
     ) throws(StartFailure) {
-        let open = { (address: SocketAddress, connections: Int, tls: TLSContext?, servesHTTP2: Bool) throws(ReactorError) in
+        let open = {
+            (address: SocketAddress, connections: Int, tls: TLSContext?, servesHTTP2: Bool) throws(ReactorError) in
             var settings = HTTPServerOptions()
             settings.maxConnections = connections
             settings.maxLingering = limit.lingering

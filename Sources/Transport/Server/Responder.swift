@@ -2,7 +2,7 @@ import Bytes
 import HTTP
 import Reactor
 
-/// What a `ResponseHandle` and a `ResponseStream` act on: a connection of HTTP/1, or a stream of HTTP/2. Those two types
+/// The target of a `ResponseHandle` and a `ResponseStream`: a connection of HTTP/1, or a stream of HTTP/2. Those two types
 /// describe the operations.
 protocol Responder: AnyObject {
     typealias RequestID = ServerConnection.RequestID

@@ -1,4 +1,4 @@
-/// What the `HTTP2Exchange`s of a connection or of a server hold.
+/// The resources that the `HTTP2Exchange`s of a connection or of a server hold.
 ///
 /// The limits apply to the server. Each connection has an allowance beyond them, so that no client shuts out the others.
 struct ExchangeLoad {
@@ -9,7 +9,7 @@ struct ExchangeLoad {
     var requests: Int = 0
     /// The bodies that are received whole, until their requests are answered.
     var bodyBytes: Int = 0
-    /// What has arrived of bodies in parts, and was not asked for yet.
+    /// The bytes of bodies in parts that have arrived before they were asked for.
     var unreadBytes: Int = 0
 
     mutating func replace(_ old: ExchangeLoad, with new: ExchangeLoad) {

@@ -30,7 +30,7 @@ final class HTTP2Exchange: Responder {
     private var reader: MultiplexedRequestReader?
     private var partReader: (([UInt8], Bool) -> Void)?
     private var comesInParts: Bool = false
-    /// What the session counts for it.
+    /// Its part of the session's load.
     private var load: ExchangeLoad = ExchangeLoad()
     /// The last progress of the request and of the response, in monotonic nanoseconds.
     private var waitingSince: UInt64
