@@ -32,6 +32,7 @@ let fuzzer: [Target] =
 
 let fuzzed: [Target.Dependency] = [
     "Bytes", "Raft", "StateMachine", "Replica", "HTTP", "API", "MCP", "Simulation", "TLS", "Etcd", "HTTP2",
+    "EtcdImport",
 ]
 
 let package = Package(
@@ -107,10 +108,11 @@ let package = Package(
         .executableTarget(name: "raftd", dependencies: ["Node"], swiftSettings: strict),
         .target(name: "Load", dependencies: ["Bytes", "HTTP", "Reactor", "Transport"], swiftSettings: strict),
         .target(name: "Backups", dependencies: ["Bytes", "Raft", "StateMachine", "TLS"], swiftSettings: pure),
+        .target(name: "EtcdImport", dependencies: ["Bytes", "StateMachine"], swiftSettings: pure),
         .executableTarget(
             name: "raftctl",
             dependencies: [
-                "Load", "Backups",
+                "Load", "Backups", "EtcdImport",
                 "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "Console", "Etcd",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
@@ -179,6 +181,9 @@ let package = Package(
         .testTarget(
             name: "BackupsTests", dependencies: ["Backups", "StateMachine", "Raft", "Bytes", "TLS"],
             swiftSettings: tests),
+        .testTarget(
+            name: "EtcdImportTests", dependencies: ["EtcdImport", "StateMachine", "Etcd", "Raft", "Bytes"],
+            swiftSettings: tests),
         .testTarget(name: "HouseTests", swiftSettings: tests),
 
         // What must hold for any bytes from outside, and the bytes that were found to matter.
@@ -232,6 +237,7 @@ if let names = Context.environment["RAFTD_TARGETS"] {
 if Context.environment["RAFTD_BUILD_ORDER"] != nil {
     let waiting: [String: [Target.Dependency]] = [
         "HTTP": ["Raft", "Etcd"], "TLS": ["HTTP"], "HTTP2": ["HTTP"], "Backups": ["EtcdAPI", "MCP"],
+        "EtcdImport": ["EtcdAPI", "MCP"],
     ]
     for target in package.targets { target.dependencies += waiting[target.name] ?? [] }
 }

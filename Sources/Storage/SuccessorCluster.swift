@@ -16,9 +16,10 @@ public struct SuccessorCluster {
     /// - Parameters:
     ///   - address: the node's cluster address, `host:port`.
     ///   - last: the last entry, and the highest term, that is known of the old cluster; `state` is not behind it.
+    ///   - keepsEtcdHistory: true for a state that was imported from etcd, whose revision and history stay as they are.
     public init(
         of nodeID: String, at address: String, continuing state: StateMachine, after last: LogPosition,
-        revisionBump: LogIndex = defaultRevisionBump
+        revisionBump: LogIndex = defaultRevisionBump, keepsEtcdHistory: Bool = false
     ) {
         identity = Identity(nodeID: nodeID, instance: .random())
         clusterID = .random()
@@ -26,7 +27,10 @@ public struct SuccessorCluster {
             clusterID: clusterID,
             members: [Member(number: 1, nodeID: nodeID, address: address, instance: identity.instance)])
         position = LogPosition(index: last.index + revisionBump, term: last.term + 1)
-        self.state = state.rebased(to: position, configuration: configuration)
+        self.state =
+            keepsEtcdHistory
+            ? state.rebasedKeepingEtcdHistory(to: position, configuration: configuration)
+            : state.rebased(to: position, configuration: configuration)
     }
 
     /// Writes the node's directory, durably, in place of one that an earlier attempt left there. Use a temporary name: no node may start on

@@ -42,9 +42,10 @@ import Testing
         "raftd": ["Node"],
         "Load": ["Bytes", "HTTP", "Reactor", "Transport"],
         "Backups": ["Bytes", "Raft", "StateMachine", "TLS"],
+        "EtcdImport": ["Bytes", "StateMachine"],
         "raftctl": [
             "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",
-            "Glibc", "Console", "Etcd", "Load", "Backups", "Synchronization",
+            "Glibc", "Console", "Etcd", "Load", "Backups", "EtcdImport", "Synchronization",
         ],
         "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd", "HTTP", "API", "EtcdAPI"],
         "raftsim": ["Simulation", "Console", "Glibc"],

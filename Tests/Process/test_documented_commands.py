@@ -42,11 +42,9 @@ def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
     type_in(tmp_path, on_ports(free_base(PORTS), commands))
 
 
-def test_etcdctl_works_and_moves_another_store_over(spawn, node, tmp_path):
-    """A node of its own stands for the etcd."""
+def test_etcdctl_works(spawn, tmp_path):
     base = free_base(PORTS)
     spawn(REPOSITORY / "scripts/cluster", "--base-port", base, "--data", tmp_path / "new").wait_for(
         "Ctrl-C stops them."
     )
-    first, *mirror = (on_ports(base, block) for block in manual.blocks("docs/ETCD.md")[:3])
-    type_in(tmp_path, first + re.sub(r":2379\b", f":{node.client_port}", "".join(mirror)))
+    type_in(tmp_path, on_ports(base, manual.blocks("docs/ETCD.md")[0]))

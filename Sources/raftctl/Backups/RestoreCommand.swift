@@ -17,6 +17,9 @@ struct RestoreCommand: ParsableCommand {
             From a repository it takes the newest backup that the options select. Do this on one machine only, and start raftd there on \
             DIR with the same --node-id and --advertise-addr. The other nodes join it with --join, each on an empty directory: a backup that \
             is restored on each of them makes as many clusters. Nodes of the old cluster cannot take part.
+
+            The file may also be a snapshot of etcd 3.4 to 3.6, or the file member/snap/db of a stopped member. Its keys, revisions, \
+            leases and history are imported.
             """)
 
     /// Keeps revisions far below 2^53, which JavaScript clients need.
@@ -42,9 +45,9 @@ struct RestoreCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Continue this far above the backup's revision. It must exceed the number of writes since the backup, or watchers can miss changes.",
+            "Continue this far above the backup's revision. It must exceed the number of writes since the backup, or watchers can miss changes. By default a billion, but none for a file of etcd.",
             valueName: "n"))
-    var bumpRevision: UInt64 = SuccessorCluster.defaultRevisionBump
+    var bumpRevision: UInt64?
 
     @Option(help: "The new node's id.")
     var nodeID = "node1"
@@ -61,6 +64,8 @@ struct RestoreCommand: ParsableCommand {
     @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
     var output = OutputFormat.table
 
+    @OptionGroup(title: "Importing a file of etcd") var importing: ImportOptions
+
     func validate() throws {
         guard try paths.count == 2 || paths.count == 1 && repository.location() != nil else {
             throw ValidationError("give a backup file and a directory, or --repo and a directory")
@@ -72,10 +77,10 @@ struct RestoreCommand: ParsableCommand {
         guard NodeName.isValid(nodeID) else {
             throw ValidationError("--node-id `\(nodeID)` is no node id: give \(NodeName.rule)")
         }
-        guard HostPort(address) != nil else {
+        guard importing.dryRun || HostPort(address) != nil else {
             throw ValidationError("give --advertise-addr host:port, or --cluster-port for \(nodeID):port")
         }
-        guard RestoreCommand.revisionBumps.contains(bumpRevision) else {
+        guard RestoreCommand.revisionBumps.contains(bumpRevision ?? 1) else {
             throw ValidationError("--bump-revision must be 1 to \(RestoreCommand.revisionBumps.upperBound)")
         }
     }
@@ -89,13 +94,31 @@ struct RestoreCommand: ParsableCommand {
         try ToolFailure.reported {
             try checkIsNew()
             // Before anything can fail: its presence stops a node from starting empty here.
-            if StandardIO.exists(dir) { try PrivateFolder.make(unfinished) }
+            if StandardIO.exists(dir), !importing.dryRun { try PrivateFolder.make(unfinished) }
+            if paths.count == 2, paths[0] != "-", let file = try EtcdFile(StandardIO.resolved(paths[0])) {
+                return try importEtcd(file)
+            }
+            guard !importing.isGiven else {
+                throw ToolFailure(
+                    "\(paths.count == 2 ? paths[0] : "a repository") is not a regular file in etcd's format, which --dry-run, --authentication and the size limits require"
+                )
+            }
             let source: any RestoreSource = try openSource()
             let cluster = SuccessorCluster(
                 of: nodeID, at: address, continuing: source.state, after: source.state.position,
-                revisionBump: bumpRevision)
+                revisionBump: bumpRevision ?? SuccessorCluster.defaultRevisionBump)
             report(cluster, source, incompleteHeaps: try write(cluster, from: source))
         }
+    }
+
+    private func importEtcd(_ file: EtcdFile) throws {
+        let source: EtcdSource = try EtcdSource(file, options: importing, revisionBump: bumpRevision)
+        guard !importing.dryRun else { return source.report(nil, as: output) }
+        let cluster: SuccessorCluster = SuccessorCluster(
+            of: nodeID, at: address, continuing: source.state, after: source.state.position, revisionBump: 1,
+            keepsEtcdHistory: true)
+        _ = try write(cluster, from: source)
+        source.report((path, cluster.clusterID, nodeID, address), as: output)
     }
 
     private func checkIsNew() throws {

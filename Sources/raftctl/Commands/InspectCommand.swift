@@ -1,5 +1,7 @@
 import ArgumentParser
+import Bytes
 import Console
+import EtcdImport
 import Glibc
 import Raft
 import StateMachine
@@ -11,6 +13,8 @@ struct InspectCommand: ParsableCommand {
         discussion: """
             DIR is a node's directory (…/cluster-ID), or --session-db-path if only one node is there. Stop the node first, or the end \
             of the log may look torn. A damaged directory is shown as far as it verifies. Exit status 1 when something does not.
+
+            For a file of etcd it shows the applied index. The member with the highest one is the one to import.
             """)
 
     @Argument(help: "The directory.", transform: StandardIO.resolved)
@@ -29,6 +33,7 @@ struct InspectCommand: ParsableCommand {
 
     func run() throws {
         try ToolFailure.reported {
+            if let file = try EtcdFile(dir) { return try file.withDatabase(report) }
             var status = stat()
             if stat(dir, &status) == 0, status.st_mode & S_IFMT == S_IFREG {
                 throw ToolFailure("\(dir) is a file, not a data directory: to check a backup, run raftctl verify")
@@ -52,6 +57,12 @@ struct InspectCommand: ParsableCommand {
             Console.say(output == .json ? report.json : report.text)
             if !directory.damages.isEmpty { throw ExitCode.failure }
         }
+    }
+
+    private func report(_ database: EtcdDatabase) {
+        var object: JSONObject = JSONObject()
+        object["etcd_applied_index"] = JSONValue(database.appliedIndex)
+        Console.say(output == .json ? JSONValue.object(object).text : "etcd's applied index: \(database.appliedIndex)")
     }
 }
 

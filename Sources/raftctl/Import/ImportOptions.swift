@@ -1,0 +1,63 @@
+import ArgumentParser
+import EtcdImport
+import Glibc
+import HTTP
+
+/// The options of `raftctl restore` that apply only to a file of etcd.
+struct ImportOptions: ParsableArguments {
+    enum Authentication: String, ExpressibleByArgument, CaseIterable {
+        case on, off
+    }
+
+    @Option(
+        help: ArgumentHelp(
+            "Whether clients need a token. Required if etcd has authentication enabled; its users are not imported.",
+            valueName: "on|off"))
+    var authentication: Authentication?
+
+    @Option(help: ArgumentHelp("The most history to keep; 256MiB by default.", valueName: "size"))
+    var maxHistorySize: SizeArgument?
+
+    @Option(help: ArgumentHelp("The nodes' --max-value-size; 1MiB by default.", valueName: "size"))
+    var maxValueSize: SizeArgument?
+
+    @Option(
+        help: ArgumentHelp(
+            "The nodes' --max-state-size; a quarter of this machine's memory by default.", valueName: "size"))
+    var maxStateSize: SizeArgument?
+
+    @Flag(help: "Check that the file can be imported, and write nothing.")
+    var dryRun: Bool = false
+
+    var isGiven: Bool {
+        authentication != nil || maxHistorySize != nil || maxValueSize != nil || maxStateSize != nil || dryRun
+    }
+
+    func validate() throws {
+        guard (1...32 << 20).contains(maxValueSize?.bytes ?? 1) else {
+            throw ValidationError("--max-value-size must be 1 to 32MiB")
+        }
+    }
+
+    func settings(revisionBump: UInt64?) -> ImportSettings {
+        var settings: ImportSettings = ImportSettings()
+        if let maxHistorySize { settings.maximumHistorySize = maxHistorySize.bytes }
+        // The limit of a request to etcd's API. A larger pair could never be written again.
+        settings.maximumPairSize = (maxValueSize?.bytes ?? 1 << 20) * 3 / 2
+        settings.maximumStateSize =
+            maxStateSize?.bytes ?? sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE)) / 4
+        settings.revisionBump = Int64(revisionBump ?? 0)
+        settings.requiresTokens = authentication == .on
+        return settings
+    }
+}
+
+/// A size such as `1048576` or `1MiB`.
+struct SizeArgument: ExpressibleByArgument {
+    let bytes: Int
+
+    init?(argument: String) {
+        guard let size = ByteSize.bytes(argument) else { return nil }
+        bytes = Int(clamping: size)
+    }
+}
