@@ -29,7 +29,9 @@ public struct ImportedStore {
         let isBumped: Bool = settings.revisionBump > 0
         var replay: KeyReplay = try KeyReplay(database, budget: isBumped ? 0 : settings.maximumHistorySize)
         let leases: [(id: Int64, seconds: Int64)] = try database.leases()
-        var entries: [(key: [UInt8], value: ImportedEntry)] = replay.entries.sorted { KeyOrder.precedes($0.key, $1.key) }
+        var entries: [(key: [UInt8], value: ImportedEntry)] = replay.entries.sorted {
+            KeyOrder.precedes($0.key, $1.key)
+        }
         let obstacles: [ImportObstacle] = Self.obstacles(entries, leases, &replay, settings)
         guard obstacles.isEmpty else { throw ImportFailure.obstacles(obstacles) }
         let ids: Set<Int64> = Set(leases.map(\.id))

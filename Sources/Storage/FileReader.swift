@@ -21,7 +21,8 @@ public enum FileReader {
     }
 
     /// `count` bytes at `offset`, fewer only at the end of the file.
-    public static func bytes(of file: OpenFile, offset: UInt64, count: Int, path: String) throws(DiskFailure) -> [UInt8] {
+    public static func bytes(of file: OpenFile, offset: UInt64, count: Int, path: String) throws(DiskFailure) -> [UInt8]
+    {
         var position = off_t(clamping: offset)
         let first = try bytes(atMost: count, path: path) { pread(file.descriptor, $0, $1, position) }
         // Nearly always one read brings all.

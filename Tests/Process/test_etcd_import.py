@@ -178,8 +178,10 @@ def test_what_cannot_be_imported_is_named_and_nothing_is_written(etcd, restore, 
     assert "key large and its value have 20005 bytes" in output and "has 8000 bytes" in output
 
 
-def test_a_db_that_lags_behind_its_wal_is_reported(cleanup, restore, tmp_path):
-    etcd = started_etcd(cleanup, tmp_path / "etcd", "--backend-batch-interval=1h")
+def test_a_db_that_lags_behind_its_wal_is_reported(etcd, restore):
+    etcd.stop()
+    etcd.start(*FAST_ELECTIONS, "--backend-batch-interval=1h")
+    wait_serving(etcd.port)
     for key in (b"a", b"b", b"c"):
         call(etcd.port, "kv/put", key=key)
     etcd.kill()

@@ -69,7 +69,8 @@ struct EtcdSource: RestoreSource {
         Console.say("start raftd with --node-id \(node.id) --advertise-addr \(node.address) on \(node.path)")
         Console.say("start the other nodes on empty directories, with --join \(node.address)")
         if requiresTokens {
-            Console.say("authentication is on: run `raftctl token create` with --token-file \(node.path)/operator-token")
+            Console.say(
+                "authentication is on: run `raftctl token create` with --token-file \(node.path)/operator-token")
         }
     }
 

@@ -36,6 +36,7 @@ public struct FuzzTarget: Sendable {
         FuzzTarget("snapshot-stream", longestInput: 8 << 10, SnapshotPromises.check),
         FuzzTarget("documents", longestInput: 8 << 10, DocumentPromises.check),
         FuzzTarget("log-segments", longestInput: 8 << 10, SegmentPromises.check),
+        FuzzTarget("etcd-database", longestInput: 16 << 10, EtcdFilePromises.checkDatabase),
         FuzzTarget("tls", longestInput: 8 << 10, TLSPromises.check),
         FuzzTarget("pem", longestInput: 8 << 10, TLSPromises.checkPEM),
         FuzzTarget("token", longestInput: 64, AccessPromises.checkToken),

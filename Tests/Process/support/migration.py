@@ -6,7 +6,7 @@ from testbed import manual
 from testbed.etcd_server import EtcdServer, wait_serving
 from testbed.ports import free_ports
 
-from .commands import output_of, run
+from .commands import run
 from .waiting import eventually
 
 FAST_ELECTIONS = ("--heartbeat-interval=50", "--election-timeout=500")
@@ -53,7 +53,6 @@ class Migration:
     def wait_for_voters(self):
         command = [self.programs.raftctl, "members", f"--endpoints={self.members[0].address}"]
         eventually("three voters", lambda: len(re.findall(r"(?m)^db\d .*voter", run(*command).output)) == 3)
-        output_of(*command)
 
     def mirror_to(self, etcd):
         self.new_etcd_port = etcd.port

@@ -1,0 +1,120 @@
+"""Moves a running kube-apiserver from etcd to raftd as docs/ETCD.md says. It, kubectl and etcd must be in PATH."""
+
+import json
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from itertools import count, pairwise
+
+import pytest
+from support.callers import Caller
+from support.commands import output_of, run
+from support.migration import Migration
+from support.waiting import eventually
+from testbed.client import Access, NoAnswer
+from testbed.etcd_server import call
+from testbed.ports import free_ports
+
+MAPS, EVENTS = (f"/api/v1/namespaces/default/{kind}" for kind in ("configmaps", "events"))
+NAMES = [f"map-{number:04}" for number in range(2000)]
+
+
+@pytest.fixture
+def migration(programs, tmp_path, cleanup, spawn):
+    return Migration(programs, tmp_path, cleanup, spawn)
+
+
+@pytest.fixture
+def apiserver(migration, tmp_path, spawn):
+    """A caller of it."""
+    (port,) = free_ports(1)
+    output_of("openssl", "genrsa", "-out", tmp_path / "accounts.key")
+    (tmp_path / "tokens").write_text("secret,test,1,system:masters\n")
+    flags = f"""--etcd-servers={",".join(f"http://{member.address}" for member in migration.members)}
+        --event-ttl=30s --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none
+        --secure-port={port} --cert-dir=. --token-auth-file=tokens --service-account-issuer=test
+        --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key"""
+    with open(tmp_path / "apiserver.log", "w") as log:
+        spawn("kube-apiserver", *flags.split(), cwd=tmp_path, stderr=log)
+    caller = Caller(port, Access(tmp_path / "apiserver.crt", "secret"))
+    eventually("the apiserver to be ready", lambda: " 200 " in run(*caller.curl("/readyz")).output)
+    return caller
+
+
+def versions(apiserver, path):
+    items = json.loads(apiserver.ask("GET", path).body)["items"]
+    return {item["metadata"]["name"]: item["metadata"]["resourceVersion"] for item in items}
+
+
+def create(apiserver, name):
+    """Retries until the object exists."""
+
+    def attempt():
+        try:
+            return apiserver.ask("POST", MAPS, json={"metadata": {"name": name}}).status in (201, 409)
+        except NoAnswer:
+            return False
+
+    eventually(name, attempt, seconds=120)
+
+
+def test_clients_of_kubernetes_do_not_notice_the_move(migration, apiserver, spawn, tmp_path):
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda name: create(apiserver, name), NAMES))
+    before = versions(apiserver, MAPS)
+    kubectl = spawn(
+        *["kubectl", f"--server=https://127.0.0.1:{apiserver.port}", "--token=secret", f"--cache-dir={tmp_path}"],
+        *[f"--certificate-authority={apiserver.access.authorities}", "get", "configmaps", "--watch"],
+        *["--no-headers", "--output=custom-columns=NAME:.metadata.name,VERSION:.metadata.resourceVersion"],
+    )
+    kubectl.wait_for(NAMES[-1])
+    migration.check()
+    for name in NAMES[:20]:
+        event = {"metadata": {"name": name}, "involvedObject": {"namespace": "default", "name": name}}
+        assert apiserver.ask("POST", EVENTS, json=event).status == 201
+    events = versions(apiserver, EVENTS)
+
+    acknowledged, is_done = [], threading.Event()
+
+    def write():
+        for number in count():
+            create(apiserver, f"during-{number}")
+            acknowledged.append(time.monotonic())
+            if is_done.wait(0.02):
+                return
+
+    def wait_for_writes():
+        target = len(acknowledged) + 20
+        eventually("more writes", lambda: len(acknowledged) >= target, seconds=120)
+
+    with ThreadPoolExecutor(1) as pool:
+        writer = pool.submit(write)
+        try:
+            wait_for_writes()
+            began = time.monotonic()
+            migration.stop_etcd()
+            stopped = time.monotonic()
+            migration.start_raftd()
+            started = time.monotonic()
+            wait_for_writes()
+            assert events.items() <= versions(apiserver, EVENTS).items()
+            migration.wait_for_voters()
+            wait_for_writes()
+        finally:
+            is_done.set()
+        writer.result()
+    pause = max(later - earlier for earlier, later in pairwise(acknowledged))
+    print(f"writes paused for {pause:.1f} s; etcd stopped in {stopped - began:.1f} s", end="; ")
+    print(f"the import took {started - stopped:.1f} s")
+
+    create(apiserver, "last")
+    after = versions(apiserver, MAPS)
+    assert before.items() <= after.items() and len(after) == len(before) + len(acknowledged) + 1
+    kubectl.wait_for(after["last"] + "\n")
+    assert sorted(tuple(line.split()) for line in kubectl.output.splitlines()) == sorted(after.items())
+    assert kubectl.process.poll() is None
+    # The apiserver may answer a list from its cache, so compare with raftd too.
+    prefix = b"/registry/configmaps/default"
+    stored = call(migration.members[1].port, "kv/range", key=prefix + b"/", range_end=prefix + b"0", keys_only=True)
+    assert sorted(pair["mod_revision"] for pair in stored["kvs"]) == sorted(after.values())
+    eventually("the events to expire", lambda: not events.keys() & versions(apiserver, EVENTS).keys(), seconds=180)
