@@ -12,6 +12,7 @@ from support.callers import api
 from support.commands import output_of, run
 from support.migration import FAST_ELECTIONS, Migration, started_etcd
 from support.nodes import grow, start
+from support.secure import Authority
 from support.waiting import eventually
 from testbed.etcd_server import EVERY_KEY, call, every_key, to_json, wait_serving
 from testbed.node import NodeFailure
@@ -151,7 +152,7 @@ def test_a_stale_snapshot_with_a_bump_cancels_every_watch(etcd, serve):
     assert all(watch(port, since, 0)["compact_revision"] for since in (2, 3, 4))
 
 
-def test_what_cannot_be_imported_is_named_and_nothing_is_written(etcd, restore, tmp_path):
+def test_what_cannot_be_imported_is_named_and_nothing_is_written(etcd, restore, programs, tmp_path):
     def failure(file, *flags):
         status, output = restore(file, *flags)
         assert status == 1 and not (tmp_path / "new").exists(), output
@@ -162,6 +163,7 @@ def test_what_cannot_be_imported_is_named_and_nothing_is_written(etcd, restore, 
     file = snapshot(etcd)
     assert "raise --max-state-size" in failure(file, "--max-state-size=10KiB")
     assert restore(file, "--dry-run").status == 0 and not (tmp_path / "new").exists()
+    assert "--dry-run" in run(programs.raftctl, "verify", file).output
     intact, damaged = file.read_bytes(), tmp_path / "damaged"
     for content, reason in [
         (intact.replace(b"large", b"larva"), "SHA-256"),
@@ -195,7 +197,7 @@ def test_a_db_that_lags_behind_its_wal_is_reported(etcd, restore):
     assert status == 0 and "WAL" not in output and "3 keys" in output
 
 
-def test_authentication_is_never_dropped_by_accident(etcd, restore, new_cluster, programs):
+def test_authentication_is_never_dropped_by_accident(etcd, restore, new_cluster, programs, tmp_path):
     etcdctl = ["etcdctl", "--endpoints", etcd.address]
     for command in ["put secret 1", "user add root:password", "user grant-role root root", "auth enable"]:
         output_of(*etcdctl, *command.split())
@@ -203,14 +205,14 @@ def test_authentication_is_never_dropped_by_accident(etcd, restore, new_cluster,
     status, output = restore(etcd.db)
     assert status == 1 and "users (root)" in output
     assert restore(etcd.db, "--authentication=off").status == 0
-    cluster = new_cluster(count=1)
-    (node,) = cluster.nodes
+    cluster = new_cluster(f"--cluster-ca={Authority(programs.raftctl, tmp_path).file}", count=2, joins=True)
+    node, other = cluster.nodes
     assert restore(etcd.db, "--authentication=on", node=node).status == 0
     grow(cluster)
-    assert api(node).get("secret").status == 401
+    assert [api(each).get("secret").status for each in (node, other)] == [401, 401]
     assert api(node).ask("POST", "/v3/kv/range", to_json({"key": b"secret"})).status != 200
     create = ["token", "create", "root", "--admin", "--output=json", f"--token-file={node.operator_token}"]
-    token = json.loads(output_of(programs.raftctl, *create, f"--endpoints={node.cluster_address}"))["token"]
+    token = json.loads(output_of(programs.raftctl, *create, f"--endpoints={node.url}"))["token"]
     assert output_of("etcdctl", "--endpoints", node.url, f"--user=root:{token}", "get", "secret") == "secret\n1\n"
 
 

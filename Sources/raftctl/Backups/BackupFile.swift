@@ -14,6 +14,9 @@ struct BackupFile {
     /// Reads and verifies the snapshot.
     init(_ path: String, contents: String?) throws {
         name = path == "-" ? "standard input" : path
+        if path != "-", try EtcdFile(StandardIO.resolved(path)) != nil {
+            throw ToolFailure("\(path) is a file of etcd: check it with `raftctl restore \(path) DIR --dry-run`")
+        }
         folder = try contents.map { try ChunkFolder(StandardIO.resolved($0)) }
         StandardIO.progress("reading the snapshot")
         reader = try BackupFileReader(

@@ -67,7 +67,8 @@ struct EtcdSource: RestoreSource {
             """)
         guard let node else { return }
         Console.say("start raftd with --node-id \(node.id) --advertise-addr \(node.address) on \(node.path)")
-        Console.say("start the other nodes on empty directories, with --join \(node.address)")
+        let condition: String = requiresTokens ? " and --cluster-ca, or add them with `raftctl join`" : ""
+        Console.say("start the other nodes on empty directories, with --join \(node.address)\(condition)")
         if requiresTokens {
             Console.say(
                 "authentication is on: run `raftctl token create` with --token-file \(node.path)/operator-token")

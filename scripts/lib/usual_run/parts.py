@@ -58,6 +58,7 @@ DEBIAN_PACKAGES = [
     "chromium",
     "e2fsprogs",
     "etcd-client",
+    "etcd-server",
     "iproute2",
     "jq",
     "nginx",
