@@ -26,7 +26,9 @@ def etcd(cleanup, tmp_path):
 @pytest.fixture
 def restore(programs, tmp_path):
     def restore(file, *flags, node=None):
-        place = [node.data, f"--advertise-addr={node.cluster_address}"] if node else [tmp_path / "new", "--cluster-port=1"]
+        place = (
+            [node.data, f"--advertise-addr={node.cluster_address}"] if node else [tmp_path / "new", "--cluster-port=1"]
+        )
         return run(programs.raftctl, "restore", file, *place, *flags)
 
     return restore
@@ -117,8 +119,10 @@ def test_ranges_events_and_leases_equal_etcds(etcd, serve, source):
     expected = observe(etcd.port)
     file = snapshot(etcd) if source == "snapshot" else etcd.db
     etcd.stop()
+    content = file.read_bytes()
     port = serve(file)
     assert observe(port) == expected
+    assert file.read_bytes() == content
     assert watch(port, compacted - 1, last)["compact_revision"]
     with pytest.raises(NodeFailure, match="compacted"):
         call(port, "kv/range", key=b"any", revision=compacted - 1)
@@ -222,12 +226,14 @@ def test_the_manual_moves_three_members_over_and_back(programs, tmp_path, cleanu
     for lease in (7, -8):
         call(port, "lease/grant", ID=lease, TTL=1000)
     write_randomly(port, random.Random(1), 30)
-    expected = list(every_key(port))
+    last = revision(port)
+    expected = (list(every_key(port)), watch(port, 2, last))
     migration.check()
     migration.stop_etcd()
     migration.start_raftd()
     migration.wait_for_voters()
-    assert [list(every_key(member.port)) for member in migration.members] == [expected] * 3
+    for member in migration.members:
+        assert (list(every_key(member.port)), watch(member.port, 2, last)) == expected
 
     call(port, "kv/put", key=b"later", value=b"1")
     back = started_etcd(cleanup, tmp_path / "back")

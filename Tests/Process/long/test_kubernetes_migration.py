@@ -91,7 +91,6 @@ def test_clients_of_kubernetes_do_not_notice_the_move(migration, apiserver, spaw
         writer = pool.submit(write)
         try:
             wait_for_writes()
-            began = time.monotonic()
             migration.stop_etcd()
             stopped = time.monotonic()
             migration.start_raftd()
@@ -103,9 +102,9 @@ def test_clients_of_kubernetes_do_not_notice_the_move(migration, apiserver, spaw
         finally:
             is_done.set()
         writer.result()
-    pause = max(later - earlier for earlier, later in pairwise(acknowledged))
-    print(f"writes paused for {pause:.1f} s; etcd stopped in {stopped - began:.1f} s", end="; ")
-    print(f"the import took {started - stopped:.1f} s")
+    began, ended = max(pairwise(acknowledged), key=lambda pair: pair[1] - pair[0])
+    print(f"writes paused for {ended - began:.1f} s: {stopped - began:.1f} s until etcd had stopped", end=", ")
+    print(f"{started - stopped:.1f} s to import, {ended - started:.1f} s until the next write")
 
     create(apiserver, "last")
     after = versions(apiserver, MAPS)

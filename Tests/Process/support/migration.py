@@ -11,7 +11,9 @@ from .waiting import eventually
 
 FAST_ELECTIONS = ("--heartbeat-interval=50", "--election-timeout=500")
 # The test has not reaped the process, so it stays as a zombie.
-SYSTEMCTL = "systemctl() { kill $etcd; timeout 60 sh -c \"until grep -q ') Z' /proc/$etcd/stat; do sleep 0.02; done\"; }"
+SYSTEMCTL = (
+    "systemctl() { kill $etcd; timeout 60 sh -c \"until grep -q ') Z' /proc/$etcd/stat; do sleep 0.02; done\"; }"
+)
 
 
 def started_etcd(cleanup, data, *flags):
@@ -41,8 +43,8 @@ class Migration:
 
     def stop_etcd(self):
         """Afterwards db1 is the most advanced member."""
-        shells = [self._type("systemctl stop", number) for number in (1, 2, 3)]
-        indexes = [int(re.search(r"applied index: (\d+)", self.finish(shell))[1]) for shell in shells]
+        outputs = [self.finish(self._type("systemctl stop", number)) for number in (1, 2, 3)]
+        indexes = [int(re.search(r"applied index: (\d+)", output)[1]) for output in outputs]
         self.members.insert(0, self.members.pop(indexes.index(max(indexes))))
 
     def start_raftd(self):
