@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import dataclass
+from itertools import cycle
 from pathlib import Path
 
 from testbed import children
@@ -11,6 +12,7 @@ from testbed.ports import LOOPBACK, free_ports
 from testbed.programs import REPOSITORY
 
 CONFIGURATION = REPOSITORY / "deploy" / "nginx.conf"
+DEFAULT_TIMEOUTS = ["client_body_timeout", "send_timeout", "proxy_read_timeout", "grpc_read_timeout"]
 LINE = re.compile(
     r'"(?P<method>\S+) \S+" (?P<status>\d+) nodes="(?P<nodes>[^"]*)" statuses="[^"]*" sent="(?P<sent>[^"]*)"'
 )
@@ -33,14 +35,16 @@ class Passage:
 
 
 class Nginx:
-    """Started on entry to a `with`, stopped on exit; one process, with all its files in a folder of its own."""
+    """Started on entry to a `with`, stopped on exit; one process, with all its files in a folder of its own.
 
-    def __init__(self, folder: Path, nodes: list[Node]):
+    `timeout_seconds` replaces the timeouts of 60 s, including those that nginx has by default."""
+
+    def __init__(self, folder: Path, nodes: list[Node], timeout_seconds: int = 60):
         self.folder = folder / "nginx"
-        self.port = free_ports(1)[0]
+        self.port, self.grpc_port = free_ports(2)
         (self.folder / "temporary").mkdir(parents=True)
         self._file = self.folder / "nginx.conf"
-        self._file.write_text(self._configuration(nodes))
+        self._file.write_text(_with_timeouts(self._configuration(nodes), timeout_seconds))
 
     @property
     def url(self) -> str:
@@ -68,15 +72,21 @@ class Nginx:
     def _configuration(self, nodes: list[Node]) -> str:
         """The file as it is shipped, but for addresses and for where files lie."""
         text = CONFIGURATION.read_text()
-        upstreams = iter(f"{node.site.host}:{node.client_port}" for node in nodes)
+        upstreams = cycle(f"{node.site.host}:{node.client_port}" for node in nodes)
         text, servers = re.subn(r"(?m)^( *server )[\d.]+:\d+", lambda match: match[1] + next(upstreams), text)
-        text, listens = re.subn(r"(?m)^( *listen )\d+;", rf"\g<1>{LOOPBACK}:{self.port};", text)
+        ports = {"8080": self.port, "8081": self.grpc_port}
+        text, listens = re.subn(r"(?m)^( *listen )(\d+)", lambda match: f"{match[1]}{LOOPBACK}:{ports[match[2]]}", text)
         text, logs = re.subn(r"(?m)^( *access_log )\S+", rf"\g<1>{self.folder}/access.log", text)
         folders = "".join(
             f"\n    {kind}_temp_path {self.folder}/temporary/{kind};"
             for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
         )
         text, starts = re.subn(r"(?m)^http \{", "http {" + folders, text)
-        if (servers, listens, logs, starts) != (len(nodes), 1, 1, 1):
+        if (servers, listens, logs, starts) != (2 * len(nodes), 2, 1, 1):
             raise SystemExit(f"proxy: {CONFIGURATION} is not what this script expects to change")
         return text
+
+
+def _with_timeouts(text: str, seconds: int) -> str:
+    defaults = "".join(f"\n    {name} 60s;" for name in DEFAULT_TIMEOUTS)
+    return re.sub(r"(?<=_timeout )60s;", f"{seconds}s;", text.replace("\nhttp {", "\nhttp {" + defaults))
