@@ -29,7 +29,11 @@ metadata: {name: raftd}
 spec:
   serviceName: raftd-peers
   replicas: 3
+  # No pod is ready without a majority, so OrderedReady would never start the second one.
   podManagementPolicy: Parallel
+  # With Parallel, a RollingUpdate deletes a pod even while another is not ready, and ignores the disruption budget.
+  # After changing the template, run deploy/kubernetes-update, which evicts the pods within the budget.
+  updateStrategy: {type: OnDelete}
   selector: {matchLabels: {app: raftd}}
   template:
     metadata: {labels: {app: raftd}}
