@@ -145,3 +145,22 @@ test("an address that was wrong is used as soon as it works", async () => {
   prefix = "";
   assert.equal((await client.get("there")).text, "value");
 });
+
+for (
+  const [announced, advised] of [
+    ["raftd.example:80", "http://raftd.example:80"],
+    ["https://raftd.example:443", "https://raftd.example:443"],
+    ["[2001:db8::1]:8001", "http://[2001:db8::1]:8001"],
+    ["https://[2001:db8::1]:8001", "https://[2001:db8::1]:8001"],
+  ]
+) {
+  test(`a cluster port leads to the advertised address ${announced}`, async () => {
+    const url = await serve((request, response) => {
+      const [status, document] = request.url === "/raft/status"
+        ? [200, { node_id: "a", client_addrs: { a: announced } }]
+        : [404, { error: "there is nothing at this path", code: "not_found" }];
+      response.writeHead(status, JSON_TYPE).end(JSON.stringify(document));
+    });
+    await assert.rejects(new Client(url).get("there"), ({ message }) => message.includes(`client port, ${advised}.`));
+  });
+}

@@ -162,3 +162,27 @@ def test_an_address_may_change_hands(node: Node, name: str) -> None:
         for call in ("heap info", "list", "get", "put"):
             with pytest.raises(WrongAddress):
                 CALLS[call](client)
+
+
+@pytest.mark.parametrize(
+    ("announced", "advised"),
+    [
+        ("raftd.example:80", "http://raftd.example:80"),
+        ("http://raftd.example:443", "http://raftd.example:443"),
+        ("https://raftd.example:443", "https://raftd.example:443"),
+        ("[2001:db8::1]:8001", "http://[2001:db8::1]:8001"),
+        ("https://[2001:db8::1]:8001", "https://[2001:db8::1]:8001"),
+        ("https://0.0.0.0:8001", "https://127.0.0.1:8001"),
+    ],
+)
+def test_a_cluster_port_leads_to_the_advertised_address(node: Node, announced: str, advised: str) -> None:
+    members = {"asked": "a", "members": [{"node_id": "a", "client_address": announced}]}
+
+    def respond(request: Request) -> Response:
+        if request.path == "/v1/cluster":
+            return Response(200, {}, json.dumps(members).encode())
+        return forward(request, f"http://{node.cluster_address}")
+
+    with serving(respond) as url, Client(url) as client, pytest.raises(WrongAddress) as raised:
+        client.get(NAME)
+    assert str(raised.value).endswith(f" {advised}.")

@@ -82,13 +82,13 @@ def cluster_port_problem(url: str, members: Answer) -> str | None:
     try:
         document = members.json()
         [address] = [each["client_address"] for each in document["members"] if each["node_id"] == document["asked"]]
-        host, _, port = address.rpartition(":")
+        scheme, _, authority = address.rpartition("://")
+        host, _, port = authority.rpartition(":")
     except (ValueError, LookupError, TypeError, AttributeError):
         return None
-    given = urlsplit(url)
     if host in ("0.0.0.0", "[::]"):
-        host = given.netloc.rpartition(":")[0]
-    return f"it is a cluster port. Use the client port of that node, {given.scheme}://{host}:{port}"
+        host = urlsplit(url).netloc.rpartition(":")[0]
+    return f"it is a cluster port. Use the client port of that node, {scheme or 'http'}://{host}:{port}"
 
 
 def _is_raftd_error(request: Request, answer: Answer) -> bool:
