@@ -140,3 +140,22 @@ def test_heaps_with_contents_and_keys_that_are_no_text(world: World) -> None:
     page.get_by_role("link", name="Heaps with contents").click()
     expect(page.locator("main tbody").filter(has_text="stored")).to_contain_text("123")
     expect(world.open("keys?prefix=bytes/").locator("main tbody")).to_contain_text("Ynl0ZXMv/w== (Base64)")
+
+
+def test_members_link_to_their_advertised_addresses(world: World) -> None:
+    links = {
+        "raftd.example:80": "http://raftd.example/ui",
+        "http://raftd.example:443": "http://raftd.example:443/ui",
+        "https://raftd.example:443": "https://raftd.example/ui",
+        "https:8001": "http://https:8001/ui",
+        "[2001:db8::1]:8001": "http://[2001:db8::1]:8001/ui",
+        "https://[2001:db8::1]:80": "https://[2001:db8::1]:80/ui",
+    }
+    page = world.open()
+    report = world.cluster.nodes[0].get("/v1/cluster").json()
+    page.route("**/v1/cluster", lambda route: route.fulfill(json=report))
+    member = report["members"][1]
+    for address, link in links.items():
+        member["client_address"] = address
+        page.reload()
+        expect(page.locator(".members").get_by_role("link", name=member["node_id"])).to_have_attribute("href", link)
