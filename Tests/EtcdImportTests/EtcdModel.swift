@@ -96,6 +96,6 @@ extension ImportedStore {
         watch.key = [0]
         watch.rangeEnd = [0]
         watch.prevKV = true
-        return state.keyspace.events(of: watch, from: state.keyspace.eventFloor).events
+        return state.keyspace.events(of: watch, from: state.keyspace.eventFloor)?.events ?? []
     }
 }

@@ -19,7 +19,7 @@ public struct ImportedEntry: Sendable {
 /// A key's log index is its mod revision. The leases take the indexes after the store's revision as their tokens.
 public struct ImportedState {
     /// The longest key that can be imported, in bytes.
-    public static let maximumKeyCount: Int = Key.maximumCount
+    public static let maximumKeyCount: Int = Key.maximumEtcdCount
 
     private var state: StateMachine = StateMachine()
     private var keys: KeyValueStore.Loader = KeyValueStore.Loader()
