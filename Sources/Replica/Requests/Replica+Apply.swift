@@ -12,6 +12,8 @@ struct ApplyQueue {
     /// True while a worker applies the first entry, and until its result is taken.
     var isOnWorker: Bool = false
     var result: ApplyJob.Result?
+    /// No request expires before this time: the leader's worker may finish later than this node's.
+    var graceEnd: Instant = .zero
 
     var isEmpty: Bool { entries.isEmpty }
     var first: LogEntry? { entries.first }
@@ -39,6 +41,7 @@ extension Replica {
         guard !committed.isEmpty || !unapplied.isEmpty else { return }
         if let result = unapplied.result.take() {
             unapplied.isOnWorker = false
+            unapplied.graceEnd = now.advanced(byMilliseconds: settings.applyGraceMilliseconds)
             effects.append(.free(stateMachine))
             stateMachine = result.state
             finishApplying(unapplied.removeFirst(), result.outcome, now: now)

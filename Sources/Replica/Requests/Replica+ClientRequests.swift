@@ -39,6 +39,7 @@ extension Replica {
 
     /// Answers every request whose time is up.
     func expireRequests(now: Instant) {
+        guard now >= unapplied.graceEnd else { return }
         let grace: UInt64 = deadlineGraceMilliseconds
         // The reason is the same for all of them, and there may be thousands.
         lazy var reason = unavailability(now: now)
@@ -73,7 +74,7 @@ extension Replica {
             writes.deadlines.first?.at ?? .never, reads.deadlines.first?.at ?? .never,
             forwards.received.first?.deadline ?? .never)
         if unapplied.isOnWorker, first != .never { first = first.advanced(byMilliseconds: deadlineGraceMilliseconds) }
-        return min(first, retryDeadline(now: now) ?? .never)
+        return min(max(first, unapplied.graceEnd), retryDeadline(now: now) ?? .never)
     }
 
     private func retryDeadline(now: Instant) -> Instant? {

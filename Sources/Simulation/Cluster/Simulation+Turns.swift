@@ -68,7 +68,8 @@ extension Simulation {
         case .chunkJob(let job, let id): perform(job, id: id, at: node)
         case .apply(let job):
             counters.add(.entryOnWorker)
-            after(milliseconds: random.pick([0, 5, 100, 400])) { [place = node.place, boot = node.boot] in
+            after(milliseconds: workerMilliseconds?(node.place) ?? random.pick([0, 5, 100, 400])) {
+                [place = node.place, boot = node.boot] in
                 $0.deliver(.entryApplied(job.perform()), to: place, boot: boot)
             }
         case .free: break

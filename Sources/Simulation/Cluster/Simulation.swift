@@ -36,6 +36,8 @@ public final class Simulation {
     var onEnd: ((_ node: Int) -> Void)?
     /// Called after each turn of a node.
     var onTurnEnd: ((SimulatedNode) -> Void)?
+    /// The time that the node at a place takes to apply an entry on a worker; random by default.
+    public var workerMilliseconds: ((Int) -> UInt64)?
     /// Checks the state of the node at a place after each of its turns.
     var stateCheck: ((StateMachine, Int) throws(Violation) -> Void)?
     /// Called after a turn in which a leader has changed the voters, before that is committed.

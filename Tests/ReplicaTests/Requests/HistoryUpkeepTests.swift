@@ -28,17 +28,18 @@ import Testing
 
     @discardableResult
     private func write(_ command: EtcdCommand) throws -> EtcdResult? {
-        guard case .outcome(.etcd(let result)) = try simulation.ask(.write(.etcd(command)), at: followers[0]) else {
-            return nil
-        }
+        let answer = try simulation.ask(.write(.etcd(command)), at: followers[0], withinMilliseconds: 20_000)
+        guard case .outcome(.etcd(let result)) = answer else { return nil }
         return result
     }
 
-    @Test func aLongEntryIsAppliedWholeAndInOrder() throws {
+    @Test(arguments: [(0, 0), (9000, 7000), (2000, 9000)] as [(UInt64, UInt64)])
+    func aLongEntryIsAppliedWholeAndInOrder(atLeader: UInt64, atFollowers: UInt64) throws {
+        simulation.workerMilliseconds = { [leader] in $0 == leader ? atLeader : atFollowers }
         let delete = try write(.operation(.deleteRange(.with { $0.keys = KeyRange(prefix: Self.prefix) })))
         #expect(delete?.response?.deleteRange?.deleted == 10 && delete?.revision == 12)
         #expect(try write(.operation(.put(.with { $0.key = Self.prefix })))?.revision == 13)
-        simulation.run(forMilliseconds: 1000)
+        simulation.run(forMilliseconds: 10_000)
         #expect(simulation.counters[.entryOnWorker] == 3)
         #expect(try Set((0..<3).map { try simulation.replica($0).stateMachine.hash.description }).count == 1)
     }
