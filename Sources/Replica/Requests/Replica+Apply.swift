@@ -12,7 +12,9 @@ struct ApplyQueue {
     /// True while a worker applies the first entry, and until its result is taken.
     var isOnWorker: Bool = false
     var result: ApplyJob.Result?
-    /// No request expires before this time: the leader's worker may finish later than this node's.
+    /// The time at which the last entry was handed to a worker.
+    var workerStart: Instant = .zero
+    /// No request expires before this time: the leader's worker may take longer than this node's.
     var graceEnd: Instant = .zero
 
     var isEmpty: Bool { entries.isEmpty }
@@ -41,7 +43,9 @@ extension Replica {
         guard !committed.isEmpty || !unapplied.isEmpty else { return }
         if let result = unapplied.result.take() {
             unapplied.isOnWorker = false
-            unapplied.graceEnd = now.advanced(byMilliseconds: settings.applyGraceMilliseconds)
+            unapplied.graceEnd = now.advanced(
+                byMilliseconds: min(2 * now.milliseconds(since: unapplied.workerStart), settings.applyGraceMilliseconds)
+            )
             effects.append(.free(stateMachine))
             stateMachine = result.state
             finishApplying(unapplied.removeFirst(), result.outcome, now: now)
@@ -80,6 +84,7 @@ extension Replica {
             outcome = try stateMachine.apply(entry, changingAtMost: settings.maxInlineChanges)
         } catch {
             unapplied.isOnWorker = true
+            unapplied.workerStart = now
             effects.append(.apply(ApplyJob(state: stateMachine, entry: entry)))
             return true
         }

@@ -1,5 +1,5 @@
 import Bytes
-import Raft
+public import Raft
 import StateMachine
 
 // Requests of this node's clients: each is taken or refused, and answered when its time is up at the latest.
@@ -36,6 +36,9 @@ extension Replica {
         unapplied.isOnWorker
             ? settings.workerGraceMilliseconds : unapplied.isEmpty ? 0 : settings.applyGraceMilliseconds
     }
+
+    /// The time until which an entry that a worker applies keeps requests from expiring; `nil` while it is at work.
+    public var workerGraceEnd: Instant? { unapplied.isOnWorker ? nil : unapplied.graceEnd }
 
     /// Answers every request whose time is up.
     func expireRequests(now: Instant) {

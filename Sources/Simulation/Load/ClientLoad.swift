@@ -92,13 +92,18 @@ public final class ClientLoad {
         return Attempt(body: body, idempotencyKey: key)
     }
 
-    /// A node that runs answers every request, if only with a refusal. One that was stopped meanwhile has its time again.
+    /// A node that runs answers every request, if only with a refusal. One that was paused meanwhile, or
+    /// applies an entry on a worker, has its time again.
     private func expectAnswer(to id: ClientRequest.ID) {
         let limit = simulation.settings.replica.requestTimeoutMilliseconds + 500
         let since = simulation.now
         simulation.after(milliseconds: limit) { [unowned self] in
             guard let waiting = pending[id] else { return }
-            if simulation.nodes[waiting.node].wasPaused(since: since) { return expectAnswer(to: id) }
+            let node: SimulatedNode = simulation.nodes[waiting.node]
+            let isExtended: Bool =
+                node.replica?.workerGraceEnd.map { $0.advanced(byMilliseconds: 500) > node.clock.local(simulation.now) }
+                ?? (node.replica != nil)
+            if node.wasPaused(since: since) || isExtended { return expectAnswer(to: id) }
             $0.fail(
                 Violation(
                     "n\(waiting.node + 1) has not answered a request for \(limit) ms: \(waiting.attempt.body)"))
