@@ -80,7 +80,8 @@ extension Replica {
     /// Asks to become a member when the next attempt is due, until this node is among the committed members.
     func driveClusterJoin(now: Instant) {
         guard let target = clusterJoin?.target, !isStopping else { return }
-        if raft.committedConfiguration.configuration.isMember(identity.instance) {
+        // Before there is a cluster, the configuration is only the one that this node would found it with.
+        if raft.isFormed, raft.committedConfiguration.configuration.isMember(identity.instance) {
             report(.info, "is a member of cluster \(raft.clusterID)")
             clusterJoin = nil
             return
