@@ -112,7 +112,6 @@ extension ReplicaDriver {
                 ("mcp_session", UInt64(replica.stateMachine.mcpSessionCount)),
             ])
         let history: HistoryStatus = state.historyStatus
-        document.add("raftd_etcd_revision", "The current revision of etcd's API.", state.etcdRevision)
         document.add(
             "raftd_history_oldest_revision", "The oldest revision at which an etcd watch can start.",
             max(1, state.keyspace.oldestStart))

@@ -124,7 +124,8 @@ extension Replica {
     }
 
     private func send(_ bytes: [UInt8], of transfer: SnapshotTransfer) {
-        guard let place = snapshotTransfers.place(of: transfer.member, number: transfer.number),
+        // A newer snapshot may restart a transfer in the turn in which this node steps down. Its term is then not ours.
+        guard raft.isLeader, let place = snapshotTransfers.place(of: transfer.member, number: transfer.number),
             let member = raft.configuration[transfer.member]
         else { return }
         snapshotTransfers[place].step = .sending(count: bytes.count)
