@@ -1,8 +1,9 @@
 import Raft
-import Replica
 import Simulation
 import StateMachine
 import Testing
+
+@testable import Replica
 
 /// A cluster whose nodes were not all started with the same flags: some list the members, others only know whom to join.
 @Suite struct SeedTests {
@@ -45,6 +46,22 @@ import Testing
         for place in 0...1 { simulation.start(place) }
         try #require(simulation.run(withinMilliseconds: 10_000) { simulation.leader != nil }, "\(simulation.troubles)")
         try simulation.put("key", "value", at: 0)
+    }
+
+    /// Having agreed to found a cluster is not membership: the other founders may never come back.
+    @Test func aFounderKeepsJoiningUntilTheClusterExists() throws {
+        let simulation = seeded(count: 5, listed: 5, seed: 11)
+        simulation.startAll()
+        let joining = try (1..<5).map(simulation.replica)
+        var sawFounder = false
+        let isFormed = simulation.run(withinMilliseconds: 10_000) {
+            for replica in joining where !replica.raft.isFormed {
+                sawFounder = sawFounder || replica.raft.configuration.isMember(replica.identity.instance)
+                #expect(replica.clusterJoin != nil)
+            }
+            return simulation.hasConverged
+        }
+        #expect(isFormed && sawFounder, "\(simulation.troubles)")
     }
 
     @Test func whoIsNotListedWaitsForTheCluster() throws {

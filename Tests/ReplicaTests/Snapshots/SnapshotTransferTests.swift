@@ -42,4 +42,17 @@ import Testing
         answer(100)
         #expect(replica.snapshotTransfers.all[0].step == .reading, "what is taken is followed at once")
     }
+
+    /// Its term is the new leader's by then, and may not be durable.
+    @Test func aDeposedLeaderSendsNoChunk() throws {
+        let simulation = try Simulation.formed()
+        let replica = try simulation.replica(try simulation.roles().followers[0])
+        let member = try #require(replica.raft.configuration.members.first { $0.instance != replica.identity.instance })
+        let stored = Snapshots.Stored(
+            position: LogPosition(index: 1, term: 1), path: "data/none", size: 300, checksum: 1)
+        replica.snapshots.replaceNewest(by: stored)
+        replica.startSnapshotTransfers(to: [member.number], now: simulation.now)
+        #expect(replica.snapshotTransfers.all.count == 1)
+        #expect(!replica.effects.contains { if case .send(_, _, .bulk, _) = $0 { true } else { false } })
+    }
 }
