@@ -30,7 +30,7 @@ final class APIServer {
     private var graceTimer: Timer?
     let etcd: EtcdServer
     private let transfers: HeapTransfers
-    private let page = OperatorPage(sha256: SHA256.digest)
+    private static let page: OperatorPage = OperatorPage(sha256: SHA256.digest)
     /// See ``OpenDirectory``.
     private let servesAnybody: Bool
     let streams: EventStreams
@@ -307,7 +307,7 @@ final class APIServer {
         case .upload: try transfers.upload(request, handle)
         case .download: try transfers.download(request, handle)
         case .metrics: handle.respond(metrics)
-        case .page: handle.respond(page.response)
+        case .page: handle.respond(Self.page.response)
         case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress), for: handle)
         case .mcp:
             guard let mcp else { throw routes.notFound(request.http) }

@@ -3,11 +3,11 @@ import HTTP
 import MCP
 import Raft
 import Replica
-import StateMachine
 import Requests
 import Testing
 
 @testable import Node
+@testable import StateMachine
 
 /// Sessions of revisions with a handshake on `/mcp`, before a state machine that any node might have.
 @Suite struct HandshakeTests {
@@ -90,7 +90,8 @@ import Testing
     /// Else one client could keep all others out for an hour.
     @Test func onceHalfOfThePlacesAreTakenAClientBeginsOneSessionASecond() throws {
         let world = try PortWorld()
-        for number in 0..<50_000 {
+        world.state = StateMachine(mcpSessions: MCPSessions.Limits(count: 100, bytes: 1 << 20))
+        for number in 0..<50 {
             let command = MCPSessionCommand.open(
                 MCPSessionID(high: 7, low: UInt64(number)), revision: [0x31], sessionLog: [0x6C])
             world.state.perform(.mcpSession(command))

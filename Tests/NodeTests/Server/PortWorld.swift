@@ -20,6 +20,8 @@ final class PortWorld {
     let replica: StubReplica
     private(set) var server: APIServer?
     static let instance = InstanceID(high: 1, low: 2)
+    /// Parsed once: without optimization, ArgumentParser takes longer than most tests.
+    private static let usualOptions = Result { try options("--http-port 0 --max-value-size 2MiB") }
     private var clients: [HTTPClient] = []
     private let resolver: NameResolver
     private var watchdog: Timer?
@@ -28,7 +30,7 @@ final class PortWorld {
 
     /// - Parameter connections: how many clients are served at once; half of them may have streams.
     init(
-        connections: Int = 100, times: StreamTimes = StreamTimes(), flags: String = "--max-value-size 2MiB",
+        connections: Int = 100, times: StreamTimes = StreamTimes(), flags: String? = nil,
         transport: ClientOptions.Transport = .streamableHTTP
     ) throws {
         SignalWatcher.ignorePipe()
@@ -36,7 +38,8 @@ final class PortWorld {
         resolver = NameResolver(on: loop)
         replica = StubReplica(on: loop)
         let server = APIServer(
-            on: loop, replica: replica, options: try options("--http-port 0 \(flags)"),
+            on: loop, replica: replica,
+            options: try flags.map { try options("--http-port 0 \($0)") } ?? Self.usualOptions.get(),
             connections: try ConnectionLimit(requested: connections, descriptorLimit: 4096), times: times)
         let address = try #require(SocketAddress(ip: "127.0.0.1", port: 0))
         let port = try HTTPServer(on: loop, address: address) { _, _ in preconditionFailure("nobody asks yet") }
