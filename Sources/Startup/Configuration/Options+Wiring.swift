@@ -2,6 +2,7 @@ import HTTP
 public import Raft
 public import Reactor
 public import Replica
+import Storage
 
 extension Options {
     /// The way to form the cluster if the data directory is empty. A standalone node is a cluster of one.

@@ -3,6 +3,7 @@ import Logging
 import Raft
 import Reactor
 import Replica
+import Storage
 import Testing
 
 @testable import Fixtures

@@ -1,19 +1,17 @@
 import Glibc
-import HTTP
-import Storage
 
 /// The memory available to this process.
-enum MemoryLimit {
+public enum MemoryLimit {
     /// In bytes: the machine's memory, or the least limit of the control groups that this process is in.
-    static var available: UInt64 {
+    public static var available: UInt64 {
         let limits = limitFiles(of: read("/proc/self/cgroup") ?? "").compactMap { path in
-            read(path).flatMap { Decimal.number($0.prefix { $0 != "\n" }) }
+            read(path).flatMap { UInt64($0.prefix { $0 != "\n" }) }
         }
         return min(ofMachine, limits.min() ?? .max)
     }
 
     /// In bytes.
-    static var ofMachine: UInt64 {
+    public static var ofMachine: UInt64 {
         let pages = sysconf(Int32(_SC_PHYS_PAGES))
         let size = sysconf(Int32(_SC_PAGESIZE))
         precondition(pages > 0 && size > 0, "Linux always knows its memory, but: errno \(errno)")
@@ -23,7 +21,7 @@ enum MemoryLimit {
     /// The files that may limit the memory of a process: those of its control group and of all above (cgroups(7)). A container sees its own group as
     /// the topmost, under whatever name the machine knows it.
     /// - Parameter groups: `/proc/self/cgroup`, with a line `NUMBER:CONTROLLERS:PATH` for each hierarchy; that of cgroup v2 has no controllers.
-    static func limitFiles(of groups: String) -> [String] {
+    public static func limitFiles(of groups: String) -> [String] {
         groups.split(separator: "\n").flatMap { line -> [String] in
             let parts = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
             guard parts.count == 3 else { return [] }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import EtcdImport
-import Glibc
 import HTTP
+import Storage
 
 /// The options of `raftctl restore` that apply only to a file of etcd.
 struct ImportOptions: ParsableArguments {
@@ -23,7 +23,7 @@ struct ImportOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The nodes' --max-state-size; a quarter of this machine's memory by default.", valueName: "size"))
+            "The nodes' --max-state-size; a quarter of the available memory by default.", valueName: "size"))
     var maxStateSize: SizeArgument?
 
     @Flag(help: "Check that the file can be imported, and write nothing.")
@@ -44,8 +44,7 @@ struct ImportOptions: ParsableArguments {
         if let maxHistorySize { settings.maximumHistorySize = maxHistorySize.bytes }
         // The limit of a request to etcd's API. A larger pair could never be written again.
         settings.maximumPairSize = (maxValueSize?.bytes ?? 1 << 20) * 3 / 2
-        settings.maximumStateSize =
-            maxStateSize?.bytes ?? sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE)) / 4
+        settings.maximumStateSize = maxStateSize?.bytes ?? Int(MemoryLimit.available / 4)
         settings.revisionBump = Int64(revisionBump ?? 0)
         settings.requiresTokens = authentication == .on
         return settings
