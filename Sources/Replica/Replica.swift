@@ -243,9 +243,8 @@ public final class Replica {
         isStopping = true
         refusesClients = !servesClients
         wantsSeal = true
-        for write in [publication.write, history.write, corruptionCheck.comparison, corruptionCheck.report] {
-            abandonWrite(write)
-        }
+        for write in [publication.write, history.write] { abandonWrite(write.number) }
+        for write in [corruptionCheck.comparison, corruptionCheck.report] { abandonWrite(write) }
         endAdministration()
         prepareTransfer(now: now)
     }

@@ -8,8 +8,7 @@ struct AttributePublication {
     /// Makes them once the limit of the state is known.
     var make: ((_ maxStateSize: UInt64) -> (final: MemberAttributes, provisional: MemberAttributes))?
     /// The write that publishes them.
-    var write: PendingWrites.Number?
-    var nextAttempt = Instant.zero
+    var write: OwnWrite = OwnWrite()
     /// True if the state had them at the start of this flush.
     var isPublished: Bool = false
 }
@@ -38,17 +37,13 @@ extension Replica {
     func publishAttributes(now: Instant) {
         let isPublished: Bool = attributes.map(stateMachine.memberAttributes.contains) ?? false
         publication.isPublished = isPublished
-        guard !isPublished, let attributes = unpublishedAttributes, raft.leader != nil, now >= publication.nextAttempt
-        else { return }
-        publication.nextAttempt = now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
-        publication.write = startWrite(.announce(attributes), now: now)
+        guard !isPublished, let attributes = unpublishedAttributes, now >= publication.write.nextAttempt else { return }
+        publication.write = attempt(.announce(attributes), now: now)
     }
 
-    /// The attributes, if the state lacks them and no write of them is under way.
+    /// The attributes, if the state lacks them and they can be written now.
     private var unpublishedAttributes: MemberAttributes? {
-        guard let wanted = attributes, !stateMachine.memberAttributes.contains(wanted),
-            !writes.isWaiting(publication.write), !isStopping,
-            raft.committedConfiguration.configuration.isMember(identity.instance)
+        guard let wanted = attributes, !stateMachine.memberAttributes.contains(wanted), mayAttempt(publication.write)
         else { return nil }
         return wanted
     }
@@ -59,8 +54,7 @@ extension Replica {
     }
 
     var publicationDeadline: Instant {
-        !publication.isPublished && unpublishedAttributes != nil && raft.leader != nil
-            ? publication.nextAttempt : .never
+        !publication.isPublished && unpublishedAttributes != nil ? publication.write.nextAttempt : .never
     }
 
     /// True if the instance has published that release or a later one: only then it gets messages that came with it.

@@ -4,19 +4,24 @@ import StateMachine
 
 /// Committed entries that did not fit into their turn.
 struct ApplyQueue {
+    /// The progress of the first entry on a worker.
+    enum Worker {
+        case idle
+        case applying(since: Instant)
+        case done(ApplyJob.Result, since: Instant)
+    }
+
     private var entries: FIFO<LogEntry> = FIFO()
     private(set) var byteCount: Int = 0
     /// The index of the last queued entry that changes the access tokens.
     private var lastTokenIndex: LogIndex = 0
 
-    /// True while a worker applies the first entry, and until its result is taken.
-    var isOnWorker: Bool = false
-    var result: ApplyJob.Result?
-    /// The time at which the last entry was handed to a worker.
-    var workerStart: Instant = .zero
+    var worker: Worker = .idle
     /// No request expires before this time: the leader's worker may take longer than this node's.
     var graceEnd: Instant = .zero
 
+    /// True while a worker applies the first entry, and until its result is taken.
+    var isOnWorker: Bool { if case .idle = worker { false } else { true } }
     var isEmpty: Bool { entries.isEmpty }
     var first: LogEntry? { entries.first }
 
@@ -41,11 +46,10 @@ extension Replica {
     /// Applies committed entries as far as the turn allows, and answers the requests that wait for them.
     func apply(_ committed: [LogEntry], now: Instant) {
         guard !committed.isEmpty || !unapplied.isEmpty else { return }
-        if let result = unapplied.result.take() {
-            unapplied.isOnWorker = false
+        if case .done(let result, let start) = unapplied.worker {
+            unapplied.worker = .idle
             unapplied.graceEnd = now.advanced(
-                byMilliseconds: min(2 * now.milliseconds(since: unapplied.workerStart), settings.applyGraceMilliseconds)
-            )
+                byMilliseconds: min(2 * now.milliseconds(since: start), settings.applyGraceMilliseconds))
             effects.append(.free(stateMachine))
             stateMachine = result.state
             finishApplying(unapplied.removeFirst(), result.outcome, now: now)
@@ -69,10 +73,10 @@ extension Replica {
 
     /// Takes the result of an ``ApplyJob``, unless a snapshot has replaced the state meanwhile.
     func entryApplied(_ result: ApplyJob.Result) {
-        guard unapplied.isOnWorker, unapplied.first?.index == result.state.lastApplied else {
+        guard case .applying(let start) = unapplied.worker, unapplied.first?.index == result.state.lastApplied else {
             return effects.append(.free(result))
         }
-        unapplied.result = result
+        unapplied.worker = .done(result, since: start)
     }
 
     /// Applies an entry, or hands it to a worker. Reads see the state before it until the worker is done.
@@ -83,8 +87,7 @@ extension Replica {
         do throws(LongEntry) {
             outcome = try stateMachine.apply(entry, changingAtMost: settings.maxInlineChanges)
         } catch {
-            unapplied.isOnWorker = true
-            unapplied.workerStart = now
+            unapplied.worker = .applying(since: now)
             effects.append(.apply(ApplyJob(state: stateMachine, entry: entry)))
             return true
         }

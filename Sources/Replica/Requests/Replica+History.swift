@@ -13,8 +13,7 @@ struct HistoryUpkeep {
     /// The history when evicted changes were noticed, and the time at which they are freed.
     var release: (status: HistoryStatus, at: Instant)?
     /// The write that publishes this node's settings.
-    var write: PendingWrites.Number?
-    var nextAttempt: Instant = .zero
+    var write: OwnWrite = OwnWrite()
     /// The time at which the next step is due without another input.
     var deadline: Instant = .never
 }
@@ -35,15 +34,12 @@ extension Replica {
             instance: identity.instance,
             maxHistorySize: settings.maxHistorySize ?? min(stateLimit / 4, HistoryUpkeep.defaultLimit),
             clientURLs: settings.clientURLs)
-        guard stateMachine.settings[identity.instance] != wanted, !writes.isWaiting(history.write), !isStopping,
-            raft.leader != nil, raft.committedConfiguration.configuration.isMember(identity.instance)
-        else { return }
-        if now >= history.nextAttempt {
-            history.nextAttempt = now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
-            history.write = startWrite(.publishSettings(wanted), now: now)
+        guard stateMachine.settings[identity.instance] != wanted, mayAttempt(history.write) else { return }
+        if now >= history.write.nextAttempt {
+            history.write = attempt(.publishSettings(wanted), now: now)
             needsFlush = true
         }
-        history.deadline = history.nextAttempt
+        history.deadline = history.write.nextAttempt
     }
 
     private func releaseEvicted(now: Instant) {
