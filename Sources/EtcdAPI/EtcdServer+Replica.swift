@@ -73,7 +73,7 @@ extension EtcdServer {
         guard mayWait(call) else {
             throw EtcdError(
                 .failedPrecondition,
-                "the request exceeds the limits of release 0.4 (keys of 1024 bytes, 128 operations, 1024 writes, 25000 deleted keys). Nothing was changed: upgrade every member to 0.5 or later, and start any that is down"
+                "the request exceeds the limits of release 0.4 (\(StateMachine.formerEtcdLimits)). Nothing was changed: upgrade every member to 0.5 or later, and start any that is down"
             )
         }
         countRevisions(for: call) { [self] in later(call) { call.attempt(retry) } }

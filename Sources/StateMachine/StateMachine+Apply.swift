@@ -49,7 +49,7 @@ extension StateMachine {
             var reader = ByteReader(entry.payload)
             time = try LeaderTime(reading: &reader)
             let command: Command = try Command(readingToEndOf: &reader)
-            if changesManyKeys(command.operation, limit: limit) { return nil }
+            if limit < .max, changesManyKeys(command.operation, limit: limit) { return nil }
             advance(to: entry.position, at: time)
             return once(command, index: entry.index)
         } catch {

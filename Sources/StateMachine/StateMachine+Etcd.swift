@@ -74,6 +74,13 @@ extension StateMachine {
         return (try? operation.validate(.former)) == nil || keyspace.deletedCount(by: operation, limit: limit) > limit
     }
 
+    /// The limits that ``needsUpgrade(for:)`` checks, for an error message.
+    public static var formerEtcdLimits: String {
+        let limits: RequestLimits = .former
+        return
+            "keys of \(limits.keyBytes) bytes, \(limits.operations) operations, \(limits.writes) writes, \(TransactionPlan.formerDeleted) deleted keys"
+    }
+
     /// True if an operation may change more than `limit` keys.
     func changesManyKeys(_ operation: Operation, limit: Int) -> Bool {
         switch operation {

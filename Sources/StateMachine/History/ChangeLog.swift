@@ -35,9 +35,12 @@ struct ChangeLog: Sendable, RandomAccessCollection {
             hasher.add(UInt64(change.revision))
             hasher.add(replaced, written)
             hash += hasher.finish()
-            bytes += 256 + change.key.count + (change.before?.versioned.value.count ?? 0)
+            bytes += Self.cost(keyCount: change.key.count, replacedCount: change.before?.versioned.value.count ?? 0)
             keysHash &+= UInt32(truncatingIfNeeded: written &- replaced)
         }
+
+        /// The bytes that one change counts for, by the sizes of its key and of the value that it replaces.
+        static func cost(keyCount: Int, replacedCount: Int) -> Int { 256 + keyCount + replacedCount }
     }
 
     /// The distances back to two earlier versions of a key; 0 for none. `skip` leads to the version whose number lacks
