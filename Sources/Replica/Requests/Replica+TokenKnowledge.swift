@@ -48,8 +48,10 @@ extension Replica {
             let isYoung = now.advanced(byMilliseconds: TokenKnowledge.validityMilliseconds / 2) < tokenKnowledge.end
             return isYoung ? .current : .aging
         }
-        // Without a cluster there are none, and a node alone has made them all.
-        if !raft.isFormed || raft.isLeader && raft.configuration.members.count == 1 { return .current }
+        // The cluster that this node is about to join may have tokens, and a request can wait until it has joined.
+        if !raft.isFormed { return .leaderless }
+        // A node alone has made them all.
+        if raft.isLeader && raft.configuration.members.count == 1 { return .current }
         let isLeaderless = tokenKnowledge.leaderlessSince.map {
             now.milliseconds(since: $0) >= 2 * settings.raft.electionTimeoutMaxMilliseconds
         }

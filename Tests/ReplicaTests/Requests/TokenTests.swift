@@ -31,6 +31,15 @@ import Testing
         return simulation
     }
 
+    @Test func aJoiningNodeAdmitsNobodyBeforeItKnowsTheTokens() throws {
+        var settings = SimulationSettings()
+        (settings.nodes, settings.founders) = (2, 1)
+        let simulation = try Simulation.formed(settings)
+        simulation.nodes[1].joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: false)
+        simulation.start(1)
+        #expect(try simulation.replica(1).tokenStanding(now: simulation.now) == .leaderless)
+    }
+
     @Test(arguments: [1, 3])
     func tokensAreTakenEverywhereOnceAllMembersKnowThem(nodes: Int) throws {
         let simulation = try Self.cluster(nodes: nodes)
