@@ -97,7 +97,9 @@ enum OpenAPISchemas {
                 "properties": [
                     "index": count, "input_heap": nullable("string"), "output_heap": text,
                     "output_fs": nullable("string"),
-                    "code": text, "timestamp": time, "meta": ["type": "object"],
+                    "code": text, "timestamp": time, "meta": ["type": "object"], "id": text, "data": [:],
+                    "data_text": text,
+                    "revision": count, "epoch": count,
                 ],
             ],
             "Append": object(
@@ -110,14 +112,48 @@ enum OpenAPISchemas {
             "Appended": object(["index": count, "revision": count]),
             "Fork": object(["to": reference("Name"), "through": optionalIndex], required: ["to"]),
             "Forked": object(["outcome": ["enum": .array(SessionOutcome.forkTexts.map(JSONValue.string))]]),
-            "Session": object(session),
+            "Session": object(.object(JSONObject(session + state))),
+            "SessionWrite": object(
+                [
+                    "truncate": optionalIndex,
+                    "append": [
+                        "type": ["array", "null"], "maxItems": .integer(Int64(SessionWrite.maximumMessages)),
+                        "items": [
+                            "oneOf": [
+                                object(["id": optionalName, "data": [:]], required: ["data"]),
+                                object(["id": optionalName, "data_text": text], required: ["data_text"]),
+                            ]
+                        ],
+                    ],
+                    "set": nullable("object"), "unset": ["type": ["array", "null"], "items": text],
+                    "ttl": [
+                        "type": ["number", "null"], "minimum": 1,
+                        "maximum": .unsigned(SessionWrite.ttlSeconds.upperBound),
+                        "description": "Seconds after the last write; null removes the TTL.",
+                    ],
+                    "keys": ["anyOf": [steps(["oneOf": .array(keyWrites)]), ["type": "null"]]],
+                ], required: []),
+            "SessionWritten": object([
+                "revision": count, "epoch": count, "next_index": count, "created": ["type": "boolean"],
+                "changed_at": time,
+            ]),
+            "RevisionMismatch": object(
+                [
+                    "error": text, "code": ["enum": ["revision_mismatch", "lease_lost"]],
+                    "revision": nullable("integer"),
+                ],
+                required: ["error", "code"]),
             "Trimmed": object(["revision": count, "removed": count]),
             "Deleted": object(["revision": count, "deleted": ["type": "boolean"]]),
             "Sessions": object([
-                "sessions": list(["anyOf": [text, object(.object(JSONObject(named(session))))]]),
+                "sessions": list(["anyOf": [text, object(named(session)), object(named(session + state))]]),
                 "next": nullable("string"),
             ]),
-            "Entries": object(["entries": list(reference("Entry")), "next": nullable("string")]),
+            "Entries": object(
+                [
+                    "entries": list(reference("Entry")), "next": nullable("string"), "revision": nullable("integer"),
+                    "epoch": nullable("integer"), "next_index": count, "state": nullable("object"),
+                ], required: ["entries", "next", "revision", "epoch", "next_index"]),
             "Acquire": object(
                 [
                     "owner": reference("Name"), "ttl": seconds, "value": nullable("string"),
@@ -149,6 +185,7 @@ enum OpenAPISchemas {
                     "event": [
                         "enum": [
                             "put", "delete", "session_append", "session_fork", "session_trim", "session_delete",
+                            "session_truncate", "session_update",
                             "heap_tags", "heap_write", "heap_delete",
                             "progress", "error",
                         ]
@@ -196,14 +233,22 @@ enum OpenAPISchemas {
     ]
     private static let optionalName: JSONValue = ["anyOf": [reference("Name"), ["type": "null"]]]
 
-    private static let session: JSONValue = [
-        "first_index": count, "next_index": count,
-        "latest": ["anyOf": [object(["output_heap": text, "timestamp": time]), ["type": "null"]]],
-        "forked_from": ["anyOf": [object(["session": text, "through": count]), ["type": "null"]]],
-    ]
+    @_optimize(none)
+    private static var session: [JSONObject.Member] {
+        let properties: JSONValue = [
+            "first_index": count, "next_index": count,
+            "latest": ["anyOf": [object(["output_heap": text, "timestamp": time]), ["type": "null"]]],
+            "forked_from": ["anyOf": [object(["session": text, "through": count]), ["type": "null"]]],
+            "revision": count, "epoch": count, "changed_at": ["anyOf": [time, ["type": "null"]]],
+            "ttl": nullable("number"), "expires_in": nullable("number"),
+        ]
+        return properties.object?.members ?? []
+    }
 
-    private static func named(_ properties: JSONValue) -> [JSONObject.Member] {
-        [.init(key: "name", value: text)] + (properties.object?.members ?? [])
+    private static let state: [JSONObject.Member] = [.init(key: "state", value: ["type": "object"])]
+
+    private static func named(_ members: [JSONObject.Member]) -> JSONValue {
+        .object(JSONObject([.init(key: "name", value: text)] + members))
     }
 
     private static func status(_ values: JSONValue) -> JSONValue { ["enum": values] }
@@ -238,11 +283,12 @@ enum OpenAPISchemas {
         ]
     ]
 
+    private static let keyWrites: [JSONValue] = [
+        object(["put": value(["key": reference("Key")])]), object(["delete": object(["key": reference("Key")])]),
+    ]
+
     private static let operation: JSONValue = [
-        "oneOf": [
-            object(["put": value(["key": reference("Key")])]),
-            object(["delete": object(["key": reference("Key")])]), object(["get": object(["key": reference("Key")])]),
-        ]
+        "oneOf": .array(keyWrites + [object(["get": object(["key": reference("Key")])])])
     ]
 
     private static func tags(_ value: JSONValue) -> JSONValue {
@@ -269,7 +315,7 @@ enum OpenAPIResponses {
         ("401", "The cluster has tokens, and the request has none that holds."),
         ("403", "The token, or the web page, may not do this."),
         ("404", "It does not exist if the header Raftd-Absent names it; otherwise the path is unknown."),
-        ("413", "The request is larger than --max-value-size allows."),
+        ("413", "The request is larger than --max-value-size or --max-append-size allows."),
         ("415", "The body is not said to be JSON."),
         ("422", "The key was used for another request, or the heap would have too many tags. Nothing was changed."),
         ("503", "No leader, or too much under way. Nothing was changed; try again."),

@@ -43,6 +43,8 @@ public final class Route: Sendable {
         case value
         /// JSON whose content is limited like a value; see ``Transactions``.
         case document
+        /// JSON whose content is limited by `--max-append-size`.
+        case conversation
         /// The contents of a heap, limited by `--max-heap-size`. Large ones come in parts.
         case contents
         /// An operator's request.
@@ -227,6 +229,15 @@ public struct QueryParameter: Sendable {
             "type": "string", "enum": .array(SessionOrder.allCases.map { .string($0.rawValue) }),
             "default": .string(SessionOrder.oldestFirst.rawValue),
         ])
+    static let listOrder: QueryParameter = QueryParameter(
+        name: "order",
+        schema: [
+            "type": "string", "enum": .array(SessionListOrder.allCases.map { .string($0.rawValue) }),
+            "default": .string(SessionListOrder.name.rawValue),
+        ])
+    static let state: QueryParameter = QueryParameter(name: "state", schema: ["type": "boolean", "default": false])
+    static let sessionPrefix: QueryParameter = QueryParameter(
+        name: "prefix", schema: OpenAPISchemas.reference("Name"), isRequired: true)
     static let contains = QueryParameter(name: "contains", schema: ["type": "string"])
     static let sessions = QueryParameter(name: "sessions", schema: ["type": "string"])
     static let heaps = QueryParameter(name: "heaps", schema: ["type": "string"])

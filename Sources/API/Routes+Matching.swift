@@ -12,14 +12,22 @@ public struct Routes: Sendable {
     private let isOpenToPages: Bool
     /// `--max-value-size`, in bytes.
     private let maxValueSize: Int
+    /// `--max-append-size`, in bytes.
+    private let maxAppendSize: Int
+    private let appendAdvice: String
     /// `--max-heap-size`, in bytes.
     private let maxHeapSize: UInt64
 
-    public init(of port: Route.Ports, origins: OriginValidator, maxValueSize: Int, maxHeapSize: UInt64 = .max) {
+    public init(
+        of port: Route.Ports, origins: OriginValidator, maxValueSize: Int,
+        maxAppendSize: Int = SessionWrites.defaultAppendSize, maxHeapSize: UInt64 = .max
+    ) {
         routes = Routes.all.filter { $0.ports.contains(port) }
         isOpenToPages = port == .client
         self.origins = origins
         self.maxValueSize = maxValueSize
+        self.maxAppendSize = maxAppendSize
+        appendAdvice = "; --max-append-size allows \(maxAppendSize) bytes in one write"
         self.maxHeapSize = maxHeapSize
     }
 
@@ -43,6 +51,7 @@ public struct Routes: Sendable {
         } else {
             // Some clients send a body with a GET, which means nothing (RFC 9110, section 9.3.1).
             policy.bodyBytes = request.method.isSafe ? Routes.administrationBytes : bytes(of: route.body)
+            if route.body == .conversation { policy.limitAdvice = appendAdvice }
             policy.takesParts = route.body == .contents
         }
         policy.mayStream = route.mayStream
@@ -61,6 +70,7 @@ public struct Routes: Sendable {
         case .contents: UploadCall.wholeBytes
         case .value: maxValueSize
         case .document: Transactions.maxBodySize(maxValueSize: maxValueSize)
+        case .conversation: SessionWrites.maxBodySize(maxAppendSize: maxAppendSize)
         case .administration: Routes.administrationBytes
         case .frame: PeerCodec.maximumFrameSize
         }
@@ -98,7 +108,8 @@ public struct Routes: Sendable {
         guard route.takes(request.method) else { throw .methodNotAllowed(methods(of: request)) }
         let admitted = APIRequest(
             http: request, parameters: try parameters(of: request, route),
-            chosenPart: route.path.chosenPart(of: request), maxValueSize: maxValueSize, maxHeapSize: maxHeapSize,
+            chosenPart: route.path.chosenPart(of: request), maxValueSize: maxValueSize, maxAppendSize: maxAppendSize,
+            maxHeapSize: maxHeapSize,
             caller: caller, clock: clock)
         return (route, admitted)
     }

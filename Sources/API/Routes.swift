@@ -68,38 +68,55 @@ extension Routes {
             // Session logs
             Route(
                 read, "/v1/sessions", .permitted, .ask(Sessions.list),
-                parameters: [.prefix, .detail, .startAfter, .limit, .consistency],
+                parameters: [.prefix, .detail, .state, .listOrder, .startAfter, .limit, .consistency],
                 OpenAPIOperation(
-                    id: "listSessions", summary: "The names of all session logs, in byte order.", answer: "Sessions")),
+                    id: "listSessions", summary: "The names of all session logs, in byte order or by last change.",
+                    answer: "Sessions")),
             Route(
                 read, "/v1/sessions/{name}", .permitted, .ask(Sessions.summary), parameters: [.consistency],
                 OpenAPIOperation(
-                    id: "getSession", summary: "The indexes of a session log, and where it was forked from.",
-                    answer: "Session")),
+                    id: "getSession",
+                    summary: "The indexes, revision, state and TTL of a session log, and where it was forked from.",
+                    answer: "Session", isTagged: true)),
             Route(
-                [.delete], "/v1/sessions/{name}", .permitted, .ask(Sessions.delete),
-                OpenAPIOperation(id: "deleteSession", summary: "Drops a session log.", answer: "Deleted")),
+                [.post], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.write), body: .conversation,
+                OpenAPIOperation(
+                    id: "writeSession",
+                    summary:
+                        "Truncates a session log, appends messages, updates its state and TTL, and writes keys, atomically.",
+                    body: "SessionWrite", answer: "SessionWritten", condition: "RevisionMismatch",
+                    headers: [.ifMatch, .ifAbsent], isTagged: true)),
+            Route(
+                [.delete], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.delete),
+                OpenAPIOperation(
+                    id: "deleteSession", summary: "Drops a session log.", answer: "Deleted",
+                    condition: "RevisionMismatch", headers: [.ifMatch])),
+            Route(
+                [.delete], "/v1/sessions", .permitted, .ask(SessionWrites.deleteAll), parameters: [.sessionPrefix],
+                OpenAPIOperation(
+                    id: "deleteSessions", summary: "Deletes the session logs with a prefix, up to 1,000 at once.",
+                    answer: "DeletedKeys", condition: "Error")),
             Route(
                 read, "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.entries),
-                parameters: [.startAfterIndex, .order, .contains, .limit, .fields, .consistency],
+                parameters: [.startAfterIndex, .order, .contains, .limit, .fields, .state, .consistency],
                 OpenAPIOperation(
                     id: "listEntries", summary: "The entries of a session log, in their order or the newest first.",
                     answer: "Entries")),
             Route(
-                [.post], "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.append),
+                [.post], "/v1/sessions/{name}/entries", .permitted, .ask(SessionWrites.append),
                 OpenAPIOperation(
                     id: "appendEntry", summary: "Appends an entry, which gets the next index and the time.",
                     body: "Append",
-                    answer: "Appended", status: "201", condition: "Mismatch")),
+                    answer: "Appended", status: "201", condition: "Mismatch", conflict: "Error")),
             Route(
-                [.delete], "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.trim), parameters: [.before],
+                [.delete], "/v1/sessions/{name}/entries", .permitted, .ask(SessionWrites.trim), parameters: [.before],
                 OpenAPIOperation(id: "trimSession", summary: "Drops the entries before an index.", answer: "Trimmed")),
             Route(
                 read, "/v1/sessions/{name}/entries/latest", .permitted, .ask(Sessions.latest),
                 parameters: [.fields, .consistency],
                 OpenAPIOperation(id: "latestEntry", summary: "The newest entry of a session log.", answer: "Entry")),
             Route(
-                [.post], "/v1/sessions/{name}/fork", .permitted, .ask(Sessions.fork),
+                [.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork),
                 OpenAPIOperation(
                     id: "forkSession", summary: "Copies a session log to a new name, wholly or through one entry.",
                     body: "Fork", answer: "Forked")),

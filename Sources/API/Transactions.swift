@@ -29,19 +29,29 @@ public enum Transactions {
             throw .tooLarge(
                 "compare, then and else hold \(counts[0]), \(counts[1]) and \(counts[2]); each may hold \(maxCount)")
         }
-        for value in transaction.then.compactMap(\.value) + transaction.otherwise.compactMap(\.value) {
-            try request.checkSize(value.count, of: "a value")
-        }
+        for branch in [transaction.then, transaction.otherwise] { try checkValues(branch, request) }
         let (bytes, allowed) = (transaction.byteCount, maxContentSize(request.maxValueSize))
         guard bytes <= allowed else {
             throw .tooLarge("keys and values have \(bytes) bytes together; --max-value-size allows \(allowed)")
         }
-        for branch in [transaction.then, transaction.otherwise] {
-            var keys = Set<[UInt8]>()
-            for operation in branch where !keys.insert(operation.key).inserted {
-                let key = String(decoding: operation.key, as: UTF8.self)
-                throw .badRequest("duplicate_key", "the key `\(key)` stands twice in one branch")
-            }
+        for branch in [transaction.then, transaction.otherwise] { try checkKeys(branch) }
+    }
+
+    /// Checks the sizes of values, and that no key occurs twice.
+    static func check(_ branch: [TransactionOperation], _ request: APIRequest) throws(APIError) {
+        try checkValues(branch, request)
+        try checkKeys(branch)
+    }
+
+    private static func checkValues(_ branch: [TransactionOperation], _ request: APIRequest) throws(APIError) {
+        for value in branch.compactMap(\.value) { try request.checkSize(value.count, of: "a value") }
+    }
+
+    private static func checkKeys(_ branch: [TransactionOperation]) throws(APIError) {
+        var keys = Set<[UInt8]>()
+        for operation in branch where !keys.insert(operation.key).inserted {
+            let key = String(decoding: operation.key, as: UTF8.self)
+            throw .badRequest("duplicate_key", "the key `\(key)` stands twice in one branch")
         }
     }
 

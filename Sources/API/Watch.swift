@@ -133,7 +133,9 @@ public final class Watch: EventSource {
         case .entry: "session_append"
         case .fork: "session_fork"
         case .trim: "session_trim"
-        case .sessionDeleted: "session_delete"
+        case .truncation: "session_truncate"
+        case .sessionUpdated: "session_update"
+        case .sessionDeleted, .sessionExpired: "session_delete"
         case .tags: "heap_tags"
         case .contents(_, let size): size == nil ? "heap_delete" : "heap_write"
         }
@@ -158,7 +160,13 @@ public final class Watch: EventSource {
         case .trim(let session, let first):
             json.pair("session", utf8: session)
             json.pair("first_index", first)
-        case .sessionDeleted(let session): json.pair("session", utf8: session)
+        case .truncation(let session, let next):
+            json.pair("session", utf8: session)
+            json.pair("next_index", next)
+        case .sessionDeleted(let session), .sessionUpdated(let session): json.pair("session", utf8: session)
+        case .sessionExpired(let session):
+            json.pair("session", utf8: session)
+            json.pair("expired", true)
         case .contents(let heap, let size):
             json.pair("heap", utf8: heap)
             if let size { json.pair("size", size) }

@@ -25,10 +25,12 @@ public struct JSONParser {
     /// The number of containers that may still be begun inside the present one.
     private var depthLeft: Int
 
+    private let maxDepth: Int
     private let maxValues: Int
     private var valueCount: Int = 0
 
     private init(_ bytes: [UInt8], maxDepth: Int, maxValues: Int) {
+        self.maxDepth = maxDepth
         self.maxValues = maxValues
         self.bytes = bytes
         depthLeft = maxDepth
@@ -83,7 +85,9 @@ public struct JSONParser {
     private mutating func nested<Result>(
         _ parse: (inout JSONParser) throws(Failure) -> Result
     ) throws(Failure) -> Result {
-        guard depthLeft > 0 else { throw failure("arrays and objects are nested too deeply") }
+        guard depthLeft > 0 else {
+            throw failure("arrays and objects are nested too deeply (the limit is \(maxDepth) levels)")
+        }
         depthLeft -= 1
         position += 1
         skipWhiteSpace()

@@ -74,6 +74,7 @@ public final class Replica {
     var releaseChecks = ReleaseChecks()
     var upgrade = Upgrade()
     var history: HistoryUpkeep = HistoryUpkeep()
+    var sessionExpiry: SessionExpiry = SessionExpiry()
     /// Set since `init`.
     var admission: Admission!
     /// The limit of the state that this node sets; `nil` until it is known.
@@ -187,6 +188,7 @@ public final class Replica {
         driveCorruptionCheck(now: now)
         driveUpgrade(now: now)
         driveLeases(now: now, wallClock: wallClock)
+        expireSessions(now: now, wallClock: wallClock)
         driveContents(now: now)
         resetFlowControl()
         proposeForwarded(now: now, wallClock: wallClock)
@@ -208,6 +210,7 @@ public final class Replica {
         settleStateLimit()
         updateAdmission()
         driveHistory(now: now)
+        scheduleSessionExpiry(now: now)
         recordConfiguration()
         startDiskJobs(now: now)
         reportChanges(now: now)
@@ -222,7 +225,7 @@ public final class Replica {
         let retried = min(
             storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,
             corruptionCheckDeadline, leaseDeadline, tokenDeadline, upgradeDeadline, flowControl.deadline,
-            contents.deadline, history.deadline)
+            contents.deadline, history.deadline, sessionExpiry.deadline)
         // A step that is due and could not be taken waits for another input.
         return min(ready.deadline, own, max(retried, now.advanced(byMilliseconds: 1)))
     }

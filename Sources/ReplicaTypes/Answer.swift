@@ -42,7 +42,10 @@ extension Answer {
         case .page(let page): page.entries.reduce(0) { $0 + item + $1.key.count + $1.value.count }
         case .session(.names(let names, _)): names.reduce(0) { $0 + $1.count }
         case .session(.summaries(let logs, _)):
-            logs.reduce(0) { $0 + item + $1.name.count + ($1.summary.latest?.outputHeap.count ?? 0) }
+            logs.reduce(0) { $0 + 2 * item + $1.name.count + $1.summary.byteCount }
+        case .session(.summary(let summary?)): summary.byteCount
+        case .session(.summarized(let answer, let summary)):
+            Answer.session(answer).byteCount + (summary?.byteCount ?? 0)
         case .session(.entries(let entries, _)), .session(.tail(let entries?)):
             entries.reduce(0) { $0 + item + $1.entry.byteCount }
         case .session(.latest(let entry?)): entry.entry.byteCount

@@ -40,12 +40,7 @@ public enum Query: Sendable {
     public var isPage: Bool {
         switch self {
         case .list, .level, .tokens: true
-        case .session(let query):
-            switch query {
-            case .names, .summaries, .entries, .search: true
-            case .tail(_, let limit, _): limit > 1
-            case .latest, .summary: false
-            }
+        case .session(let query): query.isPage
         case .heap(.heaps), .heap(.withContents): true
         case .heap, .excerpt, .lease: false
         case .get, .etcd, .leaseTime, .renew, .regrant, .revision, .snapshot: false
@@ -65,5 +60,16 @@ public struct ExcerptQuery: Sendable {
         self.heap = heap
         self.range = range
         self.isWholeOrNothing = isWholeOrNothing
+    }
+}
+
+extension SessionQuery {
+    fileprivate var isPage: Bool {
+        switch self {
+        case .names, .summaries, .recent, .entries, .search: true
+        case .tail(_, let limit, _): limit > 1
+        case .latest, .summary: false
+        case .summarized(let query, _, _): query.isPage
+        }
     }
 }

@@ -75,11 +75,13 @@ public struct Trial {
         let contents = ContentsLoad(simulation)
         let etcd = EtcdLoad(simulation)
         let locks = LockLoad(simulation)
+        let conversations: ConversationLoad = ConversationLoad(simulation)
         let operators = Operator(simulation)
         let injector = FaultInjector(simulation, operators)
         simulation.startAll()
         load.start()
         leases.start()
+        conversations.start()
         // Without syncs its check would end the run before those of the log could.
         if !settings.ignoresSync { contents.start() }
         etcd.start(within: faults.milliseconds)
@@ -90,6 +92,7 @@ public struct Trial {
         injector.stop()
         load.stop()
         leases.stop()
+        conversations.stop()
         contents.stop()
         etcd.stop()
         locks.stop()
@@ -98,9 +101,10 @@ public struct Trial {
         if let violation = simulation.violation { throw violation }
         try simulation.converge { load.isIdle && contents.isIdle && etcd.isIdle && !operators.isWaiting }
         try simulation.awaitEqualContents()
+        try conversations.awaitExpiry()
         // A node may have joined meanwhile, or moved.
         try simulation.converge { simulation.knowsAllAddresses }
-        withExtendedLifetime((contents, locks)) {}
+        withExtendedLifetime((contents, locks, conversations)) {}
         try load.checkHistory()
         try leases.check()
         try etcd.check()

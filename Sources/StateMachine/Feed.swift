@@ -9,7 +9,12 @@ public struct FeedEvent: Sendable, Equatable {
         case fork(session: [UInt8], SessionOrigin)
         /// The entries of a session log before `first` were dropped.
         case trim(session: [UInt8], first: UInt64)
+        /// The entries of a session log from `next` on were dropped.
+        case truncation(session: [UInt8], next: UInt64)
+        /// The state or TTL of a session log changed, or it was created without entries.
+        case sessionUpdated([UInt8])
         case sessionDeleted([UInt8])
+        case sessionExpired([UInt8])
         /// All tags of a heap after the change; `nil` if they were changed again since: a later event has those.
         case tags(heap: [UInt8], [HeapTag]?)
         /// A heap got contents of this size in bytes; `nil` if they were deleted.
@@ -29,7 +34,7 @@ public struct FeedEvent: Sendable, Equatable {
         switch content {
         case .key(let key, .put(let value)): key.count + value.count
         case .key(let name, .delete), .key(let name, .expire), .sessionDeleted(let name), .trim(let name, _),
-            .contents(let name, _):
+            .contents(let name, _), .truncation(let name, _), .sessionUpdated(let name), .sessionExpired(let name):
             name.count
         case .entry(let session, _, let entry): session.count + (entry?.entry.byteCount ?? 0)
         case .fork(let session, let origin): session.count + origin.session.count
@@ -122,6 +127,9 @@ extension StateMachine {
             return .entry(session: name, index: index, sessionLogs.get(name)?.entry(at: index, hash: hash))
         case .fork(let origin): return .fork(session: name, origin)
         case .trim(let first): return .trim(session: name, first: first)
+        case .truncation(let next): return .truncation(session: name, next: next)
+        case .update: return .sessionUpdated(name)
+        case .expiry: return .sessionExpired(name)
         case .tags(let hash):
             let tags = heapTags.tags(of: name)
             return .tags(heap: name, StateHash.heap(name, tags).low == hash ? tags.tags : nil)

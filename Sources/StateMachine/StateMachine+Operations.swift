@@ -21,6 +21,10 @@ extension StateMachine {
             let (count, next) = keys.remove(prefix: prefix, revision: index, history: &history)
             return .deletedAll(revision: index, count: count, next: next)
         case .session(let command): return perform(command, index: index)
+        case .deleteSessions(let prefix):
+            let (count, next) = sessionLogs.delete(prefix: prefix, revision: index, history: &history)
+            return .deletedAll(revision: index, count: count, next: next)
+        case .expireSessions: sessionLogs.expire(at: sessionMoment(index), history: &history)
         case .heap(let command): return .heap(heapTags.perform(command, revision: index, history: &history))
         case .contents(let command): return .contents(perform(command, index: index))
         case .etcd(let command): return .etcd(perform(command))
@@ -51,17 +55,6 @@ extension StateMachine {
     mutating func endLease(of operation: Operation) {
         // discarded: nothing comes of it if the first one has ended it
         if case .underLease(let claim, ends: true, _) = operation { _ = perform(LeaseCommand.release(claim)) }
-    }
-
-    /// Adds to a session log and tags the heap, or does neither.
-    private mutating func perform(_ command: SessionCommand, index: LogIndex) -> Outcome {
-        if let tagging = command.tagging, !heapTags.admits(tagging) { return .heap(.tooMany) }
-        let outcome = sessionLogs.perform(command, timestamp: lastTimestamp, revision: index, history: &history)
-        if case .appended = outcome, let tagging = command.tagging {
-            // discarded: it was asked before whether the heap may have them
-            _ = heapTags.perform(tagging, revision: index, history: &history)
-        }
-        return .session(outcome)
     }
 
     /// Changes the contents of a heap. Its tags go with them.
@@ -103,14 +96,14 @@ extension StateMachine {
     func extraOutcomeBytes(of operation: Operation) -> Int {
         switch operation {
         case .transaction(let transaction): keys.extraOutcomeBytes(of: transaction)
-        case .session: Name.maximumCount
+        case .session, .deleteSessions: Name.maximumCount
         case .heap(let command): heapTags.extraOutcomeBytes(of: command)
         case .contents: ContentsOutcome.extraByteCount
         case .lease: Name.maximumCount + Lease.maximumValueCount
         case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
         case .deleteAll: logContents >= .backups ? Key.maximumEtcdCount : Key.maximumCount
         case .put, .delete, .mcpSession, .token, .announce, .publishSettings, .compareHashes, .reportHash, .upgrade,
-            .etcd, .backup:
+            .etcd, .backup, .expireSessions:
             0
         }
     }

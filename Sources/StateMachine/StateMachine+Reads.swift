@@ -61,7 +61,9 @@ extension StateMachine {
     public var sessionLogCount: Int { sessionLogs.count }
 
     /// The answer to a question about session logs.
-    public func answer(_ query: SessionQuery) -> SessionAnswer { sessionLogs.answer(query) }
+    public func answer(_ query: SessionQuery) -> SessionAnswer {
+        sessionLogs.answer(query, at: sessionMoment(lastApplied))
+    }
 
     /// The number of heaps that have tags.
     public var taggedHeapCount: Int { heapTags.count }

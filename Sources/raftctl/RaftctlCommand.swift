@@ -29,7 +29,8 @@ struct RaftctlCommand: ParsableCommand {
             CommandGroup(
                 name: "Agents",
                 subcommands: [
-                    SessionsCommand.self, LogCommand.self, ForkCommand.self, HeapGroupCommand.self, HeapsCommand.self,
+                    SessionsCommand.self, SessionGroupCommand.self, LogCommand.self, ForkCommand.self,
+                    HeapGroupCommand.self, HeapsCommand.self,
                     TagCommand.self,
                     LeasesCommand.self, ReleaseCommand.self, LockCommand.self,
                 ]),

@@ -10,7 +10,9 @@ import StateMachine
 extension Routes {
     /// Of a port that no browser calls.
     static func of(_ port: Route.Ports = .client, maxValueSize: Int = 4096) -> Routes {
-        Routes(of: port, origins: OriginValidator(ownNames: [], hosts: .any, origins: .any), maxValueSize: maxValueSize)
+        Routes(
+            of: port, origins: OriginValidator(ownNames: [], hosts: .any, origins: .any), maxValueSize: maxValueSize,
+            maxAppendSize: 20_000)
     }
 
     /// What a request asks of the replica.
@@ -52,6 +54,10 @@ struct APIWorld {
         let response = try ask(line, body, fields)
         return "\(response.status.code) \(String(decoding: response.body, as: UTF8.self))"
     }
+
+    mutating func upgrade() { _ = answer(.write(.upgrade(to: .backups))) }
+
+    mutating func expire() { _ = answer(.write(.expireSessions)) }
 
     private mutating func answer(_ body: ClientRequest.Body) -> Answer {
         switch body {

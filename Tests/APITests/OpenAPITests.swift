@@ -38,7 +38,7 @@ import Testing
         let ids = paths.members.flatMap { path in
             (path.value.object?.members ?? []).compactMap { $0.value.object?["operationId"]?.string }
         }
-        #expect(ids.count == 31 && Set(ids).count == 31)
+        #expect(ids.count == 33 && Set(ids).count == 33)
     }
 
     @Test func whoWritesAKeyLearnsOfAllConditions() throws {

@@ -8,6 +8,9 @@ import Testing
 /// `/v1/sessions`, from the request to the answer.
 @Suite struct SessionTests {
     private let entry = #"{"output_heap":"h0","code":"1+1"}"#
+    private let absent = #"200 {"entries":[],"next":null,"revision":null,"epoch":null,"next_index":0}"#
+    /// Of every log before the upgrade to disk format 7.
+    private let header = #""revision":0,"epoch":0,"changed_at":"2023-11-14T22:13:20.123Z","ttl":null,"expires_in":null"#
 
     @Test func anEntryComesBackAsItWasGiven() throws {
         var world = APIWorld()
@@ -18,7 +21,8 @@ import Testing
             try world.text("GET /v1/sessions/s/entries") == """
                 200 {"entries":[{"index":0,"input_heap":null,"output_heap":"h0","output_fs":null,"code":"1+1",\
                 "timestamp":"2023-11-14T22:13:20.123Z"},{"index":1,"input_heap":"h0","output_heap":"h1",\
-                "output_fs":"f\\u0000","code":"é\\n","timestamp":"2023-11-14T22:13:20.123Z"}],"next":null}
+                "output_fs":"f\\u0000","code":"é\\n","timestamp":"2023-11-14T22:13:20.123Z"}],"next":null\
+                ,"revision":0,"epoch":0,"next_index":2}
                 """)
         #expect(
             try world.text("GET /v1/sessions/s/entries/latest?fields=index,%20output_heap")
@@ -53,15 +57,15 @@ import Testing
         for _ in 0..<4 { #expect(try world.ask("POST /v1/sessions/s0/entries", entry).status == .created) }
         #expect(
             try world.text("GET /v1/sessions/s0/entries?limit=2&start_after=1&fields=index")
-                == #"200 {"entries":[{"index":2},{"index":3}],"next":"3"}"#)
+                == #"200 {"entries":[{"index":2},{"index":3}],"next":"3","revision":0,"epoch":0,"next_index":5}"#)
         #expect(
             try world.text("GET /v1/sessions/s0/entries?start_after=3&fields=index")
-                == #"200 {"entries":[{"index":4}],"next":null}"#)
+                == #"200 {"entries":[{"index":4}],"next":null,"revision":0,"epoch":0,"next_index":5}"#)
     }
 
     @Test func aSlashInANameIsEncoded() throws {
         var world = APIWorld()
-        #expect(try world.text("GET /v1/sessions/a%2Fb/entries") == #"200 {"entries":[],"next":null}"#)
+        #expect(try world.text("GET /v1/sessions/a%2Fb/entries") == absent)
         let refused = try refusal { _ = try Routes.of().call("GET /v1/sessions/a/b/entries") }
         #expect(refused.status == .notFound && refused.text.contains("%2F"))
         #expect(try !refusal { _ = try Routes.of().call("GET /v1/session/a") }.text.contains("%2F"))
@@ -69,7 +73,7 @@ import Testing
 
     @Test func anUnknownSessionHasNoEntries() throws {
         var world = APIWorld()
-        #expect(try world.text("GET /v1/sessions/none/entries") == #"200 {"entries":[],"next":null}"#)
+        #expect(try world.text("GET /v1/sessions/none/entries") == absent)
         #expect(try world.ask("GET /v1/sessions/none/entries/latest").status == .notFound)
         #expect(try world.text("POST /v1/sessions/none/fork", #"{"to":"t"}"#) == #"200 {"outcome":"source_empty"}"#)
         #expect(
@@ -103,10 +107,10 @@ import Testing
         for _ in 0..<2 { #expect(try world.ask("POST /v1/sessions/s/entries", entry).status == .created) }
         #expect(
             try world.text("GET /v1/sessions/s/entries?limit=1&fields=index")
-                == #"200 {"entries":[{"index":0}],"next":"0"}"#)
+                == #"200 {"entries":[{"index":0}],"next":"0","revision":0,"epoch":0,"next_index":2}"#)
         #expect(
             try world.text("GET /v1/sessions/s/entries?limit=1&fields=index&order=desc")
-                == #"200 {"entries":[{"index":1}],"next":"1"}"#)
+                == #"200 {"entries":[{"index":1}],"next":"1","revision":0,"epoch":0,"next_index":2}"#)
     }
 
     @Test func aForkAtAStepTellsItsOrigin() throws {
@@ -126,9 +130,9 @@ import Testing
             try world.text("GET /v1/sessions/t")
                 == """
                 200 {"first_index":0,"next_index":1,"latest":{"output_heap":"h0","timestamp":"2023-11-14T22:13:20.123Z"},\
-                "forked_from":{"session":"s","through":0}}
+                "forked_from":{"session":"s","through":0},\(header),"state":{}}
                 """)
-        #expect(try world.text("GET /v1/sessions/s").hasSuffix(#""forked_from":null}"#))
+        #expect(try world.text("GET /v1/sessions/s").contains(#""forked_from":null,"#))
         #expect(try world.ask("GET /v1/sessions/none").status == .notFound)
     }
 
@@ -181,9 +185,9 @@ import Testing
     }
 
     @Test(arguments: [
-        ("PUT /v1/sessions", "GET, HEAD"), ("PUT /v1/sessions/s/entries", "GET, HEAD, POST, DELETE"),
+        ("PUT /v1/sessions", "GET, HEAD, DELETE"), ("PUT /v1/sessions/s/entries", "GET, HEAD, POST, DELETE"),
         ("POST /v1/sessions/s/entries/latest", "GET, HEAD"), ("GET /v1/sessions/s/fork", "POST"),
-        ("PUT /v1/sessions/s", "GET, HEAD, DELETE"),
+        ("PUT /v1/sessions/s", "GET, HEAD, POST, DELETE"),
     ])
     func otherMethodsAreRefused(line: String, allowed: String) throws {
         var world = APIWorld()
@@ -205,8 +209,8 @@ import Testing
         #expect(
             try world.text("GET /v1/sessions?detail=true")
                 == """
-                200 {"sessions":[{"name":"a","first_index":0,"next_index":1,\(latest),"forked_from":null},\
-                {"name":"b","first_index":0,"next_index":1,\(latest),"forked_from":{"session":"a","through":0}}],"next":null}
+                200 {"sessions":[{"name":"a","first_index":0,"next_index":1,\(latest),"forked_from":null,\(header)},\
+                {"name":"b","first_index":0,"next_index":1,\(latest),"forked_from":{"session":"a","through":0},\(header)}],"next":null}
                 """)
         #expect(try world.text("GET /v1/sessions") == #"200 {"sessions":["a","b"],"next":null}"#)
     }

@@ -94,9 +94,11 @@ struct JSONParserTests {
             Array((String(repeating: "[", count: depth) + String(repeating: "]", count: depth)).utf8)
         }
         _ = try JSONParser.parse(nested(64))
-        let reason = "arrays and objects are nested too deeply"
-        #expect(throws: JSONParser.Failure(offset: 64, reason: reason)) { try JSONParser.parse(nested(65)) }
-        #expect(throws: JSONParser.Failure(offset: 0, reason: reason)) { try JSONParser.parse(nested(1), maxDepth: 0) }
+        let reason = { "arrays and objects are nested too deeply (the limit is \($0 as Int) levels)" }
+        #expect(throws: JSONParser.Failure(offset: 64, reason: reason(64))) { try JSONParser.parse(nested(65)) }
+        #expect(throws: JSONParser.Failure(offset: 0, reason: reason(0))) {
+            try JSONParser.parse(nested(1), maxDepth: 0)
+        }
         _ = try JSONParser.parse(Array("[[],[],{}]".utf8), maxDepth: 2)
         let bomb = Array(String(repeating: "[{\"a\":", count: 1_000_000).utf8)
         #expect(throws: JSONParser.Failure.self) { try JSONParser.parse(bomb) }

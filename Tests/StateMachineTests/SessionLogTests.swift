@@ -143,12 +143,18 @@ struct SessionLogTests {
         #expect(machine.entries("t") == machine.entries("s").filter { $0.index <= last })
         #expect(try machine.append("t", "own") == .appended(index: last + 1, revision: 306))
         #expect(machine.entries("s").count == 290)
-        let summary = SessionSummary(
-            indexes: 10..<last + 2, origin: SessionOrigin(session: Self.bytes("s"), last: last),
-            latest: machine.entries("t").last.map { .init(outputHeap: $0.entry.outputHeap, timestamp: $0.timestamp) })
-        #expect(machine.state.answer(.summary(session: Self.bytes("t"))) == .summary(summary))
+        guard case .summary(let summary?) = machine.state.answer(.summary(session: Self.bytes("t"))) else {
+            Issue.record("there is no summary")
+            return
+        }
+        #expect(summary.indexes == 10..<last + 2)
+        #expect(summary.origin == SessionOrigin(session: Self.bytes("s"), last: last))
         #expect(
-            machine.state.answer(.summaries(prefix: Self.bytes("t"), startAfter: nil, limit: 9, maxBytes: .max))
+            summary.latest
+                == machine.entries("t").last.map { .init(outputHeap: $0.entry.outputHeap, timestamp: $0.timestamp) })
+        #expect(
+            machine.state.answer(
+                .summaries(prefix: Self.bytes("t"), startAfter: nil, limit: 9, maxBytes: .max, withState: true))
                 == .summaries([.init(name: Self.bytes("t"), summary: summary)], next: nil))
         // All entries of a log that was never cut have the same sums.
         var fresh = SessionLog(first: 10)

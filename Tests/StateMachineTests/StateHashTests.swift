@@ -83,7 +83,13 @@ struct StateHashTests {
             ("entry", { _ = $0.keys.put(key, [1, 2, 3], at: position, history: &unseen) }),
             ("session log", { $0.sessionLogs.put(key, SessionLog()) }),
             ("index of a session log", { $0.sessionLogs.put(key, SessionLog(first: 1)) }),
-            ("entry of a session log", { _ = $0.sessionLogs.append([1], to: key) }),
+            ("entry of a session log", { $0.putLog(key) { $0.append([1]) } }),
+            ("revision of a session log", { $0.putLog(key) { _ in } }),
+            ("TTL of a session log", { $0.putLog(key) { $0.header?.ttl = 1 } }),
+            (
+                "state of a session log",
+                { $0.putLog(key) { $0.header?.state = SessionState().applying([.init(name: [], value: [])]) } }
+            ),
             ("tags", { $0.heapTags.put(key, TagSet([HeapTag(key: [1], value: [2])])) }),
             ("value of a tag", { $0.heapTags.put(key, TagSet([HeapTag(key: [1], value: [3])])) }),
             ("MCP session", { $0.change(.open(mcpSession, revision: [1], sessionLog: key)) }),
@@ -222,5 +228,13 @@ extension StateMachine {
         // discarded: it is new
         _ = retries.admit(request, completedBelow: 0, at: clock.now)
         return request
+    }
+}
+
+extension StateMachine {
+    fileprivate mutating func putLog(_ name: [UInt8], _ change: (inout SessionLog) -> Void) {
+        var log = SessionLog(header: .implied)
+        change(&log)
+        sessionLogs.put(name, log)
     }
 }

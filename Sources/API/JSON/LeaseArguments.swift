@@ -28,7 +28,7 @@ extension Lease {
 
 extension Arguments {
     /// A time, from seconds to milliseconds; `nil` if it is absent or `null`.
-    func time(_ name: String, within range: ClosedRange<UInt64>) throws(ArgumentFailure) -> UInt64? {
+    public func time(_ name: String, within range: ClosedRange<UInt64>) throws(ArgumentFailure) -> UInt64? {
         guard let value = value(name) else { return nil }
         guard let seconds = value.double, Double(range.lowerBound) <= seconds, seconds <= Double(range.upperBound)
         else {

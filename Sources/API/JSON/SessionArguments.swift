@@ -33,7 +33,22 @@ extension SessionOutcome {
         case .targetExists: "target_exists"
         case .sourceEmpty: "source_empty"
         case .entryMissing: "entry_missing"
-        case .appended, .headMismatch, .indexMismatch, .trimmed, .deleted: nil
+        case .appended, .appendedToEmpty, .headMismatch, .indexMismatch, .trimmed, .deleted, .written,
+            .revisionMismatch, .stateTooLarge, .logTruncated:
+            nil
+        }
+    }
+
+    /// The reason why a write of a conversation changed nothing, and the remedy; `nil` for other outcomes.
+    public var rejection: String? {
+        switch self {
+        case .revisionMismatch(let current?): "the session log is at revision \(current): read it, then retry"
+        case .revisionMismatch(nil): "the session log does not exist: it was never created, was deleted or has expired"
+        case .stateTooLarge(let byteCount):
+            "the session's state would have \(byteCount) bytes, and the limit is \(SessionState.maximumBytes): unset some names"
+        case .logTruncated:
+            "the session log was truncated, so expected_index cannot detect other writers: use its revision instead"
+        default: nil
         }
     }
 
@@ -52,6 +67,26 @@ public enum SessionOrder: String, CaseIterable, Sendable {
             throw ArgumentFailure("order", "is `asc`, for the oldest first, or `desc`, for the newest first")
         }
         self = order
+    }
+}
+
+/// The order of a list of session logs.
+public enum SessionListOrder: String, CaseIterable, Sendable {
+    case name
+    /// By last change, the newest first.
+    case changed
+
+    /// - Parameter text: `nil` for the default.
+    public init(_ text: [UInt8]?) throws(ArgumentFailure) {
+        guard let order = text.map({ SessionListOrder(rawValue: String(decoding: $0, as: UTF8.self)) }) ?? .name else {
+            throw ArgumentFailure("order", "must be `name`, or `changed` for the most recently changed first")
+        }
+        self = order
+    }
+
+    /// The reason why so many logs cannot be listed by last change.
+    public static func tooMany(_ count: Int) -> String {
+        "\(count) session logs have this prefix, and at most \(SessionQuery.maximumSorted) can be ordered by change: use a longer prefix, or order by name"
     }
 }
 

@@ -11,6 +11,9 @@ public struct SessionFields: Sendable {
         case code
         case timestamp
         case meta
+        case id
+        /// Also `data_text`.
+        case data
     }
 
     public static let all = SessionFields(fields: Field.allCases)
@@ -36,7 +39,7 @@ public struct SessionFields: Sendable {
     }
 
     /// True if texts without a small limit are among them.
-    public var showsLongTexts: Bool { fields.contains { $0 == .code || $0 == .meta } }
+    public var showsLongTexts: Bool { fields.contains { $0 == .code || $0 == .meta || $0 == .data } }
 
     /// Writes the chosen members of an entry.
     public func write(_ logged: LoggedSessionEntry, to json: inout JSONWriter) {
@@ -54,6 +57,11 @@ public struct SessionFields: Sendable {
                 guard let meta = entry.meta else { continue }
                 json.key(field.rawValue)
                 json.value(json: meta)
+            case .id: if let id = entry.message?.id { json.pair(field.rawValue, utf8: id) }
+            case .data:
+                guard let message = entry.message else { continue }
+                json.key(message.isOpaque ? "data_text" : field.rawValue)
+                if message.isOpaque { json.value(utf8: message.data) } else { json.value(json: message.data) }
             }
         }
     }

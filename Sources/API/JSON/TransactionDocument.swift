@@ -13,6 +13,13 @@ public struct TransactionDocument {
             otherwise: try root.elements("else") { (element) throws(APIError) in try element.operation() })
     }
 
+    /// Reads a list of operations that stands in another document.
+    static func operations(_ values: [JSONValue], named name: String) throws(APIError) -> [TransactionOperation] {
+        let root: TransactionDocument = try TransactionDocument(
+            .object(JSONObject([.init(key: name, value: .array(values))])), "the body", members: [name])
+        return try root.elements(name) { (element) throws(APIError) in try element.operation() }
+    }
+
     private let object: JSONObject
     /// The path of the value in the document for error messages, such as `then[3].put`.
     private let place: String

@@ -11,6 +11,8 @@ public struct APIRequest: Sendable {
     let chosenPart: ArraySlice<UInt8>?
     /// `--max-value-size`, in bytes.
     let maxValueSize: Int
+    /// `--max-append-size`, in bytes.
+    let maxAppendSize: Int
     /// `--max-heap-size`, in bytes.
     let maxHeapSize: UInt64
     public let caller: Caller
@@ -105,9 +107,11 @@ public struct APIRequest: Sendable {
     }
 
     /// - Throws: 415 or 400.
-    func json() throws(APIError) -> JSONValue {
+    func json(maxDepth: Int = 64, maxValues: Int = .max) throws(APIError) -> JSONValue {
         try http.requireJSON()
-        return try APIError.unlessRead("invalid_json") { try SavedText.json(http.body) }
+        return try APIError.unlessRead("invalid_json") {
+            try SavedText.json(http.body, maxDepth: maxDepth, maxValues: maxValues)
+        }
     }
 }
 

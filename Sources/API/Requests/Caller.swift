@@ -102,7 +102,10 @@ extension Caller {
             case .fork(let target, _), .copy(let target):
                 try require(.read, .sessions, command.session)
                 try require(.write, .sessions, target)
-            case .append, .trim, .delete:
+            case .write(let write):
+                try require(.write, .sessions, command.session)
+                for step in write.keys { try require(.write, .keys, step.key) }
+            case .append, .trim, .delete, .deleteIf:
                 try require(.write, .sessions, command.session)
                 if let heap = command.tagging?.heap { try require(.write, .heaps, heap) }
             }
@@ -120,14 +123,12 @@ extension Caller {
         case .expiring(let expiry, let operation):
             if case .with(let claim) = expiry { try requireLease(.write, claim.name) }
             try check(operation)
-        case .deleteAll(let prefix):
-            guard rules.mayWriteAll(.keys, prefix: prefix) else {
-                throw forbidden("write \(AccessRules.Scope(resource: .keys, name: prefix, isPrefix: true).text)")
-            }
+        case .deleteAll(let prefix): try requireWriteAll(.keys, prefix: prefix)
+        case .deleteSessions(let prefix): try requireWriteAll(.sessions, prefix: prefix)
         // A caller finds only its own sessions.
         case .mcpSession: break
         case .token, .backup, .lease(.expire), .contents(.sweep), .announce, .publishSettings, .compareHashes,
-            .reportHash, .upgrade:
+            .reportHash, .upgrade, .expireSessions:
             throw forbidden("administer the cluster")
         }
     }
@@ -141,17 +142,7 @@ extension Caller {
         case .level(let prefix, let delimiter, let startAfter, let limit):
             return .level(
                 prefix: try narrowed(.keys, prefix), delimiter: delimiter, startAfter: startAfter, limit: limit)
-        case .session(.names(let prefix, let startAfter, let limit, let maxBytes)):
-            return .session(
-                .names(
-                    prefix: try narrowed(.sessions, prefix), startAfter: startAfter, limit: limit, maxBytes: maxBytes))
-        case .session(.summaries(let prefix, let startAfter, let limit, let maxBytes)):
-            return .session(
-                .summaries(
-                    prefix: try narrowed(.sessions, prefix), startAfter: startAfter, limit: limit, maxBytes: maxBytes))
-        case .session(.entries(let session, _, _, _, _)), .session(.search(let session, _, _, _, _, _)),
-            .session(.latest(let session)), .session(.tail(let session, _, _)), .session(.summary(let session)):
-            try require(.read, .sessions, session)
+        case .session(let query): return .session(try admit(query))
         case .heap(.heaps(let tags, let prefix, let startAfter, let limit, let maxBytes)):
             return .heap(
                 .heaps(
@@ -181,7 +172,36 @@ extension Caller {
         return query
     }
 
+    private func admit(_ query: SessionQuery) throws(Forbidden) -> SessionQuery {
+        switch query {
+        case .names(let prefix, let startAfter, let limit, let maxBytes):
+            return .names(
+                prefix: try narrowed(.sessions, prefix), startAfter: startAfter, limit: limit, maxBytes: maxBytes)
+        case .summaries(let prefix, let startAfter, let limit, let maxBytes, let withState):
+            return .summaries(
+                prefix: try narrowed(.sessions, prefix), startAfter: startAfter, limit: limit, maxBytes: maxBytes,
+                withState: withState)
+        case .recent(let prefix, let startAfter, let limit, let maxBytes, let withState):
+            return .recent(
+                prefix: try narrowed(.sessions, prefix), startAfter: startAfter, limit: limit, maxBytes: maxBytes,
+                withState: withState)
+        case .summarized(let inner, let session, let withState):
+            try require(.read, .sessions, session)
+            return .summarized(try admit(inner), session: session, withState: withState)
+        case .entries(let session, _, _, _, _), .search(let session, _, _, _, _, _), .latest(let session),
+            .tail(let session, _, _), .summary(let session):
+            try require(.read, .sessions, session)
+            return query
+        }
+    }
+
     // MARK: Rules
+
+    private func requireWriteAll(_ resource: AccessRules.Resource, prefix: [UInt8]) throws(Forbidden) {
+        guard rules.mayWriteAll(resource, prefix: prefix) else {
+            throw forbidden("write \(AccessRules.Scope(resource: resource, name: prefix, isPrefix: true).text)")
+        }
+    }
 
     public func requireRead(_ resource: AccessRules.Resource, _ name: [UInt8]) throws(Forbidden) {
         try require(.read, resource, name)

@@ -84,6 +84,9 @@ public struct ServerConnection {
     @inline(__always)
     public var outstanding: Int { slots.count }
 
+    /// The received size of the body that is arriving. It mutates nothing; see ``demands()``.
+    public mutating func bufferedBodyBytes() -> Int { parser.bufferedBodyBytes }
+
     /// True while the owner should read from the socket. When it stops reading, TCP slows the client down.
     @inline(__always)
     public var wantsRead: Bool {

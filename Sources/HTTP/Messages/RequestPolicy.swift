@@ -10,6 +10,8 @@ public struct RequestPolicy {
     public var bodyRefusal: HTTPParseError?
     /// The largest accepted body, in bytes.
     public var bodyBytes: Int
+    /// Appended to the message for a body that announces more.
+    public var limitAdvice: String = ""
     /// Reads a body that exceeds `bodyBytes`; nil refuses the request at once.
     public var skimmer: Skimmer?
     /// True if a body of more than `bodyBytes`, or of unknown length, is not received with its head: the handler reads it in parts, and

@@ -53,6 +53,9 @@ public struct RequestParser {
         return section.isEmpty ? .idle : .head
     }
 
+    /// The received size of the body that is arriving, unless that comes in parts.
+    var bufferedBodyBytes: Int { if case .head = state { 0 } else { partial?.body.count ?? 0 } }
+
     /// Parses input from `offset` on until an event is complete, and moves `offset` past the bytes read.
     ///
     /// - Returns: nil if all input was read and no event is complete.
@@ -138,7 +141,8 @@ public struct RequestParser {
         (keptBytes, skimmedBytes, skim) = (limit, 0, policy.skimmer)
         if let length = framing.contentLength {
             guard length <= limit || skim != nil else {
-                throw HTTPParseError(.contentTooLarge, "the body of \(length) bytes is larger than \(limit)")
+                throw HTTPParseError(
+                    .contentTooLarge, "the body of \(length) bytes is larger than \(limit)\(policy.limitAdvice)")
             }
             state = .fixedBody(remaining: length)
             // Not all at once for a large body: a client may announce much and send nothing.

@@ -6,11 +6,24 @@ import StateMachine
 /// The tools for session logs.
 enum SessionTools {
     static func list(_ call: ToolCall) throws(ArgumentFailure) -> Work {
-        let query = SessionQuery.names(
-            prefix: try call.arguments.text("prefix") ?? [], startAfter: try call.cursor(), limit: try call.limit(),
-            maxBytes: call.pageBytes())
+        let (prefix, start): ([UInt8], [UInt8]?) = (try call.arguments.text("prefix") ?? [], try call.cursor())
+        let query: SessionQuery
+        switch try SessionListOrder(try call.arguments.text("order")) {
+        case .name:
+            query = .names(prefix: prefix, startAfter: start, limit: try call.limit(), maxBytes: call.pageBytes())
+        case .changed:
+            let cursor: SessionCursor? = start.flatMap(SessionCursor.init)
+            guard cursor != nil || start == nil else { throw Cursor.invalid }
+            query = .recent(prefix: prefix, startAfter: cursor, limit: try call.limit(), maxBytes: call.pageBytes())
+        }
         return call.read(.session(query)) { answer, result in
-            guard case .session(.names(let names, let next)) = answer else { return result.failure(answer) }
+            let (names, next): ([[UInt8]], [UInt8]?)
+            switch answer {
+            case .session(.names(let found, let last)): (names, next) = (found, last)
+            case .session(.summaries(let logs, let last)): (names, next) = (logs.map(\.name), last)
+            case .session(.tooMany(let count)): return result.failed("\(SessionListOrder.tooMany(count)).")
+            default: return result.failure(answer)
+            }
             return result.done { json in
                 json.list("sessions", utf8: names)
                 if let next { json.pair("next_cursor", Cursor.encode(next)) }
@@ -67,12 +80,11 @@ enum SessionTools {
         let session = try call.session()
         return try call.write(.session(SessionCommand(session, action)), on: session) { answer, result in
             switch answer {
-            case .outcome(.session(.appended(let index, let revision))):
+            case .outcome(.session(let outcome)) where outcome.appendedStep != nil:
                 result.done { json in
-                    json.pair("index", index)
-                    json.pair("revision", revision)
-                    // An index is given once, so the first tells that there was no log.
-                    if index == 0 { json.pair("created", true) }
+                    json.pair("index", outcome.appendedStep?.index ?? 0)
+                    json.pair("revision", outcome.appendedStep?.revision ?? 0)
+                    if case .appended(index: 0, _) = outcome { json.pair("created", true) }
                 }
             case .outcome(.session(.headMismatch(let head?))):
                 result.failed(

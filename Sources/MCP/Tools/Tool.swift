@@ -12,6 +12,8 @@ struct Tool: Sendable {
         case creates
         /// May remove something.
         case replaces
+        /// May remove something, and adds something with every call.
+        case rewrites
         /// Lets something last longer.
         case extends
 
@@ -75,8 +77,8 @@ struct Tool: Sendable {
             .init(key: "openWorldHint", value: false),
         ])
         if effect != .none {
-            hints["destructiveHint"] = .bool(effect == .replaces)
-            hints["idempotentHint"] = .bool(effect != .appends)
+            hints["destructiveHint"] = .bool(effect == .replaces || effect == .rewrites)
+            hints["idempotentHint"] = .bool(effect != .appends && effect != .rewrites)
         }
         return .object(hints)
     }

@@ -9,7 +9,7 @@ struct ToolArgument: Sendable {
     let schema: JSONValue
     let isRequired: Bool
 
-    private init(_ name: String, _ schema: JSONValue, isRequired: Bool = false) {
+    init(_ name: String, _ schema: JSONValue, isRequired: Bool = false) {
         self.name = name
         self.schema = schema
         self.isRequired = isRequired
@@ -180,6 +180,7 @@ enum Schema {
         [
             "index": count, "input_heap": optional(text), "output_heap": text, "output_fs": optional(text),
             "code": text, "timestamp": ["type": "string", "format": "date-time"], "meta": ["type": "object"],
+            "id": text, "data": ["description": "A message: any JSON value."], "data_text": text,
         ], required: [])
 
     static func object(_ properties: JSONValue, required: JSONValue) -> JSONValue {

@@ -40,6 +40,8 @@ struct ToolResult: Sendable {
                 Nothing was done: the lease has ended, and somebody else may hold it. Stop the work that it stands for; to go on, \
                 acquire it again with acquire_lease.
                 """)
+        case .outcome(.session(let outcome)) where outcome.rejection != nil:
+            failed("Nothing was changed: \(outcome.rejection ?? "").")
         case .failed(.forbidden(let reason)): failed("Nothing was done: \(reason).")
         case .outcome(.invalid(let reason)): failed("Nothing was done: \(reason).")
         default: revision.hasHandshake ? refused(answer.failure(revision)) : .error(answer.failure(revision))

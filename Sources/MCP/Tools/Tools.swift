@@ -12,16 +12,16 @@ extension Tool {
         [
             // Session logs
             Tool(
-                "list_sessions", "List session logs", .none, [.prefix, .limit, .cursor],
+                "list_sessions", "List session logs", .none, [.prefix, .listOrder, .limit, .cursor],
                 returns: Schema.page("sessions", of: Schema.text), SessionTools.list,
-                "Lists the names of all session logs, in byte order. Pass `next_cursor` back as `cursor` for the next page."
+                "Lists the names of all session logs, in byte order or by last change. Pass `next_cursor` back as `cursor` for the next page."
             ),
             Tool(
                 "list_session_snapshots", "Read a session log", .none, [.session, .order, .fields, .limit, .cursor],
                 returns: Schema.page("entries", of: Schema.entry, hint: true), SessionTools.entries,
                 """
-                Lists the entries of a session log: which code ran, from which heap snapshot (`input_heap`) to which (`output_heap`). \
-                The oldest come first; for the newest, give `order` as `desc`. Use `fields` to leave out what you do not need, such as \
+                Lists the entries of a session log: which code ran, from which heap snapshot (`input_heap`) to which (`output_heap`), \
+                or messages (`data`). The oldest come first; for the newest, give `order` as `desc`. Use `fields` to leave out what you do not need, such as \
                 long code. Pass `next_cursor` back as `cursor` for the next page.
                 """),
             Tool(
@@ -56,6 +56,33 @@ extension Tool {
                 "trim_session", "Drop old entries", .replaces, [.namedSession, .before],
                 returns: Schema.object(["removed": Schema.count], required: ["removed"]), SessionTools.trim,
                 "Drops the entries of a session log before an index, for good. The others keep their indexes."),
+            Tool(
+                "get_session", "Read the state of a session log", .none, [.session], returns: Schema.session,
+                ConversationTools.get,
+                "Returns the state, revision, TTL and indexes of a session log, without its entries."),
+            Tool(
+                "write_session", "Write to a conversation", .rewrites,
+                [.session, .append, .truncate, .set, .unset, .sessionTTL, .expectedRevision],
+                returns: Schema.object(
+                    [
+                        "revision": Schema.count, "epoch": Schema.count, "next_index": Schema.count,
+                        "created": ["type": "boolean"], "changed_at": Schema.text,
+                    ], required: ["revision", "epoch", "next_index", "created", "changed_at"]),
+                ConversationTools.write,
+                """
+                Atomically truncates a session log, appends JSON messages, and updates its state and TTL. Creates the log if it is \
+                absent. To write only if nobody else has, give the revision that you have read as `expected_revision`.
+                """),
+            Tool(
+                "delete_sessions", "Delete session logs", .replaces,
+                [.deletedSession, .deletedPrefix, .expectedRevision],
+                returns: Schema.object(
+                    ["deleted": Schema.count, "more": ["type": "boolean"]], required: ["deleted", "more"]),
+                ConversationTools.delete,
+                """
+                Permanently deletes one session log, or those whose names begin with `prefix`. While `more` is true, call it again \
+                with a new `idempotency_key`.
+                """),
 
             // Keys
             Tool(

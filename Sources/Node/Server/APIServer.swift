@@ -16,6 +16,9 @@ final class APIServer {
     /// The time for which idle connections stay open when a port is taken over or closed: enough for requests on their way.
     private static let idleMilliseconds: UInt64 = 300
 
+    /// The largest body that the worker for short jobs parses.
+    private static let shortParseBytes: Int = 2 << 20
+
     private let loop: EventLoop
     private let workers: Workers
     let replica: any ReplicaAccess
@@ -97,6 +100,7 @@ final class APIServer {
         }
         server.plainText = .refuse(answer: PortProtection.tlsHint)
         server.servesHTTP2 = true
+        server.maxLargeBodies = 8
         server.http2Service = GRPCChannel.service(of: etcd)
         clientPort = port
         etcd.clientAddress = clientAddress
@@ -136,7 +140,7 @@ final class APIServer {
         }
         let routes = Routes(
             of: port, origins: self.options.originValidator, maxValueSize: self.options.maxValueSize,
-            maxHeapSize: self.options.maxHeapSize)
+            maxAppendSize: self.options.maxAppendSize, maxHeapSize: self.options.maxHeapSize)
         var options = options
         options.policy = { [unowned self] request, client in
             var policy = routes.policy(for: request)
@@ -246,10 +250,11 @@ final class APIServer {
         loop.begin(route.path.text)
         switch route.action {
         case .ask(let read):
-            guard route.body == .document, request.body.count > JSONParser.inlineBytes else {
+            guard route.body == .document || route.body == .conversation, request.body.count > JSONParser.inlineBytes
+            else {
                 return try submit(try admitted.call(read), by: caller, handle)
             }
-            workers.run(.short, while: { handle.isConnected }) {
+            workers.run(request.body.count > Self.shortParseBytes ? .long : .short, while: { handle.isConnected }) {
                 Result { () throws(APIError) in try admitted.call(read) }
             } then: { [self] call in
                 do throws(APIError) {

@@ -36,12 +36,20 @@ extension Replica {
         }
     }
 
-    /// A node alone, which has nobody to ask, waits for the first lease, contents or command of etcd's API: nothing before depends on it.
+    /// A node alone queues the entry ahead of the first command of a session log, so that this has a revision.
+    func upgradeIfAlone(before operation: Operation, now: Instant) {
+        guard stateMachine.logContents < storage.logContents, storage.logContents >= .backups,
+            raft.configuration.members.count == 1, operation.changesSessionLog, !writes.isWaiting(upgrade.write)
+        else { return }
+        upgrade.write = startWrite(.upgrade(to: storage.logContents), now: now)
+    }
+
+    /// A node alone, which has nobody to ask, waits for the first lease, session log, contents or command of etcd's API: nothing before depends on it.
     private var isUpgradeDue: Bool {
         stateMachine.logContents < storage.logContents && storage.logContents >= .upgrades && raft.isLeader
             && !isStopping
             && (raft.configuration.members.count > 1 || stateMachine.hasLeases || contents.ledger.count > 0
-                || stateMachine.countsEtcdRevisions)
+                || stateMachine.countsEtcdRevisions || stateMachine.sessionLogCount > 0)
             && !writes.isWaiting(upgrade.write)
     }
 

@@ -131,6 +131,7 @@ extension Replica {
             if let client { answer(.failed(.overloaded(reason: reason)), to: client) }
             return nil
         }
+        upgradeIfAlone(before: operation, now: now)
         return writes.add(
             PendingWrites.Write(
                 client: client, operation: operation, key: key.map(stateMachine.asRecorded), begun: now,

@@ -68,6 +68,8 @@ public enum Counter: String, CaseIterable, Sendable {
     case putNotHeld = "puts of contents that came too late"
     case chunkRead = "chunks read"
     case chunkSwept = "chunks swept"
+    case conversationWritten = "writes of conversations"
+    case conversationExpired = "conversations that expired"
     case leaseGranted = "leases granted"
     case leaseLost = "owners that had lost their lease"
 }

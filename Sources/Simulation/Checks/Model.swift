@@ -21,6 +21,11 @@ struct Model {
     private var idempotencyKeys: Set<[UInt8]> = []
     private(set) var resources = ResourceModel()
     private(set) var contents = ContentsModel()
+    private(set) var conversations: ConversationModel = ConversationModel()
+    /// The outcomes of commands of conversations, by the scope of their idempotency key. Looked up, never iterated.
+    private(set) var outcomes: [[UInt8]: Outcome] = [:]
+    /// The last format that an upgrade entry has enabled.
+    private(set) var format: FormatFile.LogContents = .first
     /// The time of the last command, in Unix milliseconds.
     private var timestamp: UInt64 = 0
 
@@ -38,10 +43,20 @@ struct Model {
             var reader = ByteReader(entry.payload)
             let time = try LeaderTime(reading: &reader)
             timestamp = time.mayFall ? time.milliseconds : max(timestamp, time.milliseconds)
+            conversations.advance(to: time.milliseconds)
         } catch {
             throw Violation("the command at \(entry.position) cannot be read: \(error)")
         }
-        if isFirst(command) { perform(command.operation, index: entry.index) }
+        guard isFirst(command) else { return }
+        guard let outcome = conversations.perform(command.operation, index: entry.index, timestamp: timestamp) else {
+            return perform(command.operation, index: entry.index)
+        }
+        if let key = command.idempotencyKey { outcomes[key.scope] = outcome }
+        if case .session(.written) = outcome, case .session(let session) = command.operation,
+            case .write(let write) = session.action
+        {
+            perform(Transaction(compare: [], then: write.keys, otherwise: []), index: entry.index)
+        }
     }
 
     private mutating func isFirst(_ command: Command) -> Bool {
@@ -67,6 +82,7 @@ struct Model {
         case .session(let command): resources.perform(command, timestamp: timestamp)
         case .heap(let command): resources.perform(command)
         case .contents(let command): contents.perform(command, index: index)
+        case .upgrade(let enabled): format = max(format, enabled)
         // No client of a trial reads anything else.
         default: break
         }

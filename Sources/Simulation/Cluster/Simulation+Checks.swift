@@ -75,7 +75,9 @@ extension Simulation {
         let first = max(node.observedLog.applied + 1, replica.raft.log.base.index)
         for index in first...last where index > 0 { try checkApplied(index, node, replica) }
         node.observedLog.applied = last
-        if last == model.lastApplied { try compareState(node, replica) }
+        guard last == model.lastApplied else { return }
+        try compareState(node, replica)
+        if model.conversations.lastChange >= first { try compareConversations(node, replica.stateMachine) }
     }
 
     private func checkApplied(_ index: LogIndex, _ node: SimulatedNode, _ replica: Replica) throws(Violation) {
@@ -115,9 +117,10 @@ extension Simulation {
     func compareTouchedResources(_ node: SimulatedNode, _ state: StateMachine) throws(Violation) {
         let model = model.resources
         try compare(node, state, sessions: model.touched.sessions, heaps: model.touched.heaps)
-        guard state.sessionLogCount == model.sessionCount, state.taggedHeapCount == model.heapCount else {
+        let sessionCount: Int = model.sessionCount + self.model.conversations.logs.count
+        guard state.sessionLogCount == sessionCount, state.taggedHeapCount == model.heapCount else {
             throw Violation(
-                "\(node.nodeID) holds \(state.sessionLogCount) session logs and tags of \(state.taggedHeapCount) heaps, where \(model.sessionCount) and \(model.heapCount) belong"
+                "\(node.nodeID) holds \(state.sessionLogCount) session logs and tags of \(state.taggedHeapCount) heaps, where \(sessionCount) and \(model.heapCount) belong"
             )
         }
     }
@@ -125,6 +128,12 @@ extension Simulation {
     /// Checks that a node has the session logs and heaps of the model.
     func compareResources(_ node: SimulatedNode, _ state: StateMachine) throws(Violation) {
         try compare(node, state, sessions: model.resources.sessions, heaps: model.resources.heaps)
+        try compareConversations(node, state)
+    }
+
+    private func compareConversations(_ node: SimulatedNode, _ state: StateMachine) throws(Violation) {
+        guard let difference = model.conversations.difference(from: state) else { return }
+        throw Violation("at index \(state.lastApplied), \(node.nodeID) holds \(difference)")
     }
 
     private func compare(

@@ -19,6 +19,7 @@ extension HistorySessionRequest {
         case .copy(let target): action = .fork(to: symbols.intern(target))
         case .trim(let index): action = .trim(before: index)
         case .delete: action = .delete
+        case .write, .deleteIf: preconditionFailure("only ConversationLoad sends \(command)")
         }
         self.init(symbols.intern(command.session), action)
     }
@@ -29,7 +30,7 @@ extension HistorySessionRequest {
         case .entries(let session, let startAfter, let limit, _, false):
             self.init(symbols.intern(session), .entries(startAfter: startAfter, limit: limit, isStale: isStale))
         case .latest(let session): self.init(symbols.intern(session), .latest(isStale: isStale))
-        case .entries, .search, .names, .summaries, .tail, .summary:
+        case .entries, .search, .names, .summaries, .recent, .tail, .summary, .summarized:
             preconditionFailure("the load does not ask for \(query)")
         }
     }
@@ -47,6 +48,8 @@ extension HistorySessionResult {
         case .entryMissing: self = .entryMissing
         case .trimmed(let revision, let removed): self = .trimmed(revision: revision, removed: removed)
         case .deleted(let revision, let deleted): self = .deleted(revision: revision, deleted: deleted)
+        case .appendedToEmpty, .written, .revisionMismatch, .stateTooLarge, .logTruncated:
+            preconditionFailure("only ConversationLoad leads to \(outcome)")
         }
     }
 
@@ -56,7 +59,7 @@ extension HistorySessionResult {
         case .entries(let entries, let next):
             self = .entries(entries.map { HistoryLogged($0, &symbols) }, hasMore: next != nil)
         case .latest(let found): self = .latest(found.map { HistoryLogged($0, &symbols) })
-        case .names, .summaries, .tail, .summary: return nil
+        case .names, .summaries, .tooMany, .tail, .summary, .summarized: return nil
         }
     }
 }

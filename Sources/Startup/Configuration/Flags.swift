@@ -20,6 +20,7 @@ enum FlagName: String, CaseIterable, Sendable {
     case httpHost = "http-host"
     case clusterHost = "cluster-host"
     case maxValueSize = "max-value-size"
+    case maxAppendSize = "max-append-size"
     case maxStateSize = "max-state-size"
     case maxHistorySize = "max-history-size"
     case maxTxnOps = "max-txn-ops"
@@ -98,7 +99,8 @@ struct DaemonFlags: SettingsCommand {
             .clusterCA: security.clusterCA, .clusterCert: security.clusterCert, .httpCert: security.httpCert,
             .clientCA: security.clientCA, .progressInterval: timing.watchProgressInterval,
             .insecure: security.insecure ? "true" : nil, .sessionDBPath: storage.sessionDBPath,
-            .maxValueSize: storage.maxValueSize, .maxHeapSize: storage.maxHeapSize,
+            .maxValueSize: storage.maxValueSize, .maxAppendSize: storage.maxAppendSize,
+            .maxHeapSize: storage.maxHeapSize,
             .maxContentsSize: storage.maxContentsSize, .sweepInterval: storage.sweepInterval,
             .maxHistorySize: storage.maxHistorySize, .maxTxnOps: clients.maxTxnOps,
             .advertiseClientURLs: Self.text(of: clients.advertiseClientUrls),
@@ -231,6 +233,9 @@ struct StorageFlags: ParsableArguments {
 
     @Option(help: "The largest value; larger ones get 413. (default: 1MiB)", value: "size")
     var maxValueSize: String?
+
+    @Option(help: "The largest write of a conversation. (default: 8MiB, or what a segment holds)", value: "size")
+    var maxAppendSize: String?
 
     @Option(help: "The size of a log segment; it holds the largest write. (default: 64MiB)", value: "size")
     var segmentSize: String?

@@ -14,6 +14,7 @@ extension Options {
         static let httpHost = "127.0.0.1"
         static let clusterHost = "0.0.0.0"
         static let maxValueSize: UInt64 = 1 << 20
+        static let maxAppendSize: UInt64 = 8 << 20
         static let maxHeapSize: UInt64 = 1 << 30
         static let segmentSize: UInt64 = 64 << 20
         static let snapshotEntries: UInt64 = 100_000
@@ -36,6 +37,9 @@ extension Options {
         maxContentsSize = try settings.size(.maxContentsSize, in: 1...UInt64.max)
         sweepMilliseconds = try settings.number(.sweepInterval, in: 100...604_800_000)
         segmentSize = try settings.size(.segmentSize, in: 128 << 10...1 << 30) ?? Default.segmentSize
+        maxAppendSize = Int(
+            try settings.size(.maxAppendSize, in: 1...largestValue)
+                ?? min(Default.maxAppendSize, segmentSize - Self.writeOverhead))
         snapshotEntries = try settings.number(.snapshotEntries, in: 1...UInt64.max) ?? Default.snapshotEntries
         let stateSize = try settings.size(.maxStateSize, in: 1...UInt64.max)
         maxStateSize = stateSize.map { max($0, Default.leastStateSize) }
@@ -177,12 +181,17 @@ extension Options {
     }
 
     private func checkSizes(_ settings: Settings) throws(StartFailure) {
-        let needed = UInt64(maxValueSize) + Self.writeOverhead
+        try checkSegment(holds: maxValueSize, .maxValueSize, settings)
+        try checkSegment(holds: maxAppendSize, .maxAppendSize, settings)
+    }
+
+    private func checkSegment(holds size: Int, _ flag: FlagName, _ settings: Settings) throws(StartFailure) {
+        let needed = UInt64(size) + Self.writeOverhead
         guard segmentSize >= needed else {
             let segment = settings.describe(.segmentSize, fallback: ByteSize.text(segmentSize))
-            let value = settings.describe(.maxValueSize, fallback: ByteSize.text(UInt64(maxValueSize)))
+            let value = settings.describe(flag, fallback: ByteSize.text(UInt64(size)))
             throw settings.refusal(
-                of: [.segmentSize, .maxValueSize],
+                of: [.segmentSize, flag],
                 "\(segment) cannot hold the largest write of \(value): give --segment-size \(ByteSize.text(needed)) or more"
             )
         }

@@ -15,6 +15,7 @@ public struct Options: Sendable, Equatable {
 
     let sessionDBPath: String
     public let maxValueSize: Int
+    public let maxAppendSize: Int
     public let maxHeapSize: UInt64
     /// Nil for the default, half of the file system.
     public let maxContentsSize: UInt64?

@@ -11,7 +11,11 @@ public enum Operation: Sendable, Equatable {
     case delete(key: [UInt8], condition: Condition)
     /// Several operations, carried out atomically.
     case transaction(Transaction)
-    case session(SessionCommand)
+    indirect case session(SessionCommand)
+    /// Deletes session logs whose names begin with this ``Name``, a batch at a time.
+    case deleteSessions(prefix: [UInt8])
+    /// Deletes session logs whose TTL has passed by the time of this entry, a batch at a time.
+    case expireSessions
     case heap(HeapCommand)
     indirect case contents(ContentsCommand)
     case mcpSession(MCPSessionCommand)
@@ -52,10 +56,10 @@ public enum Operation: Sendable, Equatable {
         case .lease(let command): command.byteCount
         case .underLease(let claim, _, let operation): claim.name.count + operation.byteCount
         case .expiring(let expiry, let operation): expiry.byteCount + operation.byteCount
-        case .deleteAll(let prefix): prefix.count
+        case .deleteAll(let prefix), .deleteSessions(let prefix): prefix.count
         case .announce(let attributes): attributes.byteCount
         case .publishSettings(let settings): settings.byteCount
-        case .compareHashes: 0
+        case .compareHashes, .expireSessions: 0
         case .reportHash: HashReport.byteCount
         case .upgrade: 1
         }
@@ -74,7 +78,7 @@ public enum Operation: Sendable, Equatable {
         case .underLease(_, _, let operation), .expiring(_, let operation): operation.mayGrowState
         // MCP sessions, tokens and backups have limits of their own.
         case .delete, .deleteAll, .mcpSession, .token, .backup, .announce, .publishSettings, .compareHashes,
-            .reportHash, .upgrade:
+            .reportHash, .upgrade, .deleteSessions, .expireSessions:
             false
         }
     }
@@ -97,9 +101,10 @@ extension Operation {
     /// True for changes of what clients keep. Only these may stand in ``underLease(_:ends:_:)``.
     public var mayBeUnderLease: Bool {
         switch self {
-        case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll: true
+        case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll, .deleteSessions:
+            true
         case .underLease, .etcd, .mcpSession, .token, .backup, .announce, .publishSettings, .compareHashes, .reportHash,
-            .upgrade:
+            .upgrade, .expireSessions:
             false
         }
     }
@@ -109,11 +114,20 @@ extension Operation {
         switch self {
         case .token, .lease, .deleteAll: .tokens
         case .underLease(_, _, let operation), .expiring(_, let operation): max(.tokens, operation.requiredFormat)
-        case .session(let command): command.firstRelease == nil ? .first : .tokens
+        case .session(let command): command.requiredFormat
         case .upgrade(let format): format
         case .contents, .etcd: .upgrades
-        case .backup, .publishSettings: .backups
+        case .backup, .publishSettings, .deleteSessions, .expireSessions: .backups
         case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: .first
+        }
+    }
+
+    /// True if it is a command of a session log, under a lease or not.
+    public var changesSessionLog: Bool {
+        switch self {
+        case .session: true
+        case .underLease(_, _, let operation): operation.changesSessionLog
+        default: false
         }
     }
 
@@ -133,6 +147,8 @@ extension Operation {
 //     14 deleteAll      prefix (length, bytes)
 //     15 upgrade        the number of the contents (u8)
 //     17 etcd           length, protobuf of ``EtcdCommand``
+//     20 deleteSessions prefix (length, bytes)
+//     21 expireSessions nothing
 //     others        see the file of the type that the case holds
 extension Operation: ByteEncodable {
     /// Commands of format 1 have no others.
@@ -163,6 +179,8 @@ extension Operation: ByteEncodable {
         case .etcd(let command): writer.append(kind: 17, Encoding.protobuf.encode(command))
         case .backup(let command): writer.append(kind: 18, command)
         case .publishSettings(let settings): writer.append(kind: 19, settings)
+        case .deleteSessions(let prefix): writer.append(kind: 20, prefix)
+        case .expireSessions: writer.append(kind: 21)
         case .upgrade(let contents):
             writer.append(kind: 15)
             writer.append(UInt8(contents.rawValue))
@@ -212,6 +230,8 @@ extension Operation: ByteEncodable {
         case 17: self = .etcd(try reader.readMessage())
         case 18: self = .backup(try BackupCommand(reading: &reader))
         case 19: self = .publishSettings(try MemberSettings(reading: &reader))
+        case 20: self = .deleteSessions(prefix: try reader.readName())
+        case 21: self = .expireSessions
         default: throw .unknown("the operation \(number) is unknown")
         }
     }

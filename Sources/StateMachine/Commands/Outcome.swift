@@ -7,7 +7,7 @@ public enum Outcome: Sendable, Equatable {
     case put(revision: UInt64, created: Bool)
     /// Done; `deleted` is `false` when the key was absent anyway.
     case delete(revision: UInt64, deleted: Bool)
-    /// So many keys were deleted; if more remain, `next` is the last one of them.
+    /// So many keys or session logs were deleted; if more remain, `next` is the last one of them.
     case deletedAll(revision: UInt64, count: UInt64, next: [UInt8]?)
     /// Nothing changed: the condition did not hold. `current` is the revision of the present value, `nil` when the key is
     /// absent.
@@ -50,7 +50,7 @@ public enum Outcome: Sendable, Equatable {
         switch self {
         case .put, .delete, .deletedAll, .session(.appended), .session(.forked), .session(.trimmed), .session(.deleted),
             .heap(.tags), .heap(.cleared), .contents(.written), .contents(.deleted), .lease(.granted),
-            .lease(.released):
+            .lease(.released), .session(.written), .session(.appendedToEmpty):
             true
         case .transaction(_, let succeeded, _): succeeded
         default: false

@@ -28,7 +28,7 @@ public struct ResourceChange: Sendable, Equatable {
     public let position: EventPosition
     public let resource: Resource
     public let kind: Kind
-    /// `nil` if a release before 0.3 has made the change, and for a removal.
+    /// `nil` if a release before 0.3 has made the change, and for a removal other than an expiry.
     public let detail: ChangeDetail?
 
     public init(position: EventPosition, resource: Resource, kind: Kind, detail: ChangeDetail? = nil) {
@@ -48,6 +48,12 @@ public enum ChangeDetail: Sendable, Equatable {
     case fork(SessionOrigin)
     /// The entries of a session log before this index were dropped.
     case trim(first: UInt64)
+    /// The entries of a session log from this index on were dropped.
+    case truncation(next: UInt64)
+    /// The state or TTL of a session log changed, or it was created without entries.
+    case update
+    /// A session log expired.
+    case expiry
     /// A heap got these tags.
     case tags(hash: UInt64)
     /// A heap got contents of this size in bytes; `nil` if they were deleted.
@@ -55,7 +61,7 @@ public enum ChangeDetail: Sendable, Equatable {
 }
 
 // The bytes of a detail: u8 (1: entry, 2: fork, 3: trim, 4: tags, 5: contents), then index varint and hash u64; origin as in SessionLog.swift; index varint;
-// hash u64; u8 (0: deleted), size u64 if it is 1.
+// hash u64; u8 (0: deleted), size u64 if it is 1. Also 6: truncation, with the index as a varint; 7: update; 8: expiry.
 extension ChangeDetail {
     func encode(into writer: inout ByteWriter) {
         switch self {
@@ -67,6 +73,11 @@ extension ChangeDetail {
         case .trim(let first):
             writer.append(kind: 3)
             writer.appendVarint(first)
+        case .truncation(let next):
+            writer.append(kind: 6)
+            writer.appendVarint(next)
+        case .update: writer.append(kind: 7)
+        case .expiry: writer.append(kind: 8)
         case .tags(let hash): writer.append(kind: 4, hash)
         case .contents(let size): writer.append(kind: 5, size)
         }
@@ -80,6 +91,9 @@ extension ChangeDetail {
         case 3: self = .trim(first: try reader.readVarint())
         case 4: self = .tags(hash: try reader.readUInt64())
         case 5: self = .contents(size: try reader.readFlag() ? try reader.readUInt64() : nil)
+        case 6: self = .truncation(next: try reader.readVarint())
+        case 7: self = .update
+        case 8: self = .expiry
         default: throw .malformed("the detail \(kind) of a change is unknown")
         }
     }

@@ -1,4 +1,5 @@
 import Bytes
+import Raft
 
 /// A change of one session log.
 public struct SessionCommand: Sendable, Equatable {
@@ -14,6 +15,9 @@ public struct SessionCommand: Sendable, Equatable {
         case trim(before: UInt64)
         /// Drops the log; one that is begun under its name later starts at 0 again.
         case delete
+        /// The same, if the condition holds for the log's revision.
+        case deleteIf(Condition)
+        case write(SessionWrite)
     }
 
     /// A ``Name``.
@@ -29,17 +33,19 @@ public struct SessionCommand: Sendable, Equatable {
     public var mayGrowState: Bool {
         switch action {
         case .append, .fork, .copy: true
-        case .trim, .delete: false
+        case .trim, .delete, .deleteIf: false
+        case .write(let write): write.mayGrowState
         }
     }
 
-    /// The first release whose nodes know the command; `nil` for one that all know.
-    var firstRelease: Release? {
+    /// See ``Operation/requiredFormat``.
+    var requiredFormat: FormatFile.LogContents {
         switch action {
         case .append(let entry, _, let index, let tags):
-            index == nil && entry.meta == nil && tags.isEmpty ? nil : .withForks
-        case .fork: .withForks
-        case .copy, .trim, .delete: nil
+            index == nil && entry.meta == nil && tags.isEmpty ? .first : .tokens
+        case .fork: .tokens
+        case .copy, .trim, .delete: .first
+        case .deleteIf, .write: .backups
         }
     }
 
@@ -60,7 +66,8 @@ public struct SessionCommand: Sendable, Equatable {
         case .append(let entry, let expected, _, let tags):
             tags.reduce(session.count + entry.byteCount + expected.byteCount) { $0 + $1.byteCount }
         case .fork(let target, _), .copy(let target): session.count + target.count
-        case .trim, .delete: session.count
+        case .trim, .delete, .deleteIf: session.count
+        case .write(let write): session.count + write.byteCount
         }
     }
 }
@@ -85,57 +92,24 @@ public enum ExpectedHead: Sendable, Equatable {
     }
 }
 
-/// The outcome of a change of a session log.
-public enum SessionOutcome: Sendable, Equatable {
-    case appended(index: UInt64, revision: UInt64)
-    /// Nothing changed: the newest entry has another output heap, `nil` when there is no entry.
-    case headMismatch(head: [UInt8]?)
-    /// Nothing changed: the next entry gets another index than expected.
-    case indexMismatch(next: UInt64)
-    case forked(revision: UInt64)
-    /// Nothing changed: there is a log of that name.
-    case targetExists
-    /// Nothing changed: the log to be forked has no entries.
-    case sourceEmpty
-    /// Nothing changed: the log to be forked does not have the entry that shall be the last one.
-    case entryMissing
-    /// `removed` entries were dropped.
-    case trimmed(revision: UInt64, removed: UInt64)
-    /// `deleted` is `false` when there was none.
-    case deleted(revision: UInt64, deleted: Bool)
-
-    /// The bytes that it takes beside the space of a plain outcome.
-    var extraByteCount: Int {
-        if case .headMismatch(let head?) = self { head.count } else { 0 }
-    }
-}
-
-// The bytes of a change of a session log, and of what became of it. Integers are little-endian; a length is a varint.
+// The bytes of a change of a session log. Integers are little-endian; a length is a varint.
 //
 //     session        length, bytes
-//     action         u8   1: append, 2: copy, 3: trim, 4: delete, 5: append with more, 6: fork
+//     action         u8   1: append, 2: copy, 3: trim, 4: delete, 5: append with more, 6: fork,
+//                         7: deleteIf, with a condition as in Condition.swift, 8: write, as in SessionWrite.swift
 //       append       expected head u8 (0: anything, 1: empty, 2: a heap, then length and bytes), entry as in SessionEntry.swift
 //       with more    u8 (0: at any index), index u64 if it is 1; tags as in HeapCommand.swift; as append; u8 (0: no meta), length and bytes
 //                    if it is 1
 //       copy         target: length, bytes
 //       fork         target: length, bytes; u8 (0: all entries), index of the last one u64 if it is 1
 //       trim         index u64
-//
-//     outcome        u8   1: appended, 2: headMismatch, 3: forked, 4: targetExists, 5: sourceEmpty, 6: trimmed, 7: deleted,
-//                         8: indexMismatch, 9: entryMissing
-//       appended     index u64, revision u64
-//       headMismatch head u8 (0: none), then length and bytes if it is 1
-//       forked       revision u64
-//       trimmed      revision u64, removed u64
-//       deleted      revision u64, deleted u8
-//       indexMismatch   next index u64
 
 extension SessionCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(session)
         switch action {
         case .append(let entry, let expected, let index, let tags):
-            let hasMore = firstRelease != nil
+            let hasMore = requiredFormat != .first
             writer.append(hasMore ? 5 : 1 as UInt8)
             if hasMore {
                 index.encode(into: &writer)
@@ -149,6 +123,8 @@ extension SessionCommand: ByteEncodable {
         case .copy(let target): writer.append(kind: 2, target)
         case .trim(let index): writer.append(kind: 3, index)
         case .delete: writer.append(kind: 4)
+        case .deleteIf(let condition): writer.append(kind: 7, condition)
+        case .write(let write): writer.append(kind: 8, write)
         }
     }
 
@@ -172,6 +148,8 @@ extension SessionCommand: ByteEncodable {
             self.init(session, .fork(to: target, through: try reader.readFlag() ? try reader.readUInt64() : nil))
         case 3: self.init(session, .trim(before: try reader.readUInt64()))
         case 4: self.init(session, .delete)
+        case 7: self.init(session, .deleteIf(try Condition(reading: &reader)))
+        case 8: self.init(session, .write(try SessionWrite(reading: &reader)))
         default: throw .unknown("the change \(kind) of a session log is unknown")
         }
     }
@@ -193,38 +171,6 @@ extension ExpectedHead {
         case 1: self = .empty
         case 2: self = .heap(try reader.readName())
         default: throw .unknown("the expected head \(kind) is unknown")
-        }
-    }
-}
-
-extension SessionOutcome: ByteEncodable {
-    func encode(into writer: inout ByteWriter) {
-        switch self {
-        case .appended(let index, let revision): writer.append(kind: 1, index, revision)
-        case .headMismatch(let head): writer.append(kind: 2, head)
-        case .forked(let revision): writer.append(kind: 3, revision)
-        case .targetExists: writer.append(kind: 4)
-        case .sourceEmpty: writer.append(kind: 5)
-        case .trimmed(let revision, let removed): writer.append(kind: 6, revision, removed)
-        case .deleted(let revision, let deleted): writer.append(kind: 7, revision, deleted)
-        case .indexMismatch(let next): writer.append(kind: 8, next)
-        case .entryMissing: writer.append(kind: 9)
-        }
-    }
-
-    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
-        let kind = try reader.readUInt8()
-        switch kind {
-        case 1: self = .appended(index: try reader.readUInt64(), revision: try reader.readUInt64())
-        case 2: self = .headMismatch(head: try reader.readOptionalName())
-        case 3: self = .forked(revision: try reader.readUInt64())
-        case 4: self = .targetExists
-        case 5: self = .sourceEmpty
-        case 6: self = .trimmed(revision: try reader.readUInt64(), removed: try reader.readUInt64())
-        case 7: self = .deleted(revision: try reader.readUInt64(), deleted: try reader.readFlag())
-        case 8: self = .indexMismatch(next: try reader.readUInt64())
-        case 9: self = .entryMissing
-        default: throw .malformed("the outcome \(kind) of a session log is unknown")
         }
     }
 }

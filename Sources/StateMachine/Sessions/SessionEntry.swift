@@ -1,6 +1,7 @@
 import Bytes
 
-/// A step of an agent: the code that ran, the heap snapshot that it ran on, and the one that it left.
+/// A step of an agent: the code that ran, the heap snapshot that it ran on, and the one that it left. Or a message, which
+/// released clients read as a step with empty code and an empty output heap.
 public struct SessionEntry: Sendable, Equatable {
     /// The heap that the code ran on; `nil` for a fresh one. A ``Name``, as the next two.
     public let inputHeap: [UInt8]?
@@ -12,6 +13,13 @@ public struct SessionEntry: Sendable, Equatable {
     public let code: [UInt8]
     /// More that is to be kept of the step, such as its status and its cost: a JSON object, as text.
     public private(set) var meta: [UInt8]?
+    /// `nil` for a step.
+    public private(set) var message: SessionMessage?
+
+    public init(_ message: SessionMessage) {
+        self.init(inputHeap: nil, outputHeap: [], outputFS: nil, code: [])
+        self.message = message
+    }
 
     public init(inputHeap: [UInt8]?, outputHeap: [UInt8], outputFS: [UInt8]?, code: [UInt8], meta: [UInt8]? = nil) {
         self.inputHeap = inputHeap
@@ -23,7 +31,8 @@ public struct SessionEntry: Sendable, Equatable {
 
     /// All texts together, in bytes.
     public var byteCount: Int {
-        (inputHeap?.count ?? 0) + outputHeap.count + (outputFS?.count ?? 0) + code.count + (meta?.count ?? 0)
+        if let message { return message.byteCount }
+        return (inputHeap?.count ?? 0) + outputHeap.count + (outputFS?.count ?? 0) + code.count + (meta?.count ?? 0)
     }
 }
 
@@ -50,7 +59,7 @@ public struct LoggedSessionEntry: Sendable, Equatable {
 //     code           length, bytes
 //
 // In a log and in a snapshot the time of the entry stands before it (u64, Unix milliseconds), and its meta behind it (length, bytes) if there is
-// any: the end tells. In a command see SessionCommand.swift.
+// any: the end tells. In a command see SessionCommand.swift. For a message see SessionMessage.swift.
 
 extension SessionEntry {
     func encode(into writer: inout ByteWriter) {
@@ -81,7 +90,7 @@ extension SessionEntry {
     func encode(timestamp: UInt64) -> [UInt8] {
         var writer = ByteWriter(reserving: 32 + byteCount)
         writer.append(timestamp)
-        encode(into: &writer)
+        if let message { message.encode(into: &writer) } else { encode(into: &writer) }
         if let meta { writer.appendLengthPrefixed(meta) }
         return writer.bytes
     }
@@ -93,8 +102,12 @@ extension SessionSummary.Latest {
         do throws(ByteReader.Failure) {
             var reader = ByteReader(bytes)
             timestamp = try reader.readUInt64()
-            _ = try reader.readOptionalName()  // discarded: the heap that it ran on
-            outputHeap = try reader.readName()
+            if reader.isAtMessage {
+                outputHeap = []
+            } else {
+                _ = try reader.readOptionalName()  // discarded: the heap that it ran on
+                outputHeap = try reader.readName()
+            }
         } catch {
             preconditionFailure("an entry of a session log was kept and is none: \(error)")
         }
@@ -106,8 +119,9 @@ extension LoggedSessionEntry {
     init(index: UInt64, _ bytes: ArraySlice<UInt8>) throws(ByteReader.Failure) {
         var reader = ByteReader(bytes)
         let timestamp = try reader.readUInt64()
-        var entry = try SessionEntry(reading: &reader)
-        if !reader.isAtEnd { try entry.readMeta(from: &reader) }
+        var entry =
+            try reader.isAtMessage ? SessionEntry(SessionMessage(reading: &reader)) : SessionEntry(reading: &reader)
+        if entry.message == nil, !reader.isAtEnd { try entry.readMeta(from: &reader) }
         try reader.expectEnd()
         self.init(index: index, timestamp: timestamp, entry: entry)
     }

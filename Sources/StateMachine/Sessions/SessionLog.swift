@@ -2,7 +2,7 @@ import Bytes
 
 /// One session log: entries with the indexes `first..<next`, in chunks that copies share.
 ///
-/// An index is given once: trimming moves `first`, never `next`. A copy takes O(chunks); only the last chunk is ever written to, and copied before if it is
+/// Trimming moves `first`. Only truncation lowers `next`, so that indexes are used again. A copy takes O(chunks); only the last chunk is ever written to, and copied before if it is
 /// shared. The others are closed: ``SessionLogs`` keeps those with the same entries once.
 struct SessionLog: Sendable {
     /// The bytes that an entry takes beside its own, and a log beside its name and entries.
@@ -20,10 +20,13 @@ struct SessionLog: Sendable {
 
     /// The log that it was forked from; `nil` for one that was begun, or forked by a release before 0.3.
     private(set) var origin: SessionOrigin?
+    /// `nil` until the log changes after the upgrade to disk format 7.
+    var header: SessionHeader?
 
     /// An empty log, whose next entry gets `first`.
-    init(first: UInt64 = 0, origin: SessionOrigin? = nil) {
+    init(first: UInt64 = 0, origin: SessionOrigin? = nil, header: SessionHeader? = nil) {
         self.first = first
+        self.header = header
         self.origin = origin
         next = first
     }
@@ -37,10 +40,18 @@ struct SessionLog: Sendable {
     /// - Complexity: O(bytes of the entry).
     var latest: LoggedSessionEntry? { isEmpty ? nil : entry(at: next - 1) }
 
-    /// - Complexity: O(log chunks), whatever the size of the entries.
-    var summary: SessionSummary {
-        let latest = isEmpty ? nil : SessionSummary.Latest(ofEncoded: chunks[place(of: next - 1)][next - 1])
-        return SessionSummary(indexes: indexes, origin: origin, latest: latest)
+    /// The output heap and time of the newest entry.
+    /// - Complexity: O(1), whatever the size of the entries.
+    var head: SessionSummary.Latest? { chunks.last.map { SessionSummary.Latest(ofEncoded: $0[next - 1]) } }
+
+    /// The revision of the last change.
+    var revision: UInt64 { header?.revision ?? SessionHeader.implied.revision }
+
+    /// Gives the log a new revision, and restarts its TTL.
+    mutating func noteChange(at moment: SessionMoment) {
+        guard moment.keepsHeaders || header != nil else { return }
+        if header == nil { header = .implied }
+        header?.noteChange(at: moment)
     }
 
     /// Adds an entry at the end.
@@ -81,6 +92,19 @@ struct SessionLog: Sendable {
         let rest = chunks.first.flatMap { chunk in before.contains { $0 === chunk } ? nil : chunk }
         let goneCount = before.count - chunks.count + (rest == nil ? 0 : 1)
         return (before.prefix(goneCount).filter(\.isClosed), rest.flatMap { $0.isClosed ? $0 : nil })
+    }
+
+    /// Drops the entries from `index` on.
+    /// - Returns: the closed chunks that were dropped or cut.
+    /// - Precondition: `index` is among ``indexes``.
+    /// - Complexity: O(chunks), and O(bytes) of the chunk that is cut.
+    mutating func truncate(from index: UInt64) -> [Chunk] {
+        let dropped: [Chunk] = closedChunks.filter { $0.next > index }
+        keep(first..<index)
+        if let known = origin, known.last >= index {
+            origin = index == 0 ? nil : SessionOrigin(session: known.session, last: index - 1)
+        }
+        return dropped
     }
 
     /// A log of the entries up to and including one.
@@ -164,87 +188,6 @@ struct SessionLog: Sendable {
     }
 }
 
-extension SessionLog {
-    /// A run of entries, their bytes side by side: to free a log of a million entries is to free a few thousand of these.
-    ///
-    /// Unchecked: a chunk is written only by the log that alone refers to it, and only read once it is shared.
-    final class Chunk: @unchecked Sendable {
-        private static let maximumCount: UInt64 = 256
-        /// The size that they have on average, if their entries are not too small.
-        private static let usualBytes: UInt64 = 64 << 10
-
-        /// True if an entry is the last of its chunk. It depends on nothing else, so that logs with the same entries have the same chunks, however they came
-        /// to be: drawn from its index, with a probability that grows with its size.
-        private static func isLast(_ index: UInt64, byteCount: Int) -> Bool {
-            if (index + 1).isMultiple(of: maximumCount) { return true }
-            // The mixing step of SplitMix64 (Steele, Lea and Flood, 2014).
-            var draw = (index + 1) &* 0x9E37_79B9_7F4A_7C15
-            draw = (draw ^ draw >> 30) &* 0xBF58_476D_1CE4_E5B9
-            draw = (draw ^ draw >> 27) &* 0x94D0_49BB_1331_11EB
-            return (draw ^ draw >> 31) % usualBytes < UInt64(byteCount)
-        }
-
-        let first: UInt64
-        private var bytes: [UInt8]
-        /// The end of each entry.
-        private var ends: [Int]
-        private(set) var hash: StateHash
-        /// True if it takes no more entries.
-        private(set) var isClosed = false
-
-        init(first: UInt64) {
-            self.first = first
-            bytes = []
-            ends = []
-            hash = .zero
-        }
-
-        private init(copying chunk: Chunk) {
-            first = chunk.first
-            bytes = chunk.bytes
-            ends = chunk.ends
-            hash = chunk.hash
-            isClosed = chunk.isClosed
-        }
-
-        var next: UInt64 { first + UInt64(ends.count) }
-        /// Names its contents.
-        var key: [UInt8] {
-            KeyOrder.key(of: first) + KeyOrder.key(of: next) + KeyOrder.key(of: hash.high) + KeyOrder.key(of: hash.low)
-        }
-        /// About how many bytes its entries take.
-        var byteCount: Int { bytes.count + ends.count * SessionLog.entryOverhead }
-
-        func copy() -> Chunk { Chunk(copying: self) }
-
-        /// - Complexity: O(bytes).
-        func hasEntries(of other: Chunk) -> Bool { first == other.first && ends == other.ends && bytes == other.bytes }
-
-        func append(_ encoded: [UInt8], hash: StateHash) {
-            bytes.append(contentsOf: encoded)
-            ends.append(bytes.count)
-            self.hash += hash
-            isClosed = Chunk.isLast(next - 1, byteCount: encoded.count)
-        }
-
-        /// The bytes of an entry.
-        subscript(index: UInt64) -> ArraySlice<UInt8> {
-            let place = Int(index - first)
-            return bytes[(place == 0 ? 0 : ends[place - 1])..<ends[place]]
-        }
-
-        /// A chunk of some of the entries.
-        func slice(_ indexes: Range<UInt64>) -> Chunk {
-            let slice = Chunk(first: indexes.lowerBound)
-            for index in indexes {
-                let encoded = Array(self[index])
-                slice.append(encoded, hash: .sessionEntry(encoded, index: index))
-            }
-            return slice
-        }
-    }
-}
-
 extension StateHash {
     /// The hash of an entry at its place, whichever log it is in.
     static func sessionEntry(_ encoded: [UInt8], index: UInt64) -> StateHash {
@@ -264,6 +207,7 @@ extension StateHash {
             hasher.add(origin.session)
             hasher.add(origin.last)
         }
+        log.header?.add(to: &hasher)
         return hasher.finish()
     }
 }

@@ -49,6 +49,7 @@ public final class HTTPServer {
     public private(set) var budget: ResponseBudget
     /// The sum over the connections of HTTP/2.
     var exchangeLoad: ExchangeLoad = ExchangeLoad()
+    let largeBodies: LargeBodies = LargeBodies()
     let workers: Workers
     private var isStopping = false
 

@@ -26,6 +26,8 @@ public struct HTTPServerOptions {
     public var http2Service: HTTP2Service?
     /// The size of the whole bodies of all open HTTP/2 requests beyond which further ones get 503 `overloaded`.
     public var multiplexedBodyBytes: Int = 256 << 20
+    /// The most HTTP/1.1 connections that hold a request body of more than 3 MiB; further ones wait.
+    public var maxLargeBodies: Int = .max
     /// The size of the parts that HTTP/2 clients have sent before they were asked for, beyond which their connections are not read.
     public var readAheadBytes: Int = 64 << 20
     /// The treatment of clients without TLS, if the server has it.

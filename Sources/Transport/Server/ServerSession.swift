@@ -48,6 +48,7 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     private(set) lazy var account: ResponseBudget.Account = ResponseBudget.Account(in: server.budget)
     /// Those of the responses in the output.
     var permits: [ResponseBudget.Permit] = []
+    var bodyPermit: LargeBodies.Permit?
     /// Large responses that wait until all earlier requests are answered.
     var laterResponses: [ServerConnection.RequestID: () -> Void] = [:]
 
@@ -238,7 +239,7 @@ extension ServerSession {
         let (canResume, wantsRead) = connection.demands()
         if canResume, !tcp.isCongested { planResume() }
         planStreamEvents()
-        let reads = wantsRead && !tcp.isCongested && !hasPeerEnded
+        let reads = mayReadBody() && wantsRead && !tcp.isCongested && !hasPeerEnded
         guard reads != isReading else { return }
         isReading = reads
         if reads {
@@ -305,7 +306,7 @@ extension ServerSession {
 
     private func callCloseHooks() {
         let hooks = closeHooks
-        (closeHooks, partReader) = ([:], nil)
+        (closeHooks, partReader, bodyPermit) = ([:], nil, nil)
         laterResponses = [:]
         // In the order of the requests, since a dictionary's order is random.
         for (_, hook) in hooks.sorted(by: { $0.key < $1.key }) { hook() }

@@ -12,6 +12,9 @@ struct SessionsCommand: ClusterCommand {
     @Argument(help: "What the names begin with; nothing for all.")
     var prefix = ""
 
+    @Flag(help: "List the most recently changed first.")
+    var recent: Bool = false
+
     @Flag(help: "Read what the node asked has, which may be old.")
     var stale = false
 
@@ -19,7 +22,8 @@ struct SessionsCommand: ClusterCommand {
 
     func run(on client: ClusterClient) throws {
         let prefix = RequestTarget.percentEncoded(prefix.utf8)
-        let list = PagedList(target: "/v1/sessions?detail=true&prefix=\(prefix)", member: "sessions", isStale: stale)
+        let target: String = "/v1/sessions?detail=true&prefix=\(prefix)\(recent ? "&order=changed" : "")"
+        let list = PagedList(target: target, member: "sessions", isStale: stale)
         let columns = ["SESSION", "ENTRIES", "LATEST HEAP", "LAST ENTRY", "FORKED FROM"]
         try list.show(on: client, as: cluster.output, columns: columns, SessionsCommand.row)
     }
@@ -29,7 +33,8 @@ struct SessionsCommand: ClusterCommand {
         let (latest, origin) = (session["latest"]?.object, session["forked_from"]?.object)
         return [
             ShownText.shown(session["name"]?.string), "\(next - min(first, next))",
-            ShownText.shown(latest?["output_heap"]?.string), latest?["timestamp"]?.string ?? "-",
+            ShownText.shown(latest?["output_heap"]?.string.flatMap { $0.isEmpty ? nil : $0 }),
+            latest?["timestamp"]?.string ?? "-",
             origin.map { "\(ShownText.shown($0["session"]?.string)) through \($0["through"]?.uint64 ?? 0)" } ?? "-",
         ]
     }
@@ -61,8 +66,11 @@ struct LogCommand: ClusterCommand {
         let list = PagedList(target: target, member: "entries", isStale: stale)
         let columns = ["INDEX", "TIME", "FROM HEAP", "TO HEAP", "CODE"]
         let count = try list.show(on: client, limit: limit, as: cluster.output, columns: columns) { entry in
-            [entry["index"]?.uint64.map(String.init) ?? "-", entry["timestamp"]?.string ?? "-"]
-                + ["input_heap", "output_heap", "code"].map { ShownText.shown(entry[$0]?.string) }
+            let message: String? = entry["data"]?.text ?? entry["data_text"]?.string
+            let texts: [String?] =
+                message.map { [nil, nil, $0] } ?? ["input_heap", "output_heap", "code"].map { entry[$0]?.string }
+            return [entry["index"]?.uint64.map(String.init) ?? "-", entry["timestamp"]?.string ?? "-"]
+                + texts.map { ShownText.shown($0) }
         }
         if count == 0, cluster.output == .table {
             throw ToolFailure("there is no session \(session), or it has no entries", ToolExit.keyAbsent)

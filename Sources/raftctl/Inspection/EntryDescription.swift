@@ -56,6 +56,8 @@ struct EntryDescription {
                 + (otherwise.isEmpty ? "" : " else \(otherwise)")
         case .session(let command):
             return "session \(ShownText.shown(command.session)): \(words(command.action))"
+        case .deleteSessions(let prefix): return "delete sessions \(ShownText.shown(prefix))*"
+        case .expireSessions: return "delete expired sessions"
         case .heap(let command):
             return "heap \(ShownText.shown(command.heap)): \(words(command.action))"
         case .etcd(let command): return "etcd \(ShownText.shown(Encoding.json.encode(command), limit: 256))"
@@ -176,6 +178,11 @@ struct EntryDescription {
         case .copy(let target): "copy to \(ShownText.shown(target))"
         case .trim(let index): "trim before \(index)"
         case .delete: "delete"
+        case .deleteIf(let condition): "delete\(words(condition))"
+        case .write(let write):
+            (write.truncation.map { "truncate from \($0), " } ?? "")
+                + "append \(write.messages.count), change \(write.stateChanges.count) of the state and \(write.keys.count) keys"
+                + (write.ttl.map { ", TTL \($0) ms" } ?? "") + words(write.condition)
         }
     }
 

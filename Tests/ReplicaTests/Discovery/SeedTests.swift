@@ -53,15 +53,15 @@ import Testing
         let simulation = seeded(count: 5, listed: 5, seed: 11)
         simulation.startAll()
         let joining = try (1..<5).map(simulation.replica)
-        var sawFounder = false
+        var (sawFounder, hasStopped) = (false, false)
         let isFormed = simulation.run(withinMilliseconds: 10_000) {
             for replica in joining where !replica.raft.isFormed {
                 sawFounder = sawFounder || replica.raft.configuration.isMember(replica.identity.instance)
-                #expect(replica.clusterJoin != nil)
+                hasStopped = hasStopped || replica.clusterJoin == nil
             }
             return simulation.hasConverged
         }
-        #expect(isFormed && sawFounder, "\(simulation.troubles)")
+        #expect(isFormed && sawFounder && !hasStopped, "\(simulation.troubles)")
     }
 
     @Test func whoIsNotListedWaitsForTheCluster() throws {

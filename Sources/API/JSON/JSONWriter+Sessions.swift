@@ -1,0 +1,59 @@
+public import Bytes
+public import StateMachine
+
+/// Writes the members that describe a session log, for REST and MCP.
+extension JSONWriter {
+    public mutating func pairs(of summary: SessionSummary) {
+        pair("first_index", summary.indexes.lowerBound)
+        pair("next_index", summary.indexes.upperBound)
+        pair("latest", summary.latest) { latest, json in
+            json.object { json in
+                json.pair("output_heap", utf8: latest.outputHeap)
+                json.pair("timestamp", UTCTime.text(milliseconds: latest.timestamp))
+            }
+        }
+        pair("forked_from", summary.origin) { origin, json in json.object { Watch.write(origin, to: &$0) } }
+        pairs(ofRevision: summary)
+        pair("changed_at", optional: summary.changedAt.map(UTCTime.text))
+        pair("ttl", optionalMilliseconds: summary.ttl)
+        pair("expires_in", optionalMilliseconds: summary.remaining)
+        if let state = summary.state { pair(state: state) }
+    }
+
+    public mutating func pairs(of written: SessionWritten) {
+        pair("revision", written.revision)
+        pair("epoch", written.epoch)
+        pair("next_index", written.next)
+        pair("created", written.isCreated)
+        pair("changed_at", UTCTime.text(milliseconds: written.changedAt))
+    }
+
+    /// Writes `revision` and `epoch`, which are null without a log.
+    mutating func pairs(ofRevision summary: SessionSummary?) {
+        pair("revision", summary?.revision) { $1.value($0) }
+        pair("epoch", summary?.epoch) { $1.value($0) }
+    }
+
+    mutating func pair(state: SessionState?) {
+        pair("state", state) { state, json in
+            json.beginObject()
+            state.forEach { name, value in
+                json.key(String(decoding: name, as: UTF8.self))
+                json.value(json: Array(value))
+            }
+            json.endObject()
+        }
+    }
+
+    /// Writes a value, or null.
+    mutating func pair<Value>(_ name: String, _ value: Value?, _ write: (Value, inout JSONWriter) -> Void) {
+        key(name)
+        if let value { write(value, &self) } else { null() }
+    }
+
+    private mutating func pair(_ name: String, optionalMilliseconds milliseconds: UInt64?) {
+        if let milliseconds { return pair(name, milliseconds: milliseconds) }
+        key(name)
+        null()
+    }
+}

@@ -1,0 +1,83 @@
+import Bytes
+public import StateMachine
+
+extension SessionWrite {
+    /// The range of a TTL, in seconds.
+    public static let ttlSeconds: ClosedRange<UInt64> = 1...maximumTTL / 1000
+
+    /// Reads `truncate`, `append`, `set`, `unset` and `ttl` from a client's request.
+    public init(_ arguments: Arguments) throws(ArgumentFailure) {
+        self.init()
+        truncation = try arguments.index("truncate")
+        for (place, value) in try arguments.list("append", maximum: Self.maximumMessages).enumerated() {
+            messages.append(try SessionMessage(value, at: "append[\(place)]"))
+        }
+        stateChanges = try Self.stateChanges(arguments)
+        if arguments.contains("ttl") { ttl = try arguments.time("ttl", within: Self.ttlSeconds) ?? 0 }
+    }
+
+    private static func stateChanges(_ arguments: Arguments) throws(ArgumentFailure) -> [SessionState.Change] {
+        guard let members = (arguments.value("set") ?? [:]).object?.members else {
+            throw ArgumentFailure("set", #"must be an object, such as {"title":"Trip"}"#)
+        }
+        let removed: [JSONValue] = try arguments.list("unset", maximum: maximumStateChanges)
+        guard members.count + removed.count <= maximumStateChanges else {
+            throw ArgumentFailure("set", "and `unset` exceed the limit of \(maximumStateChanges) names in one write")
+        }
+        var changes: [SessionState.Change] = members.map { .init(name: Array($0.key.utf8), value: $0.value.encoded) }
+        var unset: Set<[UInt8]> = []
+        for value in removed {
+            guard let name = value.string.map({ Array($0.utf8) }) else {
+                throw ArgumentFailure("unset", "must be an array of strings")
+            }
+            if unset.insert(name).inserted { changes.append(SessionState.Change(name: name, value: nil)) }
+        }
+        for change in changes {
+            guard change.name.count <= Name.maximumCount else {
+                throw ArgumentFailure(
+                    change.value == nil ? "unset" : "set",
+                    "has a name of \(change.name.count) bytes; the limit is \(Name.maximumCount)")
+            }
+            guard change.value == nil || !unset.contains(change.name) else {
+                throw ArgumentFailure(
+                    "unset", "has `\(String(decoding: change.name, as: UTF8.self))`, which `set` has too")
+            }
+        }
+        return changes.sorted { KeyOrder.precedes($0.name, $1.name) }
+    }
+}
+
+extension SessionMessage {
+    /// - Parameter place: names the value in errors.
+    fileprivate init(_ value: JSONValue, at place: String) throws(ArgumentFailure) {
+        guard let object = value.object, (object["data"] == nil) != (object["data_text"] == nil),
+            object.members.count == (object["id"] == nil ? 1 : 2)
+        else {
+            throw ArgumentFailure(
+                place, #"must have "data" or "data_text", and may have "id", such as {"data":{"role":"user"}}"#)
+        }
+        var id: [UInt8]?
+        if let given = object["id"], !given.isNull {
+            guard let text = given.string else { throw ArgumentFailure("\(place).id", "must be a string") }
+            id = try Arguments.checkedName(Array(text.utf8), "\(place).id")
+        }
+        if let data = object["data"] {
+            self.init(id: id, data: data.encoded)
+        } else if let text = object["data_text"]?.string {
+            self.init(id: id, data: Array(text.utf8), isOpaque: true)
+        } else {
+            throw ArgumentFailure("\(place).data_text", "must be a string that contains JSON text")
+        }
+    }
+}
+
+extension Arguments {
+    /// The elements of an array; none if it is absent or `null`.
+    func list(_ name: String, maximum: Int) throws(ArgumentFailure) -> [JSONValue] {
+        guard let elements = (value(name) ?? []).array else { throw ArgumentFailure(name, "must be an array") }
+        guard elements.count <= maximum else {
+            throw ArgumentFailure(name, "has \(elements.count) elements; the limit is \(maximum) in one write")
+        }
+        return elements
+    }
+}

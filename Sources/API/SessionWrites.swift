@@ -1,0 +1,144 @@
+import Bytes
+import HTTP
+import ReplicaTypes
+import StateMachine
+
+/// The writes of `/v1/sessions`.
+public enum SessionWrites {
+    /// The default of `--max-append-size`, in bytes.
+    public static let defaultAppendSize: Int = 8 << 20
+    /// The nesting of a body: 48 levels of data. Responses then stay within the 64 levels that many parsers accept.
+    private static let maximumDepth: Int = 51
+    /// Bounds the time and memory of parsing.
+    private static let maximumValues: Int = 1_000_000
+
+    /// The size limit of a body in bytes. Escapes such as `\u00e9` take up to three times the bytes of UTF-8.
+    static func maxBodySize(maxAppendSize: Int) -> Int { 3 * maxAppendSize + (64 << 10) }
+
+    static func write(_ request: APIRequest) throws(APIError) -> APICall {
+        guard let object = try request.json(maxDepth: maximumDepth, maxValues: maximumValues).object else {
+            throw .badRequest("invalid_body", "the body must be a JSON object")
+        }
+        var write: SessionWrite
+        let keys: [JSONValue]
+        do throws(ArgumentFailure) {
+            let arguments: Arguments = try Arguments(
+                object, allowed: ["truncate", "append", "set", "unset", "ttl", "keys"])
+            write = try SessionWrite(arguments)
+            keys = try arguments.list("keys", maximum: SessionWrite.maximumKeyOperations)
+        } catch {
+            throw .badRequest("invalid_body", error.description)
+        }
+        write.condition = try request.putCondition()
+        write.keys = try TransactionDocument.operations(keys, named: "keys")
+        guard !write.keys.contains(where: \.isRead) else {
+            throw .badRequest("invalid_body", "`keys` may have only put and delete")
+        }
+        try Transactions.check(write.keys, request)
+        guard write.byteCount <= request.maxAppendSize else {
+            throw APIError(
+                .contentTooLarge, "value_too_large",
+                "the write has \(write.byteCount) bytes; --max-append-size allows \(request.maxAppendSize)")
+        }
+        return try Self.write(.write(write), request, "")
+    }
+
+    /// `DELETE /v1/sessions?prefix=`. With `name`, the route of one log matches first.
+    static func deleteAll(_ request: APIRequest) throws(APIError) -> APICall {
+        guard let prefix = request.parameters.first("prefix"), !prefix.isEmpty else {
+            throw .badRequest("invalid_query", "give name=NAME to delete one session log, or a non-empty prefix=TEXT")
+        }
+        try APIError.unlessRead("invalid_name", "the prefix ") { try Name.validate(prefix) }
+        guard try request.deleteCondition() == .none else {
+            throw .badRequest("invalid_precondition", "If-Match applies to one session log, not to a prefix")
+        }
+        let key: IdempotencyKey? = try request.idempotencyKey(path: Array("/v1/sessions".utf8))
+        return APICall(.write(.deleteSessions(prefix: prefix), key: key)) { answer in
+            guard case .outcome(.deletedAll(let revision, let count, let next)) = answer else { return answer.refusal }
+            return .object { json in
+                json.pair("revision", revision)
+                json.pair("deleted", count)
+                json.pair("next", optional: next)
+            }
+        }
+    }
+
+    static func append(_ request: APIRequest) throws(APIError) -> APICall {
+        let action = try request.readObject("invalid_body") { object in
+            try SessionCommand.Action(appending: Arguments(object, allowed: SessionCommand.Action.appendMembers))
+        }
+        if case .append(let entry, _, _, _) = action { try request.checkSize(entry.byteCount, of: "the entry") }
+        return try write(action, request, "/entries")
+    }
+
+    static func trim(_ request: APIRequest) throws(APIError) -> APICall {
+        guard let index = try request.number("before") else {
+            throw .badRequest(
+                "invalid_query", "before=INDEX says which entries go; to delete the session, leave out /entries")
+        }
+        return try write(.trim(before: index), request, "/entries?before=\(index)")
+    }
+
+    static func fork(_ request: APIRequest) throws(APIError) -> APICall {
+        let action = try request.readObject("invalid_body") { object in
+            let arguments = try Arguments(object, allowed: ["to", "through"])
+            return SessionCommand.Action.fork(
+                to: try arguments.requiredName("to"), through: try arguments.index("through"))
+        }
+        return try write(action, request, "/fork")
+    }
+
+    static func delete(_ request: APIRequest) throws(APIError) -> APICall {
+        let condition: Condition = try request.ifMatch()
+        return try write(condition == .none ? .delete : .deleteIf(condition), request, "")
+    }
+
+    /// - Parameter tail: the rest of the path, which belongs to the scope of an idempotency key.
+    private static func write(
+        _ action: SessionCommand.Action, _ request: APIRequest, _ tail: String
+    ) throws(APIError) -> APICall {
+        let name = try request.name()
+        let key = try request.idempotencyKey(
+            path: Array("/v1/sessions/\(RequestTarget.percentEncoded(name))\(tail)".utf8))
+        return APICall(.write(.session(SessionCommand(name, action)), key: key), written)
+    }
+
+    @Sendable private static func written(_ answer: Answer) -> HTTPResponse {
+        guard case .outcome(.session(let outcome)) = answer else { return answer.refusal }
+        switch outcome {
+        case .appended(let index, let revision):
+            return .object(.created) { json in
+                json.pair("index", index)
+                json.pair("revision", revision)
+            }
+        case .appendedToEmpty(let revision): return written(.outcome(.session(.appended(index: 0, revision: revision))))
+        case .headMismatch(let head):
+            let known = head.map { "is `\(String(decoding: $0, as: UTF8.self))`" } ?? "does not exist: it is empty"
+            let message = "the latest entry's output_heap \(known); read what it did, then go on from there"
+            return .json(
+                .preconditionFailed, .error(message, code: "head_mismatch") { $0.pair("head", optional: head) })
+        case .indexMismatch(let next):
+            let message = "the next entry has the index \(next); read what was added, then go on from there"
+            return .json(
+                .preconditionFailed, .error(message, code: "index_mismatch") { $0.pair("next_index", next) })
+        case .forked, .targetExists, .sourceEmpty, .entryMissing:
+            return .object { $0.pair("outcome", outcome.forkText ?? "") }
+        case .trimmed(let revision, let removed):
+            return .object { json in
+                json.pair("revision", revision)
+                json.pair("removed", removed)
+            }
+        case .deleted(let revision, let deleted): return .deleted(revision, deleted)
+        case .written(let written):
+            return .json(
+                .ok, .object(reserving: 160) { $0.pairs(of: written) }, headers: [.entityTag(written.revision)])
+        case .revisionMismatch(let current):
+            let body: [UInt8] = .error(outcome.rejection ?? "", code: "revision_mismatch") { json in
+                json.pair("revision", current) { $1.value($0) }
+            }
+            return .json(.preconditionFailed, body, headers: current.map { [.entityTag($0)] } ?? [])
+        case .stateTooLarge: return APIError(.contentTooLarge, "state_too_large", outcome.rejection ?? "").response
+        case .logTruncated: return APIError(.conflict, "log_truncated", outcome.rejection ?? "").response
+        }
+    }
+}

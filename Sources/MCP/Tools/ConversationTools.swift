@@ -1,0 +1,63 @@
+import API
+import Bytes
+import ReplicaTypes
+import StateMachine
+
+/// The tools for messages, state and TTL of session logs.
+enum ConversationTools {
+    static func get(_ call: ToolCall) throws(ArgumentFailure) -> Work {
+        let session: [UInt8] = try call.session()
+        return call.read(.session(.summary(session: session))) { answer, result in
+            guard case .session(.summary(let summary)) = answer else { return result.failure(answer) }
+            guard let summary else {
+                return result.failed(
+                    "There is no session log `\(String(decoding: session, as: UTF8.self))`. write_session creates it.")
+            }
+            return result.done { $0.pairs(of: summary) }
+        }
+    }
+
+    static func write(_ call: ToolCall) throws(ArgumentFailure) -> Work {
+        var write: SessionWrite = try SessionWrite(call.arguments)
+        write.condition = try call.condition()
+        // Some clients send null for every argument that they leave out, so here only 0 removes the TTL.
+        switch call.arguments.value("ttl_seconds")?.double {
+        case 0: write.ttl = 0
+        default: write.ttl = try call.arguments.time("ttl_seconds", within: SessionWrite.ttlSeconds)
+        }
+        guard write.byteCount <= call.maxValueSize else {
+            throw ArgumentFailure(
+                "append", "and `set` have \(write.byteCount) bytes; --max-value-size allows \(call.maxValueSize)")
+        }
+        let session: [UInt8] = try call.session()
+        return try call.write(.session(SessionCommand(session, .write(write))), on: session) { answer, result in
+            guard case .outcome(.session(.written(let written))) = answer else { return result.failure(answer) }
+            return result.done { $0.pairs(of: written) }
+        }
+    }
+
+    static func delete(_ call: ToolCall) throws(ArgumentFailure) -> Work {
+        let operation: Operation
+        let target: [UInt8]
+        switch (try call.arguments.name("session"), try call.arguments.name("prefix"), try call.condition()) {
+        case (let session?, nil, let condition):
+            target = session
+            operation = .session(SessionCommand(session, condition == .none ? .delete : .deleteIf(condition)))
+        case (nil, let prefix?, .none): (target, operation) = (prefix, .deleteSessions(prefix: prefix))
+        case (nil, _?, _): throw ArgumentFailure("expected_revision", "applies to `session`, not to `prefix`")
+        default: throw ArgumentFailure("session", "or `prefix` must be given, but not both")
+        }
+        return try call.write(operation, on: target) { answer, result in
+            let (count, hasMore): (UInt64, Bool)
+            switch answer {
+            case .outcome(.session(.deleted(_, let isDeleted))): (count, hasMore) = (isDeleted ? 1 : 0, false)
+            case .outcome(.deletedAll(_, let deleted, let next)): (count, hasMore) = (deleted, next != nil)
+            default: return result.failure(answer)
+            }
+            return result.done { json in
+                json.pair("deleted", count)
+                json.pair("more", hasMore)
+            }
+        }
+    }
+}

@@ -1,0 +1,148 @@
+import StateMachine
+
+/// The conversations that the applied commands lead to, computed by the simplest means. Their names begin with ``prefix``.
+struct ConversationModel {
+    struct Log: Equatable {
+        var first: UInt64 = 0
+        var entries: [SessionEntry] = []
+        var state: [[UInt8]: [UInt8]] = [:]
+        var ttl: UInt64?
+        var isTruncated: Bool = false
+        /// The last index that came from the log which it was forked from.
+        var forkedThrough: UInt64?
+        var revision: UInt64
+        var epoch: UInt64
+        var changedAt: UInt64 = 0
+        /// The clock at the last write.
+        var renewedAt: UInt64 = 0
+
+        var next: UInt64 { first + UInt64(entries.count) }
+    }
+
+    static let prefix: [UInt8] = Array("chat/".utf8)
+
+    private(set) var logs: [[UInt8]: Log] = [:]
+    /// The index of the last entry that concerned conversations.
+    private(set) var lastChange: UInt64 = 0
+    private(set) var expiredCount: Int = 0
+    /// The time that entries have covered, at most a minute each, in milliseconds.
+    private var clock: UInt64 = 0
+    private var lastTime: UInt64 = 0
+
+    /// - Parameter time: the leader's, from the next entry.
+    mutating func advance(to time: UInt64) {
+        if time > lastTime { clock += min(time - lastTime, 60_000) }
+        lastTime = time
+    }
+
+    /// The part of a log's TTL that is left.
+    func remaining(of log: Log) -> UInt64? { log.ttl.map { $0 - min($0, clock - log.renewedAt) } }
+
+    /// - Returns: `nil` if the operation does not concern conversations.
+    mutating func perform(_ operation: Operation, index: UInt64, timestamp: UInt64) -> Outcome? {
+        switch operation {
+        case .session(let command) where command.session.starts(with: Self.prefix):
+            lastChange = index
+            return .session(perform(command, timestamp: timestamp))
+        case .deleteSessions(let prefix):
+            lastChange = index
+            let count: Int = logs.count
+            logs = logs.filter { !$0.key.starts(with: prefix) }
+            return .deletedAll(revision: index, count: UInt64(count - logs.count), next: nil)
+        case .expireSessions:
+            lastChange = index
+            let kept: [[UInt8]: Log] = logs.filter { remaining(of: $0.value) != 0 }
+            expiredCount += logs.count - kept.count
+            logs = kept
+            return .noted
+        default: return nil
+        }
+    }
+
+    private mutating func perform(_ command: SessionCommand, timestamp: UInt64) -> SessionOutcome {
+        let (name, index): ([UInt8], UInt64) = (command.session, lastChange)
+        let before: Log? = logs[name]
+        var log: Log = before ?? Log(revision: index, epoch: index)
+        switch command.action {
+        case .write(let write):
+            guard write.condition.holds(for: before?.revision) else {
+                return .revisionMismatch(current: before?.revision)
+            }
+            Self.apply(write, to: &log, index: index)
+            log = store(log, as: name, timestamp: timestamp)
+            return .written(
+                SessionWritten(
+                    revision: log.revision, epoch: log.epoch, next: log.next, changedAt: log.changedAt,
+                    isCreated: before == nil))
+        case .append(let entry, _, let expected, _):
+            if expected != nil, log.isTruncated { return .logTruncated }
+            guard expected ?? log.next == log.next else { return .indexMismatch(next: log.next) }
+            log.entries.append(entry)
+            store(log, as: name, timestamp: timestamp)
+            return log.next == 1 && before != nil
+                ? .appendedToEmpty(revision: index) : .appended(index: log.next - 1, revision: index)
+        case .trim(let first):
+            let count: Int = Int(min(max(first, log.first), log.next) - log.first)
+            log.entries.removeFirst(count)
+            log.first += UInt64(count)
+            if count > 0 { store(log, as: name, timestamp: timestamp) }
+            return .trimmed(revision: index, removed: UInt64(count))
+        case .fork(let target, _), .copy(let target):
+            guard !log.entries.isEmpty else { return .sourceEmpty }
+            guard logs[target] == nil else { return .targetExists }
+            (log.epoch, log.isTruncated, log.forkedThrough) = (index, false, log.next - 1)
+            store(log, as: target, timestamp: timestamp)
+            return .forked(revision: index)
+        case .deleteIf(let condition) where !condition.holds(for: before?.revision):
+            return .revisionMismatch(current: before?.revision)
+        case .delete, .deleteIf: return .deleted(revision: index, deleted: logs.removeValue(forKey: name) != nil)
+        }
+    }
+
+    private static func apply(_ write: SessionWrite, to log: inout Log, index: UInt64) {
+        while let end = write.truncation, log.next > end, !log.entries.isEmpty {
+            log.entries.removeLast()
+            (log.epoch, log.isTruncated) = (index, true)
+            if log.forkedThrough == log.next { log.forkedThrough = log.next == 0 ? nil : log.next - 1 }
+        }
+        log.entries += write.messages.map(SessionEntry.init)
+        for change in write.stateChanges { log.state[change.name] = change.value }
+        if let ttl = write.ttl { log.ttl = ttl == 0 ? nil : ttl }
+    }
+
+    /// Restarts the TTL, and gives the log a new revision if it differs from the stored one.
+    @discardableResult
+    private mutating func store(_ log: Log, as name: [UInt8], timestamp: UInt64) -> Log {
+        var log: Log = log
+        if log != logs[name] { (log.revision, log.changedAt) = (lastChange, timestamp) }
+        log.renewedAt = clock
+        logs[name] = log
+        return log
+    }
+
+    /// - Returns: how a state differs from the model; `nil` if it does not.
+    func difference(from state: StateMachine) -> String? {
+        let names: [[UInt8]] = logs.keys.sorted { $0.lexicographicallyPrecedes($1) }
+        let listed: SessionAnswer = state.answer(
+            .names(prefix: Self.prefix, startAfter: nil, limit: .max, maxBytes: .max))
+        guard listed == .names(names, next: nil) else { return "other conversations than \(names.map(\.text))" }
+        for name in names {
+            let all: SessionQuery = .entries(session: name, startAfter: nil, limit: .max, maxBytes: .max)
+            guard let log = logs[name],
+                case .summarized(.entries(let entries, _), let found?) = state.answer(
+                    .summarized(all, session: name, withState: true))
+            else { return "no \(name.text)" }
+            var values: [[UInt8]: [UInt8]] = [:]
+            found.state?.forEach { values[Array($0)] = Array($1) }
+            guard entries.map(\.entry) == log.entries, found.indexes == log.first..<log.next, values == log.state,
+                (found.revision, found.epoch, found.changedAt) == (log.revision, log.epoch, log.changedAt),
+                (found.ttl, found.remaining, found.origin?.last) == (log.ttl, remaining(of: log), log.forkedThrough)
+            else { return "\(found) as \(name.text), where \(log) belongs" }
+        }
+        return nil
+    }
+}
+
+extension [UInt8] {
+    fileprivate var text: String { String(decoding: self, as: UTF8.self) }
+}

@@ -1,0 +1,81 @@
+import Bytes
+
+/// The Raft entry that changes a session log.
+struct SessionMoment {
+    let revision: UInt64
+    /// Unix time in milliseconds.
+    let timestamp: UInt64
+    /// ``LogClock/now``.
+    let clock: UInt64
+    /// False before the upgrade entry for disk format 7: older releases keep no headers, and would hash differently.
+    let keepsHeaders: Bool
+}
+
+/// The revision, state and TTL of a session log.
+struct SessionHeader: Sendable, Equatable {
+    /// Stands for the header of a log that has not changed since the upgrade to disk format 7.
+    static let implied: SessionHeader = SessionHeader(revision: 1, epoch: 1, changedAt: 0)
+
+    /// The revision of the last change.
+    var revision: UInt64
+    /// The revision at which the log was created or last truncated. Within an epoch an index has one content.
+    var epoch: UInt64
+    /// Unix time of the last change, in milliseconds.
+    var changedAt: UInt64
+    /// True if the log was ever truncated, so that an index may have been used twice.
+    var isTruncated: Bool = false
+    /// In milliseconds; 0 for none.
+    var ttl: UInt64 = 0
+    /// The ``LogClock`` time at which the log expires; 0 without a TTL.
+    private(set) var deadline: UInt64 = 0
+    var state: SessionState = SessionState()
+
+    private init(revision: UInt64, epoch: UInt64, changedAt: UInt64) {
+        self.revision = revision
+        self.epoch = epoch
+        self.changedAt = changedAt
+    }
+
+    /// The header of a new log.
+    /// - Parameter source: that of the log which it is forked from.
+    init(at moment: SessionMoment, forkOf source: SessionHeader? = nil) {
+        self.init(revision: moment.revision, epoch: moment.revision, changedAt: moment.timestamp)
+        if let source { (ttl, state) = (source.ttl, source.state) }
+        renew(at: moment)
+    }
+
+    mutating func noteChange(at moment: SessionMoment) {
+        (revision, changedAt) = (moment.revision, moment.timestamp)
+        renew(at: moment)
+    }
+
+    /// Restarts the TTL.
+    mutating func renew(at moment: SessionMoment) { deadline = ttl == 0 ? 0 : moment.clock + ttl }
+
+    func add(to hasher: inout ElementHasher) {
+        hasher.add(revision, epoch)
+        hasher.add(changedAt, isTruncated ? 1 : 0)
+        hasher.add(ttl, deadline)
+        hasher.add(state.hash.high, state.hash.low)
+    }
+}
+
+// The bytes of a header: revision, epoch, time of change, TTL and deadline as varints; truncated u8; state (length, bytes).
+extension SessionHeader: ByteEncodable {
+    func encode(into writer: inout ByteWriter) {
+        for number in [revision, epoch, changedAt, ttl, deadline] { writer.appendVarint(number) }
+        writer.append(flag: isTruncated)
+        state.encode(into: &writer)
+    }
+
+    /// - Parameter end: the last index applied.
+    init(reading reader: inout ByteReader, end: UInt64) throws(ByteReader.Failure) {
+        self.init(revision: try reader.readVarint(), epoch: try reader.readVarint(), changedAt: try reader.readVarint())
+        (ttl, deadline) = (try reader.readVarint(), try reader.readVarint())
+        isTruncated = try reader.readFlag()
+        state = try SessionState(reading: &reader)
+        guard epoch <= revision, revision <= end, ttl <= SessionWrite.maximumTTL, (ttl == 0) == (deadline == 0) else {
+            throw .malformed("a session log has an invalid revision or TTL")
+        }
+    }
+}

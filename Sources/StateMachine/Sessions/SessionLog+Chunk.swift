@@ -1,0 +1,85 @@
+import Bytes
+
+extension SessionLog {
+    /// A run of entries, their bytes side by side: to free a log of a million entries is to free a few thousand of these.
+    ///
+    /// Unchecked: a chunk is written only by the log that alone refers to it, and only read once it is shared.
+    final class Chunk: @unchecked Sendable {
+        private static let maximumCount: UInt64 = 256
+        /// The size that they have on average, if their entries are not too small.
+        private static let usualBytes: UInt64 = 64 << 10
+
+        /// True if an entry is the last of its chunk. It depends on nothing else, so that logs with the same entries have the same chunks, however they came
+        /// to be: drawn from its index, with a probability that grows with its size.
+        private static func isLast(_ index: UInt64, byteCount: Int) -> Bool {
+            if (index + 1).isMultiple(of: maximumCount) { return true }
+            // The mixing step of SplitMix64 (Steele, Lea and Flood, 2014).
+            var draw = (index + 1) &* 0x9E37_79B9_7F4A_7C15
+            draw = (draw ^ draw >> 30) &* 0xBF58_476D_1CE4_E5B9
+            draw = (draw ^ draw >> 27) &* 0x94D0_49BB_1331_11EB
+            return (draw ^ draw >> 31) % usualBytes < UInt64(byteCount)
+        }
+
+        let first: UInt64
+        private var bytes: [UInt8]
+        /// The end of each entry.
+        private var ends: [Int]
+        private(set) var hash: StateHash
+        /// True if it takes no more entries.
+        private(set) var isClosed = false
+
+        init(first: UInt64) {
+            self.first = first
+            bytes = []
+            ends = []
+            hash = .zero
+        }
+
+        private init(copying chunk: Chunk) {
+            first = chunk.first
+            bytes = chunk.bytes
+            ends = chunk.ends
+            hash = chunk.hash
+            isClosed = chunk.isClosed
+        }
+
+        var next: UInt64 { first + UInt64(ends.count) }
+        /// Names its contents.
+        var key: [UInt8] {
+            KeyOrder.key(of: first) + KeyOrder.key(of: next) + KeyOrder.key(of: hash.high) + KeyOrder.key(of: hash.low)
+        }
+        /// About how many bytes its entries take.
+        var byteCount: Int { bytes.count + ends.count * SessionLog.entryOverhead }
+
+        func copy() -> Chunk { Chunk(copying: self) }
+
+        /// - Complexity: O(bytes).
+        func hasEntries(of other: Chunk) -> Bool { first == other.first && ends == other.ends && bytes == other.bytes }
+
+        func append(_ encoded: [UInt8], hash: StateHash) {
+            // Most chunks of short conversations stay open, so doubling would waste a third of their memory.
+            let needed: Int = bytes.count + encoded.count
+            if needed > bytes.capacity { bytes.reserveCapacity(needed + bytes.count / 8) }
+            bytes.append(contentsOf: encoded)
+            ends.append(bytes.count)
+            self.hash += hash
+            isClosed = Chunk.isLast(next - 1, byteCount: encoded.count)
+        }
+
+        /// The bytes of an entry.
+        subscript(index: UInt64) -> ArraySlice<UInt8> {
+            let place = Int(index - first)
+            return bytes[(place == 0 ? 0 : ends[place - 1])..<ends[place]]
+        }
+
+        /// A chunk of some of the entries.
+        func slice(_ indexes: Range<UInt64>) -> Chunk {
+            let slice = Chunk(first: indexes.lowerBound)
+            for index in indexes {
+                let encoded = Array(self[index])
+                slice.append(encoded, hash: .sessionEntry(encoded, index: index))
+            }
+            return slice
+        }
+    }
+}

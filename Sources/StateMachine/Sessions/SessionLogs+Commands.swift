@@ -1,0 +1,157 @@
+import Bytes
+
+// The commands of session logs. Each change is recorded in the history.
+
+extension SessionLogs {
+    /// The most logs that one entry deletes. It stops earlier once they had this many chunks.
+    private static let maximumDeleted: (logs: Int, chunks: Int) = (1000, 8192)
+
+    /// Appends a step.
+    mutating func append(
+        _ entry: SessionEntry, to name: [UInt8], expecting head: ExpectedHead, at expectedIndex: UInt64?,
+        _ moment: SessionMoment, history: inout ChangeHistory
+    ) -> SessionOutcome {
+        if let refusal = Self.refusal(of: get(name), head, expectedIndex) { return refusal }
+        let isCreated: Bool = create(name, header: moment.keepsHeaders ? SessionHeader(at: moment) : nil)
+        var index: UInt64 = 0
+        change(name) { log, chunks in
+            index = log.next
+            let detail: ChangeDetail = log.append(entry.encode(timestamp: moment.timestamp), sharing: &chunks)
+            log.noteChange(at: moment)
+            history.append(Resource(.session, name), isCreated ? .created : .updated, detail, revision: moment.revision)
+        }
+        return index == 0 && !isCreated
+            ? .appendedToEmpty(revision: moment.revision) : .appended(index: index, revision: moment.revision)
+    }
+
+    private static func refusal(of log: SessionLog?, _ head: ExpectedHead, _ index: UInt64?) -> SessionOutcome? {
+        if let index {
+            if log?.header?.isTruncated == true { return .logTruncated }
+            if index != log?.next ?? 0 { return .indexMismatch(next: log?.next ?? 0) }
+        }
+        let found: [UInt8]? = head == .anything ? nil : log?.head?.outputHeap
+        return head.holds(for: found) ? nil : .headMismatch(head: found)
+    }
+
+    /// Does all of a write but its keys. It cannot fail.
+    /// - Parameter state: the log's state with the write's changes.
+    mutating func write(
+        _ write: SessionWrite, state: SessionState, to name: [UInt8], _ moment: SessionMoment,
+        history: inout ChangeHistory
+    ) -> SessionWritten {
+        let isCreated: Bool = create(name, header: SessionHeader(at: moment))
+        let written: SessionWritten? = change(name) { log, chunks in
+            var header: SessionHeader = log.header ?? .implied
+            if log.header == nil { header.changedAt = log.head?.timestamp ?? 0 }
+            var details: [ChangeDetail] = []
+            if let index = write.truncation.map({ max($0, log.first) }), index < log.next {
+                for chunk in log.truncate(from: index) { chunks.remove(chunk) }
+                (header.epoch, header.isTruncated) = (moment.revision, true)
+                details.append(.truncation(next: index))
+            }
+            for message in write.messages {
+                details.append(log.append(SessionEntry(message).encode(timestamp: moment.timestamp), sharing: &chunks))
+            }
+            if state != header.state || write.ttl ?? header.ttl != header.ttl || isCreated && details.isEmpty {
+                (header.state, header.ttl) = (state, write.ttl ?? header.ttl)
+                details.append(.update)
+            }
+            if details.isEmpty { header.renew(at: moment) } else { header.noteChange(at: moment) }
+            log.header = header
+            for (place, detail) in details.enumerated() {
+                let kind: ResourceChange.Kind = isCreated && place == 0 ? .created : .updated
+                history.append(Resource(.session, name), kind, detail, revision: moment.revision)
+            }
+            return SessionWritten(
+                revision: header.revision, epoch: header.epoch, next: log.next, changedAt: header.changedAt,
+                isCreated: isCreated)
+        }
+        guard let written else { preconditionFailure("a session log is missing after its creation") }
+        return written
+    }
+
+    /// - Returns: false if the log exists.
+    private mutating func create(_ name: [UInt8], header: SessionHeader?) -> Bool {
+        guard get(name) == nil else { return false }
+        put(name, SessionLog(header: header))
+        return true
+    }
+
+    /// - Parameter knowsOrigin: false for the command of releases before 0.3.
+    mutating func fork(
+        _ name: [UInt8], to target: [UInt8], through chosen: UInt64?, knowsOrigin: Bool, _ moment: SessionMoment,
+        history: inout ChangeHistory
+    ) -> SessionOutcome {
+        guard let source = get(name), !source.isEmpty else { return .sourceEmpty }
+        let origin: SessionOrigin = SessionOrigin(session: name, last: chosen ?? source.next - 1)
+        guard source.indexes.contains(origin.last) else { return .entryMissing }
+        guard get(target) == nil else { return .targetExists }
+        var fork: SessionLog = source.prefix(through: origin.last, origin: knowsOrigin ? origin : nil)
+        if moment.keepsHeaders || source.header != nil {
+            fork.header = SessionHeader(at: moment, forkOf: source.header)
+        }
+        put(target, fork)
+        history.append(Resource(.session, target), .created, .fork(origin), revision: moment.revision)
+        return .forked(revision: moment.revision)
+    }
+
+    /// Drops the entries before an index.
+    mutating func trim(
+        _ name: [UInt8], before index: UInt64, _ moment: SessionMoment, history: inout ChangeHistory
+    ) -> SessionOutcome {
+        var removed: UInt64 = 0
+        change(name) { log, chunks in
+            let first: UInt64 = log.first
+            log.trim(before: index, sharing: &chunks)
+            removed = log.first - first
+            guard removed > 0 else { return }
+            log.noteChange(at: moment)
+            history.append(Resource(.session, name), .updated, .trim(first: log.first), revision: moment.revision)
+        }
+        return .trimmed(revision: moment.revision, removed: removed)
+    }
+
+    mutating func delete(_ name: [UInt8], revision: UInt64, history: inout ChangeHistory) -> SessionOutcome {
+        let isDeleted: Bool = remove(name)
+        if isDeleted { history.append(Resource(.session, name), .removed, revision: revision) }
+        return .deleted(revision: revision, deleted: isDeleted)
+    }
+
+    /// Deletes logs whose names begin with `prefix`, in order, as many as one entry may.
+    /// - Returns: their number, and the last name if more remain.
+    mutating func delete(
+        prefix: [UInt8], revision: UInt64, history: inout ChangeHistory
+    ) -> (count: UInt64, next: [UInt8]?) {
+        var batch: PageFill = PageFill(limit: Self.maximumDeleted.logs, maxBytes: Self.maximumDeleted.chunks)
+        var names: [[UInt8]] = []
+        logs.forEach(from: prefix) { name, log in
+            guard name.starts(with: prefix), batch.admits(log.chunks.count) else { return false }
+            names.append(name)
+            return true
+        }
+        for name in names where remove(name) { history.append(Resource(.session, name), .removed, revision: revision) }
+        return (UInt64(names.count), batch.isCut ? names.last : nil)
+    }
+
+    /// The earliest deadline of a log, in ``LogClock`` time; `nil` if none has a TTL.
+    var firstDeadline: UInt64? {
+        deadlines.count == 0 ? nil : deadlines.keys(from: [], count: 1).first.map { KeyOrder.head(of: $0, from: 0) }
+    }
+
+    /// Deletes logs whose deadline has passed, the earliest first, as many as one entry may.
+    mutating func expire(at moment: SessionMoment, history: inout ChangeHistory) {
+        var batch: PageFill = PageFill(limit: Self.maximumDeleted.logs, maxBytes: Self.maximumDeleted.chunks)
+        var names: [[UInt8]] = []
+        deadlines.forEach { key, _ in
+            let name: [UInt8] = Array(key.dropFirst(8))
+            guard KeyOrder.head(of: key, from: 0) <= moment.clock, batch.admits(get(name)?.chunks.count ?? 0) else {
+                return false
+            }
+            names.append(name)
+            return true
+        }
+        for name in names where remove(name) {
+            history.append(Resource(.session, name), .removed, .expiry, revision: moment.revision)
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import Bytes
+
+/// An entry of a conversation: any JSON value.
+public struct SessionMessage: Sendable, Equatable {
+    /// The first byte of its encoding. That of a step is 0 or 1.
+    static let mark: UInt8 = 2
+
+    /// A ``Name`` that the client chose. It need not be unique.
+    public let id: [UInt8]?
+    /// UTF-8: strict JSON, unless `isOpaque`.
+    public let data: [UInt8]
+    /// True if the client sent `data` inside a string (`data_text`). It is never parsed, and is returned the same way.
+    public let isOpaque: Bool
+
+    public init(id: [UInt8]? = nil, data: [UInt8], isOpaque: Bool = false) {
+        self.id = id
+        self.data = data
+        self.isOpaque = isOpaque
+    }
+
+    public var byteCount: Int { (id?.count ?? 0) + data.count }
+}
+
+// The bytes of a message: u8 2, opaque u8 (0 or 1), u8 (0: no id), id (length, bytes) if it is 1, data (length, bytes).
+extension SessionMessage: ByteEncodable {
+    func encode(into writer: inout ByteWriter) { writer.append(kind: Self.mark, isOpaque, id, data) }
+
+    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
+        guard try reader.readUInt8() == Self.mark else { throw .malformed("a message has the wrong first byte") }
+        isOpaque = try reader.readFlag()
+        id = try reader.readOptionalName()
+        data = try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
+        guard UTF8Text.isValid(data) else { throw .malformed("a message is not valid UTF-8") }
+    }
+}
+
+extension ByteReader {
+    /// True if the next entry of a session log is a message, not a step.
+    var isAtMessage: Bool {
+        var ahead: ByteReader = self
+        // discarded: at the end there is no message
+        return (try? ahead.readUInt8()) == SessionMessage.mark
+    }
+}

@@ -1,0 +1,106 @@
+import Bytes
+
+/// An atomic change of a conversation: it truncates the log, appends messages, updates state and TTL, and writes keys.
+/// It creates the log if that is absent. If it changes nothing in an existing log, it only restarts the TTL.
+public struct SessionWrite: Sendable, Equatable {
+    public static let maximumMessages: Int = 1000
+    public static let maximumStateChanges: Int = 10_000
+    public static let maximumKeyOperations: Int = 128
+    /// 100 years, in milliseconds.
+    public static let maximumTTL: UInt64 = 100 * 365 * 86_400_000
+
+    /// On the log's revision.
+    public var condition: Condition = .none
+    /// Entries from this index on are dropped before any are appended.
+    public var truncation: UInt64?
+    public var messages: [SessionMessage] = []
+    /// Strictly ascending by name.
+    public var stateChanges: [SessionState.Change] = []
+    /// In milliseconds. 0 removes the TTL, and `nil` keeps it.
+    public var ttl: UInt64?
+    /// Puts and deletes, each of a different key.
+    public var keys: [TransactionOperation] = []
+
+    public init() {}
+
+    /// The size of messages, state changes and keys, in bytes.
+    public var byteCount: Int {
+        messages.reduce(keyTransaction.byteCount) { $0 + $1.byteCount }
+            + stateChanges.reduce(0) { $0 + $1.name.count + ($1.value?.count ?? 0) }
+    }
+
+    var keyTransaction: Transaction { Transaction(compare: [], then: keys, otherwise: []) }
+
+    /// False only if it can neither create the log nor add anything.
+    var mayGrowState: Bool {
+        condition.holds(for: nil) || !messages.isEmpty || stateChanges.contains { $0.value != nil }
+            || keyTransaction.mayGrowState
+    }
+}
+
+/// The position of a session log after a ``SessionWrite``.
+public struct SessionWritten: Sendable, Equatable {
+    /// The revision of the log's last change: an earlier one if the write only restarted the TTL.
+    public let revision: UInt64
+    public let epoch: UInt64
+    /// The index of the next entry.
+    public let next: UInt64
+    /// Unix time of the last change, in milliseconds.
+    public let changedAt: UInt64
+    public let isCreated: Bool
+
+    public init(revision: UInt64, epoch: UInt64, next: UInt64, changedAt: UInt64, isCreated: Bool) {
+        self.revision = revision
+        self.epoch = epoch
+        self.next = next
+        self.changedAt = changedAt
+        self.isCreated = isCreated
+    }
+}
+
+// The bytes of a write: condition; truncation and TTL, each u8 (0: none), then u64 if it is 1; count and messages; count
+// and state changes; the keys as a transaction that has only `then`.
+extension SessionWrite: ByteEncodable {
+    func encode(into writer: inout ByteWriter) {
+        condition.encode(into: &writer)
+        truncation.encode(into: &writer)
+        ttl.encode(into: &writer)
+        Counted(messages).encode(into: &writer)
+        Counted(stateChanges).encode(into: &writer)
+        keyTransaction.encode(into: &writer)
+    }
+
+    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
+        condition = try Condition(reading: &reader)
+        truncation = try reader.readFlag() ? try reader.readUInt64() : nil
+        ttl = try reader.readFlag() ? try reader.readUInt64() : nil
+        for _ in 0..<(try reader.readCount(minimumSize: 4)) { messages.append(try SessionMessage(reading: &reader)) }
+        for _ in 0..<(try reader.readCount(minimumSize: 2)) {
+            stateChanges.append(try SessionState.Change(reading: &reader))
+        }
+        let transaction: Transaction = try Transaction(reading: &reader)
+        keys = transaction.then
+        guard transaction.compare.isEmpty, transaction.otherwise.isEmpty, !keys.contains(where: \.isRead),
+            ttl ?? 0 <= Self.maximumTTL, messages.count <= Self.maximumMessages,
+            zip(stateChanges, stateChanges.dropFirst()).allSatisfy({ KeyOrder.precedes($0.name, $1.name) })
+        else { throw .malformed("a write of a session log has invalid messages, state changes, keys or TTL") }
+    }
+}
+
+// The bytes: revision, epoch, next index and time of change, each u64; created u8.
+extension SessionWritten: ByteEncodable {
+    func encode(into writer: inout ByteWriter) {
+        for number in [revision, epoch, next, changedAt] { writer.append(number) }
+        writer.append(flag: isCreated)
+    }
+
+    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
+        self.init(
+            revision: try reader.readUInt64(), epoch: try reader.readUInt64(), next: try reader.readUInt64(),
+            changedAt: try reader.readUInt64(), isCreated: try reader.readFlag())
+    }
+}
+
+extension TransactionOperation {
+    public var isRead: Bool { if case .get = self { true } else { false } }
+}

@@ -1,0 +1,106 @@
+import ArgumentParser
+import Bytes
+import Console
+import HTTP
+
+/// `raftctl session`: messages, state and TTL of a session log.
+struct SessionGroupCommand: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "session", abstract: "Shows, writes and deletes a conversation.",
+        subcommands: [SessionShowCommand.self, SessionWriteCommand.self, SessionDeleteCommand.self])
+}
+
+struct SessionShowCommand: ClusterCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "show", abstract: "Shows the revision, TTL and state of a session log.",
+        discussion: "`raftctl log` shows its entries. Exit status 2 if there is no such log.")
+
+    @Argument(help: "The session.")
+    var session: String
+
+    @OptionGroup var cluster: ClusterOptions
+
+    func run(on client: ClusterClient) throws {
+        let response: HTTPClientResponse = try client.send(
+            HTTPClientRequest(.get, APIPath.session(session)), effect: .none)
+        if try response.confirms(Absence(.session, Array(session.utf8))) {
+            throw ToolFailure("there is no session \(session)", ToolExit.keyAbsent)
+        }
+        let document: JSONObject = try response.document()
+        guard cluster.output == .table else { return Console.say(JSONValue.object(document).text) }
+        let rows: [[String]] = document.members.map { member in
+            let text: String? = member.value.isNull ? nil : member.value.string ?? member.value.text
+            return [member.key, text.map { ShownText.shown(Array($0.utf8), limit: 2048) } ?? "-"]
+        }
+        Console.say(TextTable(rows).text)
+    }
+}
+
+struct SessionWriteCommand: ClusterCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "write",
+        abstract: "Truncates a session log, appends messages, and updates its state and TTL, atomically.",
+        discussion: """
+            Reads a document such as {"append":[{"data":{"role":"user","content":"hi"}}],"set":{"title":"Trip"},"ttl":3600}. \
+            It may also have "truncate", "unset" and "keys". Exit status 3 if --if-revision does not hold, 75 if the outcome is unknown.
+            """)
+
+    @Argument(help: "The session; it is created if it is absent.")
+    var session: String
+
+    @Argument(help: "A file with the document; without it, or for `-`, standard input.")
+    var file: String?
+
+    @OptionGroup var write: WriteOptions
+    @OptionGroup var cluster: ClusterOptions
+
+    func run(on client: ClusterClient) throws {
+        let body: [UInt8] =
+            if let file, file != "-" { try StandardIO.read(file: file) } else { try StandardIO.readInput() }
+        let request: HTTPClientRequest = .json(.post, APIPath.session(session), body, headers: write.headers)
+        let document: JSONObject = try client.send(request, effect: .once).document()
+        guard cluster.output == .table else { return Console.say(JSONValue.object(document).text) }
+        Console.say(
+            "\(session) is at revision \(document["revision"]?.uint64 ?? 0); its next index is \(document["next_index"]?.uint64 ?? 0)"
+        )
+    }
+}
+
+struct SessionDeleteCommand: ClusterCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "delete", abstract: "Deletes a session log, or all with a prefix; an absent one is no failure.",
+        discussion: """
+            A prefix is deleted in batches of up to 1,000 logs. Exit status 3 if --if-revision does not hold, 75 if the \
+            outcome is unknown.
+            """, aliases: ["del"])
+
+    @Argument(help: "The session, or with --prefix the beginning of the names.")
+    var session: String
+
+    @Flag(help: "Delete all logs whose names begin with the argument.")
+    var prefix: Bool = false
+
+    @OptionGroup var write: WriteOptions
+    @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+        guard !prefix || write.ifRevision == nil && write.idempotency.idempotencyKey == nil else {
+            throw ValidationError("--if-revision and --idempotency-key apply to one log, not to --prefix")
+        }
+    }
+
+    func run(on client: ClusterClient) throws {
+        let target: String =
+            prefix ? "/v1/sessions?prefix=\(RequestTarget.percentEncoded(session.utf8))" : APIPath.session(session)
+        var count: UInt64 = 0
+        var document: JSONObject
+        repeat {
+            // Each evaluation of `headers` has a new idempotency key.
+            let request: HTTPClientRequest = HTTPClientRequest(.delete, target, headers: write.headers)
+            document = try client.send(request, effect: .once).document()
+            count += document["deleted"]?.uint64 ?? (document["deleted"]?.bool == true ? 1 : 0)
+        } while document["next"]?.string != nil
+        let result: JSONValue = ["revision": document["revision"] ?? .null, "deleted": JSONValue(count)]
+        Console.say(cluster.output == .json ? result.text : "\(ShownText.count(Int(count), "session log")) deleted")
+    }
+}
