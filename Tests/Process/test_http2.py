@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 from collections import Counter
 from contextlib import closing
 
@@ -15,6 +16,7 @@ from support.tokens import new_caller, require_tokens
 from support.waiting import eventually
 
 EVENTS = [("accept", "text/event-stream")]
+JSON = [("content-type", "application/json")]
 
 
 @pytest.fixture
@@ -108,6 +110,73 @@ def test_watches_end_with_their_stream_and_when_the_node_stops(node, multiplex):
     assert (client.answer(kept)[0], client.answer(upload)[0]) == (200, 201)
     client.close()
     assert node.wait_stopped() == 0
+
+
+def test_a_watch_delivers_events_and_resumes_after_its_last_event_id(node, multiplex):
+    client = multiplex(node)
+    watch = client.open("GET", "/v1/watch?prefix=fruit/&from_revision=1", EVENTS)
+    assert client.fetch("PUT", "/v1/kv/fruit/apple", body=b"1")[0] == 201
+    client.wait(lambda: re.search(rb"(?s)fruit/apple.*\n\n", client.bodies[watch]))
+    assert client.heads[watch]["content-type"].startswith("text/event-stream")
+    last = re.findall(r"(?m)^id: ?(.+)", client.bodies[watch].decode())[-1]
+    client.cancel(watch)
+    assert client.fetch("PUT", "/v1/kv/fruit/pear", body=b"2")[0] == 201
+    resumed = client.open("GET", "/v1/watch?prefix=fruit/", [*EVENTS, ("last-event-id", last)])
+    client.wait(lambda: b"fruit/pear" in client.bodies[resumed])
+    assert b"fruit/apple" not in client.bodies[resumed]
+
+
+def test_an_mcp_stream_and_its_calls_share_a_connection(node, multiplex):
+    client, session = multiplex(node), []
+
+    def post(method, params, **number):
+        fields = [*JSON, ("accept", "application/json, text/event-stream"), *session]
+        stream = client.open("POST", "/mcp", fields, ends=False)
+        client.send(stream, json.dumps({"jsonrpc": "2.0", "method": method, "params": params} | number).encode())
+        status, body = client.answer(stream)
+        assert status == (200 if number else 202) and b'"error"' not in body, body
+        return client.heads[stream]
+
+    hello = {"protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": {"name": "test", "version": "1"}}
+    session.append(("mcp-session-id", post("initialize", hello, id=1)["mcp-session-id"]))
+    post("notifications/initialized", {})
+    events = client.open("GET", "/mcp", [*EVENTS, *session])
+    client.wait(lambda: events in client.heads)
+    assert client.heads[events][":status"] == "200"
+    post("resources/subscribe", {"uri": "session:///log"}, id=2)
+    entry = {"session": "log", "output_heap": "heap", "code": "1"}
+    post("tools/call", {"name": "append_session_entry", "arguments": entry}, id=3)
+    client.wait(lambda: b"notifications/resources/updated" in client.bodies[events])
+    assert client.fetch("DELETE", "/mcp", session)[0] in (200, 204)
+    assert client.answer(events)[0] == 200
+
+
+def test_waits_for_a_lease_do_not_block_their_connection(node, multiplex):
+    client, lease = multiplex(node), "/v1/leases/task"
+
+    def acquire(owner):
+        stream = client.open("PUT", lease, JSON, ends=False)
+        client.send(stream, json.dumps({"owner": owner, "ttl": 60, "wait": 60}).encode())
+        return stream
+
+    def revision():
+        return json.loads(client.fetch("GET", "/v1/kv?limit=1")[1])["revision"]
+
+    token = json.loads(client.answer(acquire("first"))[1])["token"]
+    before = revision()
+    cancelled = acquire("cancelled")
+    eventually("the second to have asked", lambda: revision() > before)
+    client.cancel(cancelled)
+    waiting = acquire("next")
+    observer = client.open("GET", f"{lease}?after={token}&wait=60")
+    client.settle()
+    assert not {waiting, observer} & client.heads.keys()
+    assert client.fetch("DELETE", f"{lease}?token={token}")[0] == 200
+    granted = json.loads(client.answer(waiting)[1])
+    holder = json.loads(client.fetch("GET", lease)[1])
+    assert (holder["owner"], holder["token"]) == ("next", granted["token"]), granted
+    status, seen = client.answer(observer)
+    assert status == 404 or (status, json.loads(seen)["token"]) == (200, granted["token"])
 
 
 def test_requests_count_against_the_limit_of_connections(started_node, multiplex):
