@@ -61,11 +61,17 @@ class EtcdServer:
     data: Path
     port: int = field(default_factory=lambda: free_ports(1)[0])
     peer_port: int = field(default_factory=lambda: free_ports(1)[0])
+    scheme: str = "http"
+    """Of the client port. With `https`, start it with the flags for its certificates."""
     process: children.Child = field(init=False, repr=False)
 
     @property
     def address(self) -> str:
         return f"{LOOPBACK}:{self.port}"
+
+    @property
+    def url(self) -> str:
+        return f"{self.scheme}://{self.address}"
 
     @property
     def peer(self) -> str:
@@ -81,8 +87,8 @@ class EtcdServer:
             "etcd",
             f"--name={self.data.name}",
             f"--data-dir={self.data}",
-            f"--listen-client-urls=http://{self.address}",
-            f"--advertise-client-urls=http://{self.address}",
+            f"--listen-client-urls={self.url}",
+            f"--advertise-client-urls={self.url}",
             f"--listen-peer-urls={peer_url}",
             f"--initial-advertise-peer-urls={peer_url}",
             f"--initial-cluster={','.join(member.peer for member in members or [self])}",
