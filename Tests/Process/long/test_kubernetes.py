@@ -6,14 +6,12 @@ import time
 from concurrent.futures import ThreadPoolExecutor, wait
 
 import pytest
-from support.callers import Caller
-from support.commands import output_of, run
+from support.commands import output_of
 from support.etcd import admit_kubernetes
+from support.kubernetes import start_apiserver
 from support.secure import secure_cluster
 from support.waiting import eventually
 from testbed import manual
-from testbed.client import Access
-from testbed.ports import free_ports
 from testbed.programs import REPOSITORY
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -30,18 +28,9 @@ def secure(programs, tmp_path):
 @pytest.fixture
 def apiserver(secure, tmp_path, spawn):
     """A caller of it."""
-    (port,), (flags,) = free_ports(1), manual.blocks("docs/ETCD.md", "text")
+    (flags,) = manual.blocks("docs/ETCD.md", "text")
     flags = re.sub(r"800(\d)", lambda found: str(secure.cluster.nodes[int(found[1]) - 1].client_port), flags)
-    output_of("openssl", "genrsa", "-out", tmp_path / "accounts.key")
-    (tmp_path / "tokens").write_text("secret,test,1,system:masters\n")
-    flags += f"""--bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none
-        --secure-port={port} --cert-dir=. --token-auth-file=tokens --service-account-issuer=test
-        --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key"""
-    with open(tmp_path / "apiserver.log", "w") as log:
-        spawn("kube-apiserver", *flags.split(), cwd=tmp_path, stderr=log)
-    caller = Caller(port, Access(tmp_path / "apiserver.crt", "secret"))
-    eventually("the apiserver to be ready", lambda: " 200 " in run(*caller.curl("/readyz")).output)
-    return caller
+    return start_apiserver(spawn, tmp_path, flags)
 
 
 def test_objects_and_their_events_outlive_the_leaders(secure, apiserver, spawn, tmp_path):

@@ -7,13 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 from itertools import count, pairwise
 
 import pytest
-from support.callers import Caller
-from support.commands import output_of, run
+from support.kubernetes import start_apiserver
 from support.migration import Migration
 from support.waiting import eventually
-from testbed.client import Access, NoAnswer
+from testbed.client import NoAnswer
 from testbed.etcd_server import call
-from testbed.ports import free_ports
 
 MAPS, EVENTS = (f"/api/v1/namespaces/default/{kind}" for kind in ("configmaps", "events"))
 NAMES = [f"map-{number:04}" for number in range(2000)]
@@ -27,18 +25,8 @@ def migration(programs, tmp_path, cleanup, spawn):
 @pytest.fixture
 def apiserver(migration, tmp_path, spawn):
     """A caller of it."""
-    (port,) = free_ports(1)
-    output_of("openssl", "genrsa", "-out", tmp_path / "accounts.key")
-    (tmp_path / "tokens").write_text("secret,test,1,system:masters\n")
-    flags = f"""--etcd-servers={",".join(f"http://{member.address}" for member in migration.members)}
-        --event-ttl=30s --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none
-        --secure-port={port} --cert-dir=. --token-auth-file=tokens --service-account-issuer=test
-        --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key"""
-    with open(tmp_path / "apiserver.log", "w") as log:
-        spawn("kube-apiserver", *flags.split(), cwd=tmp_path, stderr=log)
-    caller = Caller(port, Access(tmp_path / "apiserver.crt", "secret"))
-    eventually("the apiserver to be ready", lambda: " 200 " in run(*caller.curl("/readyz")).output)
-    return caller
+    servers = ",".join(member.url for member in migration.members)
+    return start_apiserver(spawn, tmp_path, f"--etcd-servers={servers} --event-ttl=30s")
 
 
 def versions(apiserver, path):

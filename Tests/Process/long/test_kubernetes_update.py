@@ -8,11 +8,9 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from support.callers import Caller
 from support.commands import output_of, run
+from support.kubernetes import start_apiserver, start_component
 from support.waiting import eventually
-from testbed.client import Access
-from testbed.ports import free_ports
 from testbed.programs import REPOSITORY
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -101,23 +99,9 @@ class Kubernetes:
 
 @pytest.fixture
 def control_plane(node, tmp_path, spawn):
-    (port,), kubeconfig, certificate = free_ports(1), tmp_path / "kubeconfig", tmp_path / "apiserver.crt"
-
-    def start(name, flags):
-        with open(tmp_path / f"{name}.log", "w") as log:
-            spawn(name, *flags.split(), cwd=tmp_path, stderr=log)
-
-    output_of("openssl", "genrsa", "-out", tmp_path / "accounts.key")
-    (tmp_path / "tokens").write_text("secret,test,1,system:masters\n")
-    start(
-        "kube-apiserver",
-        f"""--etcd-servers={node.url} --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port={port}
-        --endpoint-reconciler-type=none --cert-dir=. --token-auth-file=tokens --service-account-issuer=test
-        --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key""",
-    )
-    caller = Caller(port, Access(certificate, "secret"))
-    eventually("the apiserver to be ready", lambda: " 200 " in run(*caller.curl("/readyz")).output)
-    server = {"server": f"https://127.0.0.1:{port}", "certificate-authority": str(certificate)}
+    caller = start_apiserver(spawn, tmp_path, f"--etcd-servers={node.url}")
+    kubeconfig = tmp_path / "kubeconfig"
+    server = {"server": f"https://127.0.0.1:{caller.port}", "certificate-authority": str(caller.access.authorities)}
     configuration = {
         "clusters": [{"name": "test", "cluster": server}],
         "users": [{"name": "test", "user": {"token": "secret"}}],
@@ -125,7 +109,9 @@ def control_plane(node, tmp_path, spawn):
         "current-context": "test",
     }
     kubeconfig.write_text(json.dumps(configuration))
-    start(
+    start_component(
+        spawn,
+        tmp_path,
         "kube-controller-manager",
         """--kubeconfig=kubeconfig --secure-port=0 --leader-elect=false
         --controllers=statefulset,disruption,serviceaccount""",
