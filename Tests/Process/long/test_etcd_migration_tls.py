@@ -14,7 +14,8 @@ def test_clients_keep_their_certificates_and_watches(programs, tmp_path, cleanup
     }
     first = next(iter(etcdctl.values()))
     output_of(*first, "put", "key", "before", env=client)
-    watches = [spawn(*command, "watch", "key", "--rev=1", env=client) for command in etcdctl.values()]
+    # The member that stops last has no leader, so etcd 3.5 itself cancels a watch of etcdctl there.
+    watches = [spawn(*command, "watch", "key", "--rev=1", env=client) for command in list(etcdctl.values())[:2]]
     for watch in watches:
         watch.wait_for("before\n")
 
