@@ -7,6 +7,7 @@ from playwright.sync_api import Route, expect
 from world import DESKTOP, HOSTILE, PHONE, World
 
 VIEWS = ["cluster", "keys?prefix=config/", "sessions", "log?session=alpha", "forks?session=alpha", "heaps", "leases"]
+VIEWS += ["log?session=chat"]
 VISIBLE = HOSTILE.replace("\u202e", r"\u{202e}").replace("\u0007", r"\u{7}")
 
 
@@ -60,7 +61,7 @@ def test_everybody_can_use_it(world: World) -> None:
         for view in VIEWS:
             page.goto(f"{world.cluster.nodes[0].url}/ui#{view}")
             expect(page.locator("nav [aria-current]")).to_have_count(1)
-            expect(page.locator("main td").first).to_be_visible()
+            expect(page.locator("main td, main .turn").first).to_be_visible()
             violations = Axe().run(page).response["violations"]
             assert not violations, f"{view}, {scheme}, {size['width']} px: {violations}"
             assert page.evaluate("document.documentElement.scrollWidth") <= size["width"], f"{view} is too wide"

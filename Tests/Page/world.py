@@ -10,6 +10,7 @@ from playwright.sync_api import Browser, Page
 from testbed.client import Client
 from testbed.cluster import Cluster
 from testbed.node import Node, NodeFailure
+from transcripts import CLAUDE
 
 DESKTOP = {"width": 1200, "height": 800}
 PHONE = {"width": 360, "height": 740}
@@ -86,6 +87,10 @@ class Filler:
             entry = {"code": code(number), "output_heap": f"{session}-{number}"}
             self.write("POST", f"/v1/sessions/{quote(session, safe='')}/entries", entry)
 
+    def messages(self, session: str, *messages: object, **more: object) -> None:
+        body = {"append": [{"data": message} for message in messages], **more}
+        self.write("POST", f"/v1/sessions/{quote(session, safe='')}", body)
+
     def fork(self, session: str, to: str, through: int) -> None:
         self.write("POST", f"/v1/sessions/{session}/fork", {"to": to, "through": through})
 
@@ -113,6 +118,7 @@ def fill(node: Node) -> None:
     filler.fork("gamma", "epsilon", 5)
     filler.entries("alpha", 2)
     filler.entries("long", 120)
+    filler.messages("chat", *CLAUDE, set={"title": "Packing for Oslo"}, ttl=30 * 86400)
     filler.entries(HOSTILE, 1, lambda number: HOSTILE)
     for number in range(12):
         tags = {"kind": ("training", "evaluation")[number % 2], "owner": ("alpha", "beta", "gamma")[number % 3]}
