@@ -69,6 +69,18 @@ export const OPERATIONS = list(
   "an array of { put: key, value }, { delete: key } or { get: key }",
   (each) => isObject(each) && isText("put" in each ? each.put : "get" in each ? each.get : each.delete),
 );
+export const KEY_WRITES = list(
+  "an array of { put: key, value } or { delete: key }",
+  (each) => isObject(each) && isText("put" in each ? each.put : each.delete) && !("get" in each),
+);
+export const NEW_ENTRIES = list(
+  "an array of { data } or { id: string, data }",
+  (each) => isObject(each) && each.data !== undefined && (each.id === undefined || typeof each.id === "string"),
+);
+/** @type {Type} */
+const FUNCTION = ["a function", (value) => typeof value === "function"];
+/** @type {Type} */
+export const MESSAGE = ["a plain object", (value) => isObject(serialized(value))];
 
 /**
  * The type of every option. A null guard is rejected, because ignoring it would make the write unconditional.
@@ -108,6 +120,17 @@ const OPTIONS = {
   startAfter: nullable(INDEX),
   newestFirst: nullable(["a boolean", (value) => [true, false, 1, 0, "true", "1", ""].includes(value)]),
   contains: OPTIONAL_PREFIX,
+  append: NEW_ENTRIES,
+  truncate: JSON_INDEX,
+  set: record("a plain object", () => true),
+  unset: list("an array of strings", isText),
+  ifRevision: ['an integer or "*"', (value) => value === "*" || INDEX[1](value)],
+  id: ["a string", (value) => typeof value === "string"],
+  update: FUNCTION,
+  foldSessionSummary: FUNCTION,
+  last: nullable(["an integer of at least 0", (value) => Number.isInteger(value) && value >= 0]),
+  order: nullable(['"name" or "changed"', (value) => value === "name" || value === "changed"]),
+  state: nullable(["a boolean", (value) => typeof value === "boolean"]),
 };
 
 /**
@@ -155,4 +178,13 @@ export function checkOptions(options, ...names) {
  */
 export function checkWriteOptions(options, ...names) {
   checkOptions(options, ...names, "lease", "idempotencyKey");
+}
+
+/**
+ * Throws a TypeError for guards that a call does not support. Ignoring them would make the write unconditional.
+ * @param {any} options @param {string} advice @param {...string} names
+ */
+export function rejectOptions(options, advice, ...names) {
+  const name = names.find((name) => options?.[name] !== undefined);
+  if (name) throw new TypeError(`this call does not take the option ${name}: ${advice}`);
 }

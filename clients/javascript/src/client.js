@@ -13,9 +13,9 @@ import {
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
-import { Session } from "./session.js";
+import { infoOf, Session } from "./session.js";
 import { Transport } from "./transport.js";
-import { copyOf, ifRevision, keyValueOf, segment, valueMembers } from "./wire.js";
+import { copyOf, ifRevision, keyValueOf, operationOf, segment, valueMembers } from "./wire.js";
 
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {import("./wire.js").KeyValue} KeyValue */
@@ -26,6 +26,7 @@ import { copyOf, ifRevision, keyValueOf, segment, valueMembers } from "./wire.js
 /** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime In seconds, or that of a lease. */
 /** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
 /** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
+/** @typedef {{ order?: "name" | "changed" }} SessionOrder "changed": the most recently changed first. */
 
 /** A cluster, through any of its nodes. A call goes on at another node when one fails. All times are seconds. */
 export class Client {
@@ -75,11 +76,22 @@ export class Client {
    * Returns how many keys it deleted. If it fails some may be left.
    * @param {string} prefix @param {WriteOptions} options
    */
-  async deletePrefix(prefix, options = {}) {
+  deletePrefix(prefix, options = {}) {
+    return this.#deleteAll("kv", "delete", prefix, options);
+  }
+
+  /** @param {string} kind @param {string} verb @param {string} prefix @param {WriteOptions} options */
+  async #deleteAll(kind, verb, prefix, options) {
     check("prefix", prefix, PREFIX);
     checkWriteOptions(options);
     const expects = ["deleted", "revision", "next"];
-    const request = { subject: `delete ${prefix}*`, method: "DELETE", path: "/v1/kv", query: { prefix }, expects };
+    const request = {
+      subject: `${verb} ${prefix}*`,
+      method: "DELETE",
+      path: `/v1/${kind}`,
+      query: { prefix },
+      expects,
+    };
     for (let page = 0, count = 0;; page++) {
       const idempotencyKey = options.idempotencyKey && `${options.idempotencyKey}/${page}`;
       const { json } = await this.#transport.write(request, { ...options, idempotencyKey });
@@ -110,7 +122,7 @@ export class Client {
     check("operations", operations, OPERATIONS);
     checkWriteOptions(options, "otherwise", "ttl", "endsWith");
     const compare = conditions.map((each) => "value" in each ? { key: each.key, ...valueMembers(each.value) } : each);
-    const json = { compare, then: operations.map(documentOf), else: (options.otherwise ?? []).map(documentOf) };
+    const json = { compare, then: operations.map(operationOf), else: (options.otherwise ?? []).map(operationOf) };
     const expects = ["results", "succeeded", "revision"];
     const request = {
       subject: "transaction",
@@ -184,11 +196,32 @@ export class Client {
 
   /**
    * The names of the sessions with this prefix.
-   * @param {CallOptions} [options] @returns {AsyncGenerator<string, void>}
+   * @param {CallOptions & SessionOrder} [options] @returns {AsyncGenerator<string, void>}
    */
   sessions(prefix = "", options) {
-    checkOptions(options);
-    return this.#transport.items(listRequest("sessions", "sessions", prefix), (page) => page.sessions, options);
+    checkOptions(options, "order");
+    const request = listRequest("sessions", "sessions", prefix, { order: options?.order });
+    return this.#transport.items(request, (page) => page.sessions, options);
+  }
+
+  /**
+   * The sessions with this prefix, as `info` describes them. `state` is null unless it is asked for.
+   * @param {CallOptions & SessionOrder & { state?: boolean }} [options]
+   */
+  sessionDetails(prefix = "", options) {
+    checkOptions(options, "order", "state");
+    const query = { detail: true, order: options?.order, state: options?.state || undefined };
+    const request = listRequest("sessions", "sessions", prefix, query);
+    const detailsOf = (/** @type {any} */ members) => ({ name: String(members.name), ...infoOf(members) });
+    return this.#transport.items(request, (page) => Array.from(page.sessions, detailsOf), options);
+  }
+
+  /**
+   * Returns how many sessions it deleted. If it fails some may be left.
+   * @param {string} prefix @param {WriteOptions} options
+   */
+  deleteSessions(prefix, options = {}) {
+    return this.#deleteAll("sessions", "delete sessions", prefix, options);
   }
 
   /** @param {string} name */
@@ -240,10 +273,4 @@ function listRequest(kind, member, prefix, query = {}) {
 /** @param {Lifetime} options */
 function lifetime({ ttl, endsWith }) {
   return { ttl: ttl && Number(ttl), lease: typeof endsWith === "object" ? endsWith.claim : endsWith?.trim() };
-}
-
-/** @param {Operation} operation */
-function documentOf(operation) {
-  if ("put" in operation) return { put: { key: operation.put, ...valueMembers(operation.value) } };
-  return "get" in operation ? { get: { key: operation.get } } : { delete: { key: operation.delete } };
 }

@@ -14,7 +14,10 @@ export class RaftdError extends Error {
 }
 
 /** A condition was not met. Nothing was changed. */
-export class Conflict extends RaftdError {}
+export class Conflict extends RaftdError {
+  /** @type {import("./wire.js").Integer | undefined} After `ifRevision` failed: the log's, or 0 if there is no log. */
+  revision;
+}
 /** Somebody else holds the lease. */
 export class LeaseHeld extends Conflict {
   owner = "";

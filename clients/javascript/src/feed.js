@@ -1,18 +1,21 @@
 // Changes as they happen: the server-sent events of `/v1/watch`.
 
-import { entryOf } from "./session.js";
+import { entryOf } from "./entries.js";
+import { parse } from "./json.js";
 import { forwardAbort, sleep } from "./time.js";
-import { keyOf, keyValueOf, parse } from "./wire.js";
+import { keyOf, keyValueOf } from "./wire.js";
 
 /** @typedef {{ id: string, revision: import("./wire.js").Integer }} Place A feed with `after: id` goes on behind it. */
 /**
  * @typedef {Place & ({ type: "put" } & import("./wire.js").KeyValue
  *   | { type: "delete", key: string, expired: boolean })} KeyChange
  * @typedef {KeyChange | Place & (
- *   | { type: "session_append", session: string, index: number, entry: import("./session.js").Entry | null }
+ *   | { type: "session_append", session: string, index: number, entry: import("./entries.js").Entry | null }
  *   | { type: "session_fork", session: string, forkedFrom: import("./session.js").Origin }
  *   | { type: "session_trim", session: string, firstIndex: number }
- *   | { type: "session_delete", session: string }
+ *   | { type: "session_truncate", session: string, nextIndex: number }
+ *   | { type: "session_update", session: string }
+ *   | { type: "session_delete", session: string, expired: boolean }
  *   | { type: "heap_tags", heap: string, tags: Record<string, string> | null }
  *   | { type: "heap_write", heap: string, size: number }
  *   | { type: "heap_delete", heap: string })} Change `entry` and `tags` are null if they are gone since.
@@ -39,7 +42,9 @@ const READERS = {
   session_append: (all) => ({ session: all.session, index: all.index, entry: all.dropped ? null : entryOf(all) }),
   session_fork: ({ session, forked_from }) => ({ session, forkedFrom: forked_from }),
   session_trim: ({ session, first_index }) => ({ session, firstIndex: first_index }),
-  session_delete: ({ session }) => ({ session }),
+  session_truncate: ({ session, next_index }) => ({ session, nextIndex: next_index }),
+  session_update: ({ session }) => ({ session }),
+  session_delete: ({ session, expired = false }) => ({ session, expired }),
   heap_tags: ({ heap, tags = null }) => ({ heap, tags }),
   heap_write: ({ heap, size }) => ({ heap, size }),
   heap_delete: ({ heap }) => ({ heap }),

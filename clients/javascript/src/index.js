@@ -11,5 +11,9 @@ export { Session } from "./session.js";
 /** @typedef {import("./feed.js").KeyChange} KeyChange */
 /** @typedef {import("./heap.js").HeapInfo} HeapInfo */
 /** @typedef {import("./lease.js").Holder} Holder */
-/** @typedef {import("./session.js").Entry} Entry */
+/** @typedef {import("./entries.js").Entry} Entry */
+/** @typedef {import("./entries.js").NewEntry} NewEntry */
+/** @typedef {import("./entries.js").Written} Written */
+/** @typedef {import("./session.js").SessionInfo} SessionInfo */
+/** @typedef {import("./session.js").Transcript} Transcript */
 /** @typedef {import("./transport.js").ClientOptions} ClientOptions */

@@ -21,7 +21,9 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
   if (code === "lease_lost") return new errors.LeaseLost(`${what} Stop the work: the next holder goes on.`, { code });
   if (status === 410) return Object.assign(new errors.Compacted(what, { code }), { revision });
   if ((status === 409 || status === 412) && code !== "too_many_keys") {
-    return new errors.Conflict(`${what} Nothing was changed: read again, then decide anew.`, { code });
+    const conflict = new errors.Conflict(`${what} Nothing was changed: read again, then decide anew.`, { code });
+    if (code === "revision_mismatch" && revision !== undefined) conflict.revision = revision ?? 0;
+    return conflict;
   }
   const [Kind, advice] = KINDS[status] ?? [errors.InvalidRequest, "Correct the request: it would be refused again."];
   const doubt = outcomeUnknown ? " An earlier attempt may have happened." : "";

@@ -1,44 +1,167 @@
-// Session logs, which tell what code ran, from which heap to which.
+// Session logs: the messages of a conversation, or steps that tell what code ran, from which heap to which.
 
-import { check, checkOptions, checkWriteOptions, INDEX, TEXT } from "./arguments.js";
+import {
+  check,
+  checkOptions,
+  checkWriteOptions,
+  INDEX,
+  KEY_WRITES,
+  MESSAGE,
+  NEW_ENTRIES,
+  rejectOptions,
+  TEXT,
+} from "./arguments.js";
+import { Deduplicator, isMismatch, readTail, retryOnMismatch } from "./conversation.js";
+import { dateOf, encodeEntry, entryOf, writeBody, writtenOf } from "./entries.js";
 import { Conflict, NotFound } from "./errors.js";
-import { segment } from "./wire.js";
+import { ifRevision, segment } from "./wire.js";
 
+/** @typedef {import("./entries.js").Changes} Changes */
+/** @typedef {import("./entries.js").Entry} Entry */
+/** @typedef {import("./entries.js").NewEntry} NewEntry */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
+/** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {{ session: string, through: number }} Origin The step from which a log was forked. */
+/** @typedef {{ ifRevision?: Integer | "*" }} Guard Conflict at any other revision. 0: no log; "*": any log. */
+/** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
 /**
- * @typedef {{ index: number, code: string, inputHeap: string | null, outputHeap: string, outputFs: string | null,
- *   timestamp: Date, meta: Record<string, unknown> | null }} Entry
+ * @typedef {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
+ *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} StepOptions
+ */
+/** @typedef {WriteOptions & Guard & Changes & { id?: string }} MessageOptions */
+/** @typedef {import("./conversation.js").Head & { entries: Entry[] }} Transcript */
+/**
+ * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
+ *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
+ *   state: Record<string, any> | null }} SessionInfo
  */
 
-/** The log of one session. It exists as long as it has entries. */
+/** The log of one session. */
 export class Session {
   #transport;
+  /** @type {Deduplicator} */
+  #deduplicator;
 
   /** @param {import("./transport.js").Transport} transport @param {string} name */
   constructor(transport, name) {
     this.#transport = transport;
     this.name = name;
+    this.#deduplicator = new Deduplicator(
+      name,
+      (query, signal) => this.#page({ ...query, fields: "index,id" }, signal),
+    );
   }
 
   /**
-   * Returns the index. `tags` are merged into those of the output heap. Throws Conflict unless the entry gets
+   * Appends a message if the first argument is an object, or a step if it is a string. Returns the index.
+   * For a step, `tags` are merged into those of the output heap. It throws Conflict unless the entry gets
    * `expectedIndex`, and `expectedHead` is the latest output heap; null: no entries.
-   * @param {string} code @param {string} outputHeap
-   * @param {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
-   *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} options
+   * @param {[code: string, outputHeap: string, options?: StepOptions]
+   *   | [message: object, options?: MessageOptions]} given
    * @returns {Promise<number>}
    */
-  async append(code, outputHeap, options = {}) {
+  async append(...given) {
+    const [first, second, options = {}] = /** @type {any[]} */ (given);
+    if (MESSAGE[1](first) && !TEXT[1](second)) {
+      checkOptions(second, "id");
+      return (await this.write({ ...second, append: [{ id: second?.id, data: first }] })).nextIndex - 1;
+    }
+    if (Array.isArray(first)) throw new TypeError("append takes one message: give several to write({ append })");
+    return await this.#appendStep(first, second, options);
+  }
+
+  /** @param {string} code @param {string} outputHeap @param {StepOptions} options */
+  async #appendStep(code, outputHeap, options) {
     check("code", code, TEXT);
     check("outputHeap", outputHeap, TEXT);
     checkWriteOptions(options, "inputHeap", "outputFs", "meta", "tags", "expectedHead", "expectedIndex");
+    rejectOptions(options, "guard a step with expectedIndex or expectedHead", "ifRevision");
     const { inputHeap, outputFs, meta, tags, expectedHead, expectedIndex } = options;
     const entry = { code, output_heap: outputHeap, input_heap: inputHeap, output_fs: outputFs, meta, tags };
     const json = { ...entry, expected_head: expectedHead, expected_index: expectedIndex };
     const request = { ...this.#request("append to", "POST", ["index", "revision"], "/entries"), json };
     return (await this.#transport.write(request, options)).json.index;
+  }
+
+  /**
+   * Atomically drops the entries from index `truncate` on, appends messages, changes the state and the TTL, and writes
+   * keys. Creates the log if it is absent. A `ttl` of null removes it.
+   * @param {WriteOptions & Guard & Changes & { append?: NewEntry[] }} options
+   */
+  async write(options = {}) {
+    checkChanges(options, "append", "truncate", "set", "unset", "ifRevision");
+    return await this.#write((options.append ?? []).map(encodeEntry), options);
+  }
+
+  /**
+   * Appends the entries whose `id` the log does not have, and those without an `id`, in one write. Throws NotFound if
+   * this object has seen the log and it is gone since.
+   * @param {NewEntry[]} entries
+   * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update }} options
+   */
+  async appendNew(entries, options = {}) {
+    check("entries", entries, NEW_ENTRIES);
+    checkChanges(options, "set", "unset", "update");
+    rejectOptions(options, "use write, or rely on the ids", "ifRevision", "truncate", "idempotencyKey");
+    if (options.update) rejectOptions(options, "return it from update", "set", "unset");
+    const { set, unset, update = () => ({ set, unset }), signal } = options;
+    const write = this.#write.bind(this);
+    return await this.#deduplicator.append(
+      entries,
+      update,
+      (fresh, more) => write(fresh, { ...options, ...more }),
+      signal,
+    );
+  }
+
+  /**
+   * The entries, oldest first, with the state and revision that belong to them. `last` limits it to the newest.
+   * @param {CallOptions & { last?: number }} options @returns {Promise<Transcript>}
+   */
+  async read(options = {}) {
+    checkOptions(options, "last");
+    const count = options.last ?? Infinity;
+    const read = () => readTail(this.name, (query) => this.#page(query, options.signal), () => count, count);
+    const { head, entries } = await retryOnMismatch(read, options.signal);
+    if (entries.length < count) this.#deduplicator.remember(head, entries);
+    return { ...head, entries: entries.map(entryOf) };
+  }
+
+  /**
+   * Removes and returns the newest entry, or null. Concurrent calls get different entries.
+   * @param {RetriedOptions & { ifRevision?: Integer }} options
+   */
+  async pop(options = {}) {
+    checkChanges(options, "ifRevision");
+    rejectOptions(options, "pass ifRevision to make your own retries safe", "idempotencyKey");
+    const { lease, signal, ifRevision: given } = options;
+    const isGuarded = given !== undefined && String(given) !== "*";
+    const attempt = async () => {
+      const { entries: [newest], revision } = await this.#page({ order: "desc", limit: 1 }, signal);
+      const guard = isGuarded ? given : revision;
+      if (newest || String(guard ?? 0) !== String(revision ?? 0)) {
+        await this.#write([], { truncate: newest?.index, ifRevision: guard, lease, signal });
+      }
+      return newest ? entryOf(newest) : null;
+    };
+    return await (isGuarded ? attempt() : retryOnMismatch(attempt, signal));
+  }
+
+  /**
+   * Restarts the TTL and keeps the revision. Returns false if there is no log.
+   * @param {WriteOptions} options
+   */
+  async renew(options = {}) {
+    checkWriteOptions(options);
+    const { lease, idempotencyKey, signal } = options;
+    try {
+      await this.#write([], { ifRevision: "*", lease, idempotencyKey, signal });
+      return true;
+    } catch (error) {
+      if (isMismatch(error)) return false;
+      throw error;
+    }
   }
 
   /** @param {CallOptions & { startAfter?: number, newestFirst?: boolean, contains?: string }} options */
@@ -60,12 +183,12 @@ export class Session {
   }
 
   /**
+   * Null if there is no log.
    * @param {CallOptions} [options]
-   * @returns {Promise<{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null } | null>}
    */
   async info(options) {
-    const json = (await this.#find(["first_index", "next_index"], "", options))?.json;
-    return json ? { firstIndex: json.first_index, nextIndex: json.next_index, forkedFrom: json.forked_from } : null;
+    const answer = await this.#find(["first_index", "next_index"], "", options);
+    return answer && infoOf(answer.json);
   }
 
   /**
@@ -94,13 +217,28 @@ export class Session {
   }
 
   /**
-   * Returns whether there were entries.
-   * @param {WriteOptions} [options]
+   * Returns whether there was a log.
+   * @param {WriteOptions & Guard} [options]
    */
   async delete(options) {
-    checkWriteOptions(options);
+    checkWriteOptions(options, "ifRevision");
     const request = this.#request("delete", "DELETE", ["deleted", "revision"]);
-    return Boolean((await this.#transport.write(request, options)).json.deleted);
+    const { json } = await this.#transport.write({ ...request, headers: ifRevision(options?.ifRevision) }, options);
+    this.#deduplicator.forget();
+    return Boolean(json.deleted);
+  }
+
+  /** @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options */
+  async #write(entries, options) {
+    const headers = { ...ifRevision(options.ifRevision), "Content-Type": "application/json" };
+    const request = { ...this.#request("write to", "POST", ["next_index", "revision", "epoch"]), headers };
+    return writtenOf((await this.#transport.write({ ...request, body: writeBody(entries, options) }, options)).json);
+  }
+
+  /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] */
+  async #page(query, signal) {
+    const request = this.#request("read", "GET", ["entries", "next", "revision", "epoch"], "/entries");
+    return (await this.#transport.call({ ...request, query }, { signal })).json;
   }
 
   /** @param {string[]} expects @param {string} rest @param {CallOptions} [options] */
@@ -117,8 +255,24 @@ export class Session {
   }
 }
 
-/** @param {any} members @returns {Entry} */
-export function entryOf(members) {
-  const { index, code, input_heap: inputHeap, output_heap: outputHeap, output_fs: outputFs, meta = null } = members;
-  return { index, code, inputHeap, outputHeap, outputFs, timestamp: new Date(members.timestamp), meta };
+/** @param {any} options @param {...string} names */
+function checkChanges(options, ...names) {
+  checkWriteOptions(options, ...names, "ttl");
+  rejectOptions(options, "guard it with ifRevision", "expectedRevision", "expectedIndex", "expectedHead");
+  if (options.keys !== undefined) check("the option keys", options.keys, KEY_WRITES);
+}
+
+/** @param {any} members @returns {SessionInfo} */
+export function infoOf({ first_index, next_index, forked_from, revision, epoch, changed_at, ttl, expires_in, state }) {
+  return {
+    firstIndex: first_index,
+    nextIndex: next_index,
+    forkedFrom: forked_from,
+    revision,
+    epoch,
+    changedAt: dateOf(changed_at),
+    ttl: ttl ?? null,
+    expiresIn: expires_in ?? null,
+    state: state ?? null,
+  };
 }

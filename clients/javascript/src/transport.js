@@ -4,13 +4,14 @@ import { Misdirected } from "./addresses.js";
 import { check, SECONDS, typeName } from "./arguments.js";
 import { AbortError, SourceChanged, Unavailable, WrongAddress } from "./errors.js";
 import { Exchange, RETRIED } from "./exchange.js";
+import { stringify } from "./json.js";
 import { nodesOf } from "./nodes.js";
 import { Pool, Slot } from "./pool.js";
 import { refusal } from "./refusals.js";
 import { uniqueId, warn } from "./runtime.js";
 import { authorityOf } from "./settings.js";
 import { Deadline, sleep } from "./time.js";
-import { Answer, copyOf, query, stringify } from "./wire.js";
+import { Answer, copyOf, query } from "./wire.js";
 
 /** @typedef {string | Uint8Array} Text A string, or the bytes of a file in UTF-8 or UTF-16. */
 /**

@@ -1,39 +1,12 @@
 // How names, values and numbers are written in requests and answers.
 
 import { typeName } from "./arguments.js";
+import { parse } from "./json.js";
 
 /** @typedef {number | bigint} Integer A revision or a token: a bigint only beyond 2^53. */
 /** @typedef {{ key: string, value: Uint8Array, readonly text: string, revision: Integer }} KeyValue */
 
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-
-/**
- * JSON whose large integers stay whole.
- * @param {string} text @returns {any}
- */
-export function parse(text) {
-  if (!/\d{16}/.test(text)) return JSON.parse(text);
-  const mark = newMark();
-  const isLarge = (/** @type {string} */ token) => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
-  const marked = text.replace(STRING_OR_NUMBER, (token) => isLarge(token) ? `{"${mark}":"${token}"}` : token);
-  return JSON.parse(marked, (_, value) => value?.[mark] ? BigInt(value[mark]) : value);
-}
-
-/**
- * JSON that takes a bigint.
- * @param {unknown} document
- */
-export function stringify(document) {
-  const mark = newMark();
-  const text = JSON.stringify(document, (_, value) => typeof value === "bigint" ? `${mark}:${value}` : value);
-  return text.includes(mark) ? text.replace(new RegExp(`"${mark}:(-?\\d+)"`, "g"), "$1") : text;
-}
-
-/** Text that no document has by chance. */
-function newMark() {
-  return `bigint${Math.random()}${Math.random()}`;
-}
 
 /**
  * A name as one part of a path.
@@ -46,7 +19,7 @@ export function segment(name) {
 }
 
 /** @param {string} text */
-function percentEncoded(text) {
+export function percentEncoded(text) {
   try {
     return encodeURIComponent(text);
   } catch {
@@ -65,9 +38,10 @@ export function query(parameters) {
   return pairs.length ? `?${pairs.join("&")}` : "";
 }
 
-/** @param {Integer} [revision] 0: nothing must be there. @returns {Record<string, string>} */
+/** @param {Integer | "*"} [revision] 0: nothing must be there; "*": something. @returns {Record<string, string>} */
 export function ifRevision(revision) {
   if (revision === undefined) return {};
+  if (revision === "*") return { "If-Match": "*" };
   return Number(revision) === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
 }
 
@@ -112,6 +86,12 @@ export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => c
 export function valueMembers(value) {
   if (typeof value === "string") return { value };
   return { value_base64: btoa(Array.from(copyOf(value), (byte) => String.fromCharCode(byte)).join("")) };
+}
+
+/** @param {import("./client.js").Operation} operation */
+export function operationOf(operation) {
+  if ("put" in operation) return { put: { key: operation.put, ...valueMembers(operation.value) } };
+  return "get" in operation ? { get: { key: operation.get } } : { delete: { key: operation.delete } };
 }
 
 /**

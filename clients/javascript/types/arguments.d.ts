@@ -18,6 +18,11 @@ export function checkOptions(options: any, ...names: string[]): void;
  * @param {any} options @param {...string} names
  */
 export function checkWriteOptions(options: any, ...names: string[]): void;
+/**
+ * Throws a TypeError for guards that a call does not support. Ignoring them would make the write unconditional.
+ * @param {any} options @param {string} advice @param {...string} names
+ */
+export function rejectOptions(options: any, advice: string, ...names: string[]): void;
 /** @type {Type} */
 export const TEXT: Type;
 /** @type {Type} */
@@ -35,4 +40,8 @@ export const TAG_CHANGES: Type;
 export const TAG_FILTER: Type;
 export const CONDITIONS: Type;
 export const OPERATIONS: Type;
+export const KEY_WRITES: Type;
+export const NEW_ENTRIES: Type;
+/** @type {Type} */
+export const MESSAGE: Type;
 export type Type = [accepted: string, test: (value: any) => boolean];

@@ -7,6 +7,7 @@
 /** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime In seconds, or that of a lease. */
 /** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
 /** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
+/** @typedef {{ order?: "name" | "changed" }} SessionOrder "changed": the most recently changed first. */
 /** A cluster, through any of its nodes. A call goes on at another node when one fails. All times are seconds. */
 export class Client {
     /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, then the options. */
@@ -89,9 +90,32 @@ export class Client {
     session(name: string): Session;
     /**
      * The names of the sessions with this prefix.
-     * @param {CallOptions} [options] @returns {AsyncGenerator<string, void>}
+     * @param {CallOptions & SessionOrder} [options] @returns {AsyncGenerator<string, void>}
      */
-    sessions(prefix?: string, options?: import("./transport.js").CallOptions | undefined): AsyncGenerator<string, void>;
+    sessions(prefix?: string, options?: (import("./transport.js").CallOptions & SessionOrder) | undefined): AsyncGenerator<string, void>;
+    /**
+     * The sessions with this prefix, as `info` describes them. `state` is null unless it is asked for.
+     * @param {CallOptions & SessionOrder & { state?: boolean }} [options]
+     */
+    sessionDetails(prefix?: string, options?: (import("./transport.js").CallOptions & SessionOrder & {
+        state?: boolean | undefined;
+    }) | undefined): AsyncGenerator<{
+        firstIndex: number;
+        nextIndex: number;
+        forkedFrom: import("./session.js").Origin | null;
+        revision: import("./wire.js").Integer;
+        epoch: import("./wire.js").Integer;
+        changedAt: Date | null;
+        ttl: number | null;
+        expiresIn: number | null;
+        state: Record<string, any> | null;
+        name: string;
+    }, void, any>;
+    /**
+     * Returns how many sessions it deleted. If it fails some may be left.
+     * @param {string} prefix @param {WriteOptions} options
+     */
+    deleteSessions(prefix: string, options?: WriteOptions): Promise<number>;
     /** @param {string} name */
     heap(name: string): Heap;
     /**
@@ -151,6 +175,12 @@ export type Operation = {
     delete: string;
 } | {
     get: string;
+};
+/**
+ * "changed": the most recently changed first.
+ */
+export type SessionOrder = {
+    order?: "name" | "changed";
 };
 import { Feed } from "./feed.js";
 import { Session } from "./session.js";

@@ -35,7 +35,7 @@ export type Change = KeyChange | (Place & ({
     type: "session_append";
     session: string;
     index: number;
-    entry: import("./session.js").Entry | null;
+    entry: import("./entries.js").Entry | null;
 } | {
     type: "session_fork";
     session: string;
@@ -45,8 +45,16 @@ export type Change = KeyChange | (Place & ({
     session: string;
     firstIndex: number;
 } | {
+    type: "session_truncate";
+    session: string;
+    nextIndex: number;
+} | {
+    type: "session_update";
+    session: string;
+} | {
     type: "session_delete";
     session: string;
+    expired: boolean;
 } | {
     type: "heap_tags";
     heap: string;

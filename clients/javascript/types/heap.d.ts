@@ -13,7 +13,7 @@ export class Heap {
         lease?: string | import("./transport.js").Claim | undefined;
         idempotencyKey?: string | undefined;
     } & {
-        expectedRevision?: import("./wire.js").Integer | undefined; /** @typedef {{ revision: import("./wire.js").Integer, size: number, digest: string | null }} Contents */
+        expectedRevision?: import("./wire.js").Integer | undefined;
     } & {
         type?: string | undefined;
     }): Promise<Contents>;

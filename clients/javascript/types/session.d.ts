@@ -1,56 +1,93 @@
-/** @param {any} members @returns {Entry} */
-export function entryOf(members: any): Entry;
+/** @param {any} members @returns {SessionInfo} */
+export function infoOf({ first_index, next_index, forked_from, revision, epoch, changed_at, ttl, expires_in, state }: any): SessionInfo;
+/** @typedef {import("./entries.js").Changes} Changes */
+/** @typedef {import("./entries.js").Entry} Entry */
+/** @typedef {import("./entries.js").NewEntry} NewEntry */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
+/** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {{ session: string, through: number }} Origin The step from which a log was forked. */
+/** @typedef {{ ifRevision?: Integer | "*" }} Guard Conflict at any other revision. 0: no log; "*": any log. */
+/** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
 /**
- * @typedef {{ index: number, code: string, inputHeap: string | null, outputHeap: string, outputFs: string | null,
- *   timestamp: Date, meta: Record<string, unknown> | null }} Entry
+ * @typedef {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
+ *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} StepOptions
  */
-/** The log of one session. It exists as long as it has entries. */
+/** @typedef {WriteOptions & Guard & Changes & { id?: string }} MessageOptions */
+/** @typedef {import("./conversation.js").Head & { entries: Entry[] }} Transcript */
+/**
+ * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
+ *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
+ *   state: Record<string, any> | null }} SessionInfo
+ */
+/** The log of one session. */
 export class Session {
     /** @param {import("./transport.js").Transport} transport @param {string} name */
     constructor(transport: import("./transport.js").Transport, name: string);
     name: string;
     /**
-     * Returns the index. `tags` are merged into those of the output heap. Throws Conflict unless the entry gets
+     * Appends a message if the first argument is an object, or a step if it is a string. Returns the index.
+     * For a step, `tags` are merged into those of the output heap. It throws Conflict unless the entry gets
      * `expectedIndex`, and `expectedHead` is the latest output heap; null: no entries.
-     * @param {string} code @param {string} outputHeap
-     * @param {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
-     *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} options
+     * @param {[code: string, outputHeap: string, options?: StepOptions]
+     *   | [message: object, options?: MessageOptions]} given
      * @returns {Promise<number>}
      */
-    append(code: string, outputHeap: string, options?: import("./transport.js").CallOptions & {
-        lease?: string | import("./transport.js").Claim | undefined;
-        idempotencyKey?: string | undefined;
-    } & {
-        inputHeap?: string | null | undefined;
-        outputFs?: string | undefined;
-        meta?: Record<string, unknown> | undefined;
-        tags?: Record<string, string> | undefined;
-        expectedHead?: string | null | undefined;
-        expectedIndex?: number | undefined;
-    }): Promise<number>;
+    append(...given: [code: string, outputHeap: string, options?: StepOptions | undefined] | [message: object, options?: MessageOptions | undefined]): Promise<number>;
+    /**
+     * Atomically drops the entries from index `truncate` on, appends messages, changes the state and the TTL, and writes
+     * keys. Creates the log if it is absent. A `ttl` of null removes it.
+     * @param {WriteOptions & Guard & Changes & { append?: NewEntry[] }} options
+     */
+    write(options?: WriteOptions & Guard & Changes & {
+        append?: NewEntry[];
+    }): Promise<import("./entries.js").Written>;
+    /**
+     * Appends the entries whose `id` the log does not have, and those without an `id`, in one write. Throws NotFound if
+     * this object has seen the log and it is gone since.
+     * @param {NewEntry[]} entries
+     * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update }} options
+     */
+    appendNew(entries: NewEntry[], options?: RetriedOptions & Omit<import("./entries.js").Changes, "truncate"> & {
+        update?: import("./conversation.js").Update | undefined;
+    }): Promise<import("./entries.js").Written & {
+        appended: number;
+    }>;
+    /**
+     * The entries, oldest first, with the state and revision that belong to them. `last` limits it to the newest.
+     * @param {CallOptions & { last?: number }} options @returns {Promise<Transcript>}
+     */
+    read(options?: CallOptions & {
+        last?: number;
+    }): Promise<Transcript>;
+    /**
+     * Removes and returns the newest entry, or null. Concurrent calls get different entries.
+     * @param {RetriedOptions & { ifRevision?: Integer }} options
+     */
+    pop(options?: RetriedOptions & {
+        ifRevision?: Integer;
+    }): Promise<import("./entries.js").Entry | null>;
+    /**
+     * Restarts the TTL and keeps the revision. Returns false if there is no log.
+     * @param {WriteOptions} options
+     */
+    renew(options?: WriteOptions): Promise<boolean>;
     /** @param {CallOptions & { startAfter?: number, newestFirst?: boolean, contains?: string }} options */
     entries(options?: import("./transport.js").CallOptions & {
         startAfter?: number | undefined;
         newestFirst?: boolean | undefined;
         contains?: string | undefined;
-    }): AsyncGenerator<Entry, void, any>;
+    }): AsyncGenerator<import("./entries.js").Entry, void, any>;
     /**
      * Null if there are no entries.
      * @param {CallOptions} [options]
      */
-    latest(options?: import("./transport.js").CallOptions | undefined): Promise<Entry | null>;
+    latest(options?: import("./transport.js").CallOptions | undefined): Promise<import("./entries.js").Entry | null>;
     /**
+     * Null if there is no log.
      * @param {CallOptions} [options]
-     * @returns {Promise<{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null } | null>}
      */
-    info(options?: import("./transport.js").CallOptions | undefined): Promise<{
-        firstIndex: number;
-        nextIndex: number;
-        forkedFrom: Origin | null;
-    } | null>;
+    info(options?: import("./transport.js").CallOptions | undefined): Promise<SessionInfo | null>;
     /**
      * Copies the log, up to the entry `through`.
      * @param {string} to @param {WriteOptions & { through?: number }} options
@@ -64,14 +101,21 @@ export class Session {
      */
     trim(before: number, options?: import("./transport.js").WriteOptions | undefined): Promise<number>;
     /**
-     * Returns whether there were entries.
-     * @param {WriteOptions} [options]
+     * Returns whether there was a log.
+     * @param {WriteOptions & Guard} [options]
      */
-    delete(options?: import("./transport.js").WriteOptions | undefined): Promise<boolean>;
+    delete(options?: (import("./transport.js").CallOptions & {
+        lease?: string | import("./transport.js").Claim | undefined;
+        idempotencyKey?: string | undefined;
+    } & Guard) | undefined): Promise<boolean>;
     #private;
 }
+export type Changes = import("./entries.js").Changes;
+export type Entry = import("./entries.js").Entry;
+export type NewEntry = import("./entries.js").NewEntry;
 export type CallOptions = import("./transport.js").CallOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
+export type Integer = import("./wire.js").Integer;
 /**
  * The step from which a log was forked.
  */
@@ -79,12 +123,36 @@ export type Origin = {
     session: string;
     through: number;
 };
-export type Entry = {
-    index: number;
-    code: string;
-    inputHeap: string | null;
-    outputHeap: string;
-    outputFs: string | null;
-    timestamp: Date;
-    meta: Record<string, unknown> | null;
+/**
+ * Conflict at any other revision. 0: no log; "*": any log.
+ */
+export type Guard = {
+    ifRevision?: Integer | "*";
 };
+export type RetriedOptions = Omit<WriteOptions, "idempotencyKey">;
+export type StepOptions = WriteOptions & {
+    inputHeap?: string | null;
+    outputFs?: string;
+    meta?: Record<string, unknown>;
+    tags?: Record<string, string>;
+    expectedHead?: string | null;
+    expectedIndex?: number;
+};
+export type MessageOptions = WriteOptions & Guard & Changes & {
+    id?: string;
+};
+export type Transcript = import("./conversation.js").Head & {
+    entries: Entry[];
+};
+export type SessionInfo = {
+    firstIndex: number;
+    nextIndex: number;
+    forkedFrom: Origin | null;
+    revision: Integer;
+    epoch: Integer;
+    changedAt: Date | null;
+    ttl: number | null;
+    expiresIn: number | null;
+    state: Record<string, any> | null;
+};
+import { ifRevision } from "./wire.js";

@@ -1,25 +1,17 @@
 /**
- * JSON whose large integers stay whole.
- * @param {string} text @returns {any}
- */
-export function parse(text: string): any;
-/**
- * JSON that takes a bigint.
- * @param {unknown} document
- */
-export function stringify(document: unknown): string;
-/**
  * A name as one part of a path.
  * @param {string} name
  */
 export function segment(name: string): string;
+/** @param {string} text */
+export function percentEncoded(text: string): string;
 /**
  * Leaves out what is undefined. An array repeats its parameter.
  * @param {Record<string, unknown>} parameters
  */
 export function query(parameters: Record<string, unknown>): string;
-/** @param {Integer} [revision] 0: nothing must be there. @returns {Record<string, string>} */
-export function ifRevision(revision?: Integer | undefined): Record<string, string>;
+/** @param {Integer | "*"} [revision] 0: nothing must be there; "*": something. @returns {Record<string, string>} */
+export function ifRevision(revision?: "*" | Integer | undefined): Record<string, string>;
 /** @param {unknown} value @returns {value is ArrayBufferView | ArrayBuffer} */
 export function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView;
 /**
@@ -37,6 +29,32 @@ export function valueMembers(value: string | ArrayBufferView | ArrayBuffer): {
 } | {
     value_base64: string;
     value?: undefined;
+};
+/** @param {import("./client.js").Operation} operation */
+export function operationOf(operation: import("./client.js").Operation): {
+    put: {
+        value: string;
+        value_base64?: undefined;
+        key: string;
+    } | {
+        value_base64: string;
+        value?: undefined;
+        key: string;
+    };
+    get?: undefined;
+    delete?: undefined;
+} | {
+    get: {
+        key: string;
+    };
+    put?: undefined;
+    delete?: undefined;
+} | {
+    delete: {
+        key: string;
+    };
+    put?: undefined;
+    get?: undefined;
 };
 /** @param {any} members @returns {KeyValue} */
 export function keyValueOf({ revision, value, value_base64, ...name }: any): KeyValue;

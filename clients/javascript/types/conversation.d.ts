@@ -1,0 +1,59 @@
+/**
+ * Retries the action while it fails because the log's revision has changed.
+ * @template T @param {() => Promise<T>} action @param {AbortSignal} [signal] @returns {Promise<T>}
+ */
+export function retryOnMismatch<T>(action: () => Promise<T>, signal?: AbortSignal | undefined): Promise<T>;
+/**
+ * Reads from the newest entry backwards, so that appends cannot disturb it. Returns the raw entries, oldest first.
+ * Throws Conflict if the epoch changes between two pages.
+ * @param {string} name @param {ReadPage} readPage
+ * @param {(head: Head) => number} countOf How many entries to read. @param {number} firstLimit
+ * @returns {Promise<{ head: Head, entries: any[] }>}
+ */
+export function readTail(name: string, readPage: ReadPage, countOf: (head: Head) => number, firstLimit?: number): Promise<{
+    head: Head;
+    entries: any[];
+}>;
+export function isMismatch(error: unknown): boolean;
+/** Appends each id once. It caches the log's ids, and writes only at the revision that the cache describes. */
+export class Deduplicator {
+    /** @param {string} name @param {(query: object, signal?: AbortSignal) => Promise<any>} readIds */
+    constructor(name: string, readIds: (query: object, signal?: AbortSignal) => Promise<any>);
+    /** @param {Head} head @param {{ id?: string }[]} entries All that the log has. */
+    remember(head: Head, entries: {
+        id?: string;
+    }[]): void;
+    forget(): void;
+    /**
+     * Calls take effect in the order in which they were made.
+     * @param {NewEntry[]} entries @param {Update} update
+     * @param {(entries: import("./entries.js").EncodedEntry[], changes: GuardedChanges) => Promise<Written>} write
+     * @param {AbortSignal} [signal] @returns {Promise<Written & { appended: number }>}
+     */
+    append(entries: NewEntry[], update: Update, write: (entries: import("./entries.js").EncodedEntry[], changes: GuardedChanges) => Promise<Written>, signal?: AbortSignal | undefined): Promise<Written & {
+        appended: number;
+    }>;
+    #private;
+}
+export type NewEntry = import("./entries.js").NewEntry;
+export type StateChange = import("./entries.js").StateChange;
+export type Written = import("./entries.js").Written;
+export type Integer = import("./wire.js").Integer;
+/**
+ * `revision` and `epoch` are 0 if the log does not exist.
+ */
+export type Head = {
+    revision: Integer;
+    epoch: Integer;
+    nextIndex: number;
+    state: Record<string, any>;
+};
+export type ReadPage = (query: Record<string, unknown>) => Promise<any>;
+/**
+ * Computes the change
+ *   of state from the entries that will be appended. It is called again after a conflict.
+ */
+export type Update = (fresh: NewEntry[], head: Readonly<Head>) => StateChange | Promise<StateChange>;
+export type GuardedChanges = import("./entries.js").Changes & {
+    ifRevision: Integer;
+};
