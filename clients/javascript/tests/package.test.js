@@ -46,7 +46,7 @@ async function install(address) {
 /** The JavaScript of a page, with the nodes of the test. */
 function programs(page) {
   const pointed = readFileSync(page, "utf8").replace(/http:\/\/127.0.0.1:800(\d)/g, (_, number) => urls[number - 1]);
-  return Array.from(pointed.matchAll(/^```js\n(.*?)^```/gms), (match) => match[1]);
+  return Array.from(pointed.matchAll(/^```[jt]s\n(.*?)^```/gms), (match) => match[1]);
 }
 
 /** The first program of the README follows the tasks until it is ended. */
@@ -108,6 +108,17 @@ test("the agent of the manual resumes", async () => {
   assert.ok(agent.split("\n").filter(Boolean).length <= 10);
   writeFileSync(`${project}/agent.mjs`, agent);
   for (const notes of ["[ 0 ]", "[ 0, 1 ]"]) assert.equal(await run(project, "node", "agent.mjs"), notes);
+});
+
+test("the session store of the manual has the SDK's type, and resumes", async () => {
+  // The SDK itself is not installed: a stand-in takes its name.
+  const sdk = `${project}/claude-sdk.ts`;
+  cpSync(`${CLIENT}/tests/claude-sdk.ts`, sdk);
+  const [program] = programs(`${CLIENT}/CLAUDE_AGENT.md`);
+  writeFileSync(`${project}/claude.ts`, program.replace("@anthropic-ai/claude-agent-sdk", sdk));
+  for (const reply of ["0 earlier entries", "2 earlier entries"]) {
+    assert.equal(await run(project, "deno", ...DENO, "--check", "claude.ts"), reply);
+  }
 });
 
 test("the pieces of the manual print what their comments say", async () => {

@@ -1,0 +1,236 @@
+// A SessionStore for the Claude Agent SDK. The SDK's types are declared here, so the package does not depend on it.
+
+import { check, checkOptions, checkWriteOptions, TEXT } from "./arguments.js";
+import { ClaudeTranscript, summaryOf } from "./claude-transcript.js";
+import { LeaseLost, NotFound } from "./errors.js";
+import { forwardAbort, sleep } from "./time.js";
+import { percentEncoded } from "./wire.js";
+
+/** @typedef {{ projectKey: string, sessionId: string, subpath?: string }} SessionKey */
+/** @typedef {{ type: string, uuid?: string, timestamp?: string, [name: string]: unknown }} SessionStoreEntry */
+/** @typedef {{ sessionId: string, mtime: number, data: Record<string, unknown> }} SessionSummaryEntry */
+/**
+ * @typedef {(previous: SessionSummaryEntry | undefined, key: SessionKey, entries: SessionStoreEntry[]) =>
+ *   SessionSummaryEntry} Fold
+ */
+/**
+ * @typedef {object} StoreOptions
+ * @property {string} [prefix] Of the names of all logs and leases: "claude/".
+ * @property {number} [ttl] A transcript expires so many seconds after its last write or renewal.
+ * @property {import("./transport.js").WriteOptions["lease"]} [lease] Guards every write.
+ * @property {Fold} [foldSessionSummary] The SDK's function of that name. It enables `listSessionSummaries`.
+ */
+/** @typedef {import("./client.js").Client} Client */
+
+/** The store remembers the ids of so many recently used transcripts. */
+const CACHED_TRANSCRIPTS = 1000;
+const MAX_RENEWAL_SECONDS = 60;
+
+/** Keeps each transcript in a session log: `PREFIX` + `PROJECT/SESSION/`, followed by the subpath for a subagent. */
+export class RaftdSessionStore {
+  #client;
+  #options;
+  /** @type {Map<string, ClaudeTranscript>} The least recently used comes first. */
+  #transcripts = new Map();
+  /** @type {((projectKey: string) => Promise<SessionSummaryEntry[]>) | undefined} */
+  listSessionSummaries;
+
+  /** @param {Client} client @param {StoreOptions} options */
+  constructor(client, options = {}) {
+    check("client", client, ["a Client", (value) => typeof value?.session === "function"]);
+    checkWriteOptions(options, "ttl", "foldSessionSummary");
+    const { prefix = "claude/" } = options;
+    check("the option prefix", prefix, TEXT);
+    this.#client = client;
+    this.#options = { ...options, prefix };
+    if (options.foldSessionSummary) this.listSessionSummaries = (projectKey) => this.#summaries(projectKey);
+  }
+
+  /**
+   * Skips entries whose `uuid` is stored. Throws NotFound if the transcript has vanished since it was loaded.
+   * @param {SessionKey} key @param {SessionStoreEntry[]} entries
+   */
+  async append(key, entries) {
+    check("entries", entries, ["an array", Array.isArray]);
+    if (entries.length > 0) await this.#transcript(key).append(entries);
+  }
+
+  /** @param {SessionKey} key @returns {Promise<SessionStoreEntry[] | null>} */
+  async load(key) {
+    return await this.#transcript(key).load();
+  }
+
+  /** @param {string} projectKey */
+  async listSessions(projectKey) {
+    return (await this.#mainLogs(projectKey, false)).map(({ sessionId, mtime }) => ({ sessionId, mtime }));
+  }
+
+  /** @param {Omit<SessionKey, "subpath">} key */
+  async listSubkeys({ projectKey, sessionId }) {
+    const main = nameOf(this.#options.prefix, { projectKey, sessionId });
+    const subpaths = [];
+    for await (const name of this.#client.sessions(main)) {
+      if (name !== main) subpaths.push(decodeURIComponent(name.slice(main.length)));
+    }
+    return subpaths;
+  }
+
+  /**
+   * Without a subpath, it also deletes the transcripts of subagents.
+   * @param {SessionKey} key
+   */
+  async delete(key) {
+    const { prefix, lease } = this.#options;
+    const name = nameOf(prefix, key);
+    if (key.subpath) await this.#client.session(name).delete({ lease });
+    else await this.#client.deleteSessions(name, { lease });
+    for (const cached of this.#transcripts.keys()) {
+      if (key.subpath ? cached === name : cached.startsWith(name)) this.#transcripts.delete(cached);
+    }
+  }
+
+  /**
+   * Waits until no other run holds the conversation, and returns the store to use for this run. After `wait` seconds it
+   * throws LeaseHeld. A run that stalls for `leaseTtl` seconds, 15 unless given, loses the conversation.
+   * @param {Omit<SessionKey, "subpath">} key
+   * @param {{ wait?: number, leaseTtl?: number, owner?: string, signal?: AbortSignal }} options
+   * @returns {Promise<ExclusiveSessionStore>}
+   */
+  async exclusive({ projectKey, sessionId }, options = {}) {
+    checkOptions(options);
+    if (this.#options.lease) throw new TypeError("this store already has a lease: call exclusive on one without it");
+    const { wait = Infinity, leaseTtl, owner, signal } = options;
+    const name = nameOf(this.#options.prefix, { projectKey, sessionId });
+    const lease = await this.#client.lease(name, { wait, ttl: leaseTtl, owner, signal });
+    const renew = () => renewLogs(this.#client, name, lease, this.#options.ttl);
+    try {
+      return new ExclusiveSessionStore(this.#client, { ...this.#options, lease }, renew, await renew());
+    } catch (error) {
+      await lease.release();
+      throw error;
+    }
+  }
+
+  /** @param {SessionKey} key */
+  #transcript(key) {
+    const name = nameOf(this.#options.prefix, key);
+    const transcript = this.#transcripts.get(name) ?? new ClaudeTranscript(this.#client, name, key, this.#options);
+    this.#transcripts.delete(name);
+    this.#transcripts.set(name, transcript);
+    if (this.#transcripts.size > CACHED_TRANSCRIPTS) this.#transcripts.delete(this.#transcripts.keys().next().value);
+    return transcript;
+  }
+
+  /** @param {string} projectKey */
+  async #summaries(projectKey) {
+    return (await this.#mainLogs(projectKey, true)).flatMap(({ sessionId, mtime, state }) => {
+      const data = summaryOf(state);
+      return data ? [{ sessionId, mtime, data }] : [];
+    });
+  }
+
+  /** @param {string} projectKey @param {boolean} withState */
+  async #mainLogs(projectKey, withState) {
+    const project = `${this.#options.prefix}${escaped("projectKey", projectKey)}/`;
+    const logs = [];
+    for await (const { name, changedAt, state } of this.#client.sessionDetails(project, { state: withState })) {
+      const id = /^([^/]*)\/$/.exec(name.slice(project.length))?.[1];
+      if (id !== undefined) logs.push({ sessionId: decodeURIComponent(id), mtime: Number(changedAt), state });
+    }
+    return logs;
+  }
+}
+
+/** The store of one run, as `exclusive` returns it. Its writes fail once another run may hold the conversation. */
+export class ExclusiveSessionStore extends RaftdSessionStore {
+  /** Aborts when the lease is lost or the transcript has vanished. Pass it to `query`, which then stops. */
+  abortController = new AbortController();
+  #released = new AbortController();
+  /** @type {Set<Promise<void>>} */
+  #appends = new Set();
+
+  /**
+   * @param {Client} client @param {StoreOptions & { lease: import("./lease.js").Lease }} options
+   * @param {() => Promise<number>} renew Returns the seconds until the next renewal. @param {number} seconds
+   */
+  constructor(client, options, renew, seconds) {
+    super(client, options);
+    /** @type {import("./lease.js").Lease} */
+    this.lease = options.lease;
+    forwardAbort(this.lease.signal, this.abortController);
+    this.#keepRenewing(renew, seconds);
+  }
+
+  /** That of `abortController`. Its reason is LeaseLost or NotFound. */
+  get signal() {
+    // Reading the lease's signal checks its deadline.
+    if (this.lease.signal.aborted) this.abortController.abort(this.lease.signal.reason);
+    return this.abortController.signal;
+  }
+
+  /** @param {SessionKey} key @param {SessionStoreEntry[]} entries */
+  async append(key, entries) {
+    const appending = super.append(key, entries);
+    this.#appends.add(appending);
+    try {
+      await appending;
+    } catch (error) {
+      if (error instanceof LeaseLost || error instanceof NotFound) this.abortController.abort(error);
+      throw error;
+    } finally {
+      this.#appends.delete(appending);
+    }
+  }
+
+  /** Waits for the appends in flight, then lets the next run begin. */
+  async release() {
+    await Promise.allSettled(this.#appends);
+    this.#released.abort();
+    await this.lease.release();
+  }
+
+  [Symbol.asyncDispose]() {
+    return this.release();
+  }
+
+  /** @param {() => Promise<number>} renew @param {number} seconds */
+  async #keepRenewing(renew, seconds) {
+    forwardAbort(this.lease.signal, this.#released);
+    await sleep(seconds, this.#released.signal);
+    while (!this.#released.signal.aborted && this.lease.isHeld) {
+      // After a failure the next round tries again. If the log expires meanwhile, the next append reports it.
+      seconds = await renew().catch(() => seconds);
+      await sleep(seconds, this.#released.signal);
+    }
+  }
+}
+
+/**
+ * Renews the TTLs of a conversation and its subagents. Returns the seconds until the next renewal.
+ * @param {Client} client @param {string} main @param {import("./lease.js").Lease} lease @param {number} [ttl]
+ */
+async function renewLogs(client, main, lease, ttl) {
+  const expiring = [];
+  for await (const log of client.sessionDetails(main)) if (log.ttl !== null) expiring.push(log);
+  await Promise.all(expiring.map(({ name }) => client.session(name).renew({ lease })));
+  const shortest = expiring.reduce((seconds, log) => Math.min(seconds, Number(log.ttl)), ttl ?? Infinity);
+  return Math.min(shortest / 3, MAX_RENEWAL_SECONDS);
+}
+
+/** @param {string} prefix @param {SessionKey} key */
+function nameOf(prefix, { projectKey, sessionId, subpath }) {
+  if (subpath === "") {
+    throw new RangeError(`session ${sessionId}: the subpath is empty. Omit it for the main transcript.`);
+  }
+  const main = `${prefix}${escaped("projectKey", projectKey)}/${escaped("sessionId", sessionId)}/`;
+  return main + escaped("subpath", subpath ?? "");
+}
+
+/**
+ * Percent-encodes all but the unreserved characters of RFC 3986, as the Python store does.
+ * @param {string} name @param {string} text
+ */
+function escaped(name, text) {
+  check(name, text, TEXT);
+  return percentEncoded(text).replace(/[!'()*]/g, (mark) => `%${mark.charCodeAt(0).toString(16).toUpperCase()}`);
+}

@@ -1,0 +1,148 @@
+// One transcript of the Claude Agent SDK in a session log: ids, batches and the summary.
+
+import { isMismatch } from "./conversation.js";
+import { NotFound } from "./errors.js";
+import { encode, isWellFormed, replaceValues } from "./json.js";
+import { uniqueId } from "./runtime.js";
+import { copyOf } from "./wire.js";
+
+/** @typedef {import("./claude-agent.js").SessionStoreEntry} SessionStoreEntry */
+/** @typedef {{ id: string, data: SessionStoreEntry }} Message */
+
+/** The SDKs for TypeScript and Python fold different summaries. Each writer removes the other's, which is stale. */
+const SUMMARY = "summary_ts";
+const PYTHON_SUMMARY = "summary";
+/** In UTF-16 code units. A longer summary might not fit into the log's state. */
+const MAX_SUMMARY_LENGTH = 200_000;
+const MAX_ID_BYTES = 512;
+const MAX_BATCH_ENTRIES = 1000;
+
+export class ClaudeTranscript {
+  #client;
+  #log;
+  #key;
+  #options;
+  /** @type {import("./wire.js").Integer} That of the last load or append; 0 before, or without a log. */
+  #epoch = 0;
+  /** @type {{ text: string, batchId: string } | undefined} The last append, if it failed. */
+  #failed;
+  /** @type {Promise<unknown>} */
+  #queue = Promise.resolve();
+
+  /**
+   * @param {import("./client.js").Client} client @param {string} name
+   * @param {import("./claude-agent.js").SessionKey} key @param {import("./claude-agent.js").StoreOptions} options
+   */
+  constructor(client, name, key, options) {
+    this.#client = client;
+    this.#log = client.session(name);
+    this.#key = { ...key };
+    this.#options = options;
+  }
+
+  load() {
+    return this.#inOrder(async () => {
+      const { entries, epoch } = await this.#log.read();
+      this.#epoch = epoch;
+      return epoch === 0 ? null : dataOf(entries);
+    });
+  }
+
+  /**
+   * An entry without a `uuid` gets a random id. If the SDK retries a batch that failed, the entry gets the same id
+   * again, since the batch or a part of it may have been stored.
+   * @param {SessionStoreEntry[]} entries
+   */
+  append(entries) {
+    const batch = [...entries];
+    return this.#inOrder(async () => {
+      const failed = this.#failed;
+      const batchId = failed && failed.text === encode(batch).text ? failed.batchId : await uniqueId();
+      const messages = batch.map((data, place) => ({ id: uuidOf(data) ?? `${batchId}/${place}`, data }));
+      try {
+        await this.#write(messages);
+        this.#failed = undefined;
+      } catch (error) {
+        this.#failed = { text: encode(batch).text, batchId };
+        throw error;
+      }
+    });
+  }
+
+  /** @template T @param {() => Promise<T>} action */
+  #inOrder(action) {
+    const result = this.#queue.then(action);
+    this.#queue = result.catch(() => {});
+    return result;
+  }
+
+  /** @param {Message[]} messages @returns {Promise<void>} */
+  async #write(messages) {
+    if (messages.length > MAX_BATCH_ENTRIES) return await this.#writeHalves(messages);
+    const { ttl, lease } = this.#options;
+    try {
+      this.#epoch = (await this.#log.appendNew(messages, { ttl, lease, update: this.#update })).epoch;
+    } catch (error) {
+      const isTooLarge = /too_large$/.test(/** @type {any} */ (error)?.code);
+      if (!isTooLarge || messages.length === 1) throw error;
+      await this.#writeHalves(messages);
+    }
+  }
+
+  /** @param {Message[]} messages */
+  async #writeHalves(messages) {
+    // Fail before anything is written if the largest entry is over the limit. No log has this revision.
+    const sizes = messages.map(({ data }) => copyOf(encode(data).text).length);
+    const largest = messages[sizes.indexOf(sizes.reduce((one, other) => Math.max(one, other)))];
+    await this.#log.write({ append: [largest], ifRevision: Number.MAX_SAFE_INTEGER }).catch((error) => {
+      if (!isMismatch(error)) throw error;
+    });
+    const middle = Math.ceil(messages.length / 2);
+    await this.#write(messages.slice(0, middle));
+    await this.#write(messages.slice(middle));
+  }
+
+  /** @type {import("./conversation.js").Update} */
+  #update = async (fresh, { epoch, nextIndex, state }) => {
+    if (this.#epoch !== 0 && epoch !== this.#epoch) {
+      const what = `append to session ${this.#log.name}: it was replaced since it was loaded.`;
+      throw new NotFound(`${what} Nothing was changed: load it again.`);
+    }
+    const { foldSessionSummary: fold } = this.#options;
+    if (this.#key.subpath || fresh.length === 0) return {};
+    if (!fold) return { unset: [SUMMARY, PYTHON_SUMMARY] };
+    const data = summaryOf(state);
+    const previous = data && { sessionId: this.#key.sessionId, mtime: 0, data };
+    // Another Session object, since a read would replace the ids that this write relies on.
+    const earlier = previous || nextIndex === 0 ? [] : (await this.#client.session(this.#log.name).read()).entries;
+    const entries = [...dataOf(earlier), ...fresh.map(({ data }) => /** @type {SessionStoreEntry} */ (data))];
+    const text = JSON.stringify(fold(previous, this.#key, entries).data);
+    if (text.length > MAX_SUMMARY_LENGTH) return { unset: [SUMMARY, PYTHON_SUMMARY] };
+    return { set: { [SUMMARY]: text }, unset: [PYTHON_SUMMARY] };
+  };
+}
+
+/** @param {Record<string, any> | null} state @returns {Record<string, unknown> | undefined} */
+export function summaryOf(state) {
+  try {
+    return JSON.parse(state?.[SUMMARY]) ?? undefined;
+  } catch {
+    // It is absent, or another program has put something else there.
+    return undefined;
+  }
+}
+
+/**
+ * Large integers become numbers, as with `JSON.parse`: the SDK passes entries to `JSON.stringify`.
+ * @param {import("./entries.js").Entry[]} entries @returns {SessionStoreEntry[]}
+ */
+function dataOf(entries) {
+  const messages = entries.filter((entry) => "data" in entry).map(({ data }) => data);
+  return replaceValues(messages, (value) => typeof value === "bigint" ? Number(value) : value);
+}
+
+/** @param {SessionStoreEntry} entry */
+function uuidOf({ uuid }) {
+  const isId = typeof uuid === "string" && uuid !== "" && isWellFormed(uuid) && copyOf(uuid).length <= MAX_ID_BYTES;
+  return isId ? uuid : undefined;
+}

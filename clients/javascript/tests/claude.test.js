@@ -1,0 +1,150 @@
+// The SessionStore for the Claude Agent SDK.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { Client } from "raftd";
+import { RaftdSessionStore } from "raftd/claude-agent";
+import { agent, CHAT, CONTRACTS, fold, said } from "./claude-contracts.js";
+import { pass, proxy, startCluster, take, until } from "./cluster.js";
+
+const { nodes, urls } = await startCluster();
+const client = new Client(...urls, { timeout: 50 });
+
+let prefixes = 0;
+const newPrefix = () => `test-${prefixes++}/`;
+const storeAt = (prefix, options, through = client) =>
+  new RaftdSessionStore(through, { prefix, foldSessionSummary: fold, ...options });
+const countOf = async (store) => (await store.listSessionSummaries("shop"))[0]?.data.count;
+
+async function leader() {
+  let id;
+  await until(async () => id = (await (await fetch(`${urls[0]}/v1/cluster`)).json()).leader_id);
+  return nodes[Number(id.slice(1))];
+}
+
+for (const [name, check] of Object.entries(CONTRACTS)) test(name, () => check(storeAt(newPrefix())));
+
+test("the contracts and a run's lease hold while leaders are killed", async (t) => {
+  const run = await storeAt(newPrefix()).exclusive(CHAT);
+  t.after(() => run.release());
+  const written = [];
+  let isOver = false;
+  async function check() {
+    do await Promise.all(Object.values(CONTRACTS).map((check) => check(storeAt(newPrefix())))); while (!isOver);
+  }
+  async function write() {
+    while (!isOver) {
+      const batch = [...said(`turn ${written.length}`), { type: "tag" }];
+      await run.append(CHAT, batch);
+      written.push(...batch);
+    }
+  }
+  async function kill() {
+    for (let round = 0; round < 2; round++) {
+      const goal = written.length + 10;
+      await (await leader()).without("SIGKILL", () => until(() => written.length > goal));
+    }
+  }
+  const tasks = [check(), write(), kill().finally(() => isOver = true)];
+  await Promise.all(tasks).finally(() => Promise.allSettled(tasks));
+  assert.deepEqual([await run.load(CHAT), await countOf(run), run.signal.aborted], [written, written.length, false]);
+});
+
+test("a batch that the SDK retries is stored once, also its entries without a uuid", async () => {
+  let isDeaf = true;
+  const url = await proxy(urls[0], (...all) => isDeaf && all[0].method === "POST" ? all[1].destroy() : pass(...all));
+  const store = storeAt(newPrefix(), {}, new Client(url, { timeout: 2 }));
+  const batch = () => [...said("a"), { type: "tag" }];
+  await assert.rejects(store.append(CHAT, batch()), { name: "Unavailable", outcomeUnknown: true });
+  isDeaf = false;
+  await store.append(CHAT, batch());
+  assert.deepEqual(await store.load(CHAT), batch());
+  await store.append(CHAT, batch());
+  assert.deepEqual([await store.load(CHAT), await countOf(store)], [[...batch(), { type: "tag" }], 3]);
+});
+
+test("a batch over the limits is split, unless one entry is too large", async () => {
+  const store = storeAt(newPrefix());
+  const result = (megabytes) => ({ type: "user", result: "x".repeat(megabytes << 20) });
+  await assert.rejects(store.append(CHAT, [...said("a"), result(9)]), { message: /max-append-size/ });
+  assert.equal(await store.load(CHAT), null);
+  const batches = [said(...Array.from({ length: 2100 }, (_, number) => `${number}`)), [result(5), result(4)]];
+  for (const batch of batches) await store.append(CHAT, batch);
+  assert.deepEqual([await store.load(CHAT), await countOf(store)], [batches.flat(), 2102]);
+});
+
+test("names and state are those that the Python store uses", async () => {
+  const key = { projectKey: "-my app", sessionId: "it's (1)*!~" };
+  const log = client.session("claude/-my%20app/it%27s%20%281%29%2A%21~/");
+  const python = { append: [{ id: "a", data: { ...said("a")[0], tokens: 2n ** 64n } }], set: { summary: "{}" } };
+  await log.write(python);
+  const store = new RaftdSessionStore(client, { foldSessionSummary: fold });
+  assert.deepEqual(await store.listSessionSummaries(key.projectKey), []);
+  await store.append(key, said("a", "\ud800"));
+  await store.append(agent("x", key), said("b"));
+  assert.deepEqual(await store.load(key), [{ ...said("a")[0], tokens: 2 ** 64 }, ...said("\ud800")]);
+  assert.deepEqual((await log.info()).state, { summary_ts: '{"count":2,"last":"\\ud800"}' });
+  assert.deepEqual(await take(client.sessions("claude/")), [log.name, `${log.name}subagents%2Fx`]);
+  const plain = new RaftdSessionStore(client);
+  await plain.append(key, said("c"));
+  assert.deepEqual([plain.listSessionSummaries, (await log.info()).state], [undefined, {}]);
+});
+
+test("a second run waits for the first, and sees all that it wrote", async () => {
+  const store = storeAt(newPrefix());
+  await Promise.all(["a", "b", "c"].map(async (name) => {
+    const run = await store.exclusive(CHAT);
+    await assert.rejects(store.exclusive(CHAT, { wait: 0 }), { name: "LeaseHeld" });
+    const before = (await run.load(CHAT))?.length ?? 0;
+    await run.append(CHAT, [{ type: name, place: before }]);
+    // The SDK need not have awaited its last append.
+    await Promise.all([run.append(CHAT, [{ type: name, place: before + 1 }]), run.release()]);
+    assert.equal(run.signal.aborted, false);
+    await assert.rejects(run.append(CHAT, said("late")), { name: "LeaseLost" });
+  }));
+  assert.deepEqual((await store.load(CHAT)).map(({ place }) => place), [0, 1, 2, 3, 4, 5]);
+});
+
+test("a run that has lost its lease cannot write, and is aborted", async () => {
+  const store = storeAt(newPrefix());
+  const revoke = ({ lease: { name, token } }) =>
+    fetch(`${urls[0]}/v1/leases/${encodeURIComponent(name)}?token=${token}`, { method: "DELETE" });
+  const stalled = await store.exclusive(CHAT, { leaseTtl: 600 });
+  await stalled.append(CHAT, said("a"));
+  await revoke(stalled);
+  await assert.rejects(stalled.append(agent("x"), said("b")), { name: "LeaseLost" });
+  await assert.rejects(stalled.delete(CHAT), { name: "LeaseLost" });
+  assert.equal(stalled.abortController.signal.reason.name, "LeaseLost");
+  assert.deepEqual([await store.load(CHAT), await store.listSubkeys(CHAT)], [said("a"), []]);
+  const idle = await store.exclusive(CHAT, { leaseTtl: 3 });
+  await Promise.all([once(idle.abortController.signal, "abort"), revoke(idle)]);
+});
+
+test("holding renews the TTL, also of subagents, and an expired transcript takes no write", async (t) => {
+  const prefix = newPrefix();
+  const store = storeAt(prefix, { ttl: 3 });
+  const unheld = { ...CHAT, sessionId: "unheld" };
+  const run = await store.exclusive(CHAT);
+  t.after(() => run.release());
+  for (const key of [CHAT, agent("x")]) await run.append(key, said("a"));
+  const feed = await client.feed({ sessions: prefix }).start();
+  await store.append(unheld, said("a"));
+  for await (const { expired } of feed) if (expired) break;
+  assert.deepEqual([await run.load(CHAT), await run.load(agent("x"))], [said("a"), said("a")]);
+  await assert.rejects(store.append(unheld, said("b")), { name: "NotFound" });
+  assert.equal(await store.load(unheld), null);
+});
+
+test("a transcript that was deleted or replaced since it was loaded aborts the run", async () => {
+  for (const replacement of [[], said("other")]) {
+    const store = storeAt(newPrefix());
+    await store.append(CHAT, said("a"));
+    const run = await store.exclusive(CHAT);
+    await run.load(CHAT);
+    await store.delete(CHAT);
+    await store.append(CHAT, replacement);
+    await assert.rejects(run.append(CHAT, said("b")), { name: "NotFound" }).finally(() => run.release());
+    assert.deepEqual([run.signal.reason.name, await store.load(CHAT) ?? []], ["NotFound", replacement]);
+  }
+});

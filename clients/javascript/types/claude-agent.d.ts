@@ -1,0 +1,96 @@
+/** Keeps each transcript in a session log: `PREFIX` + `PROJECT/SESSION/`, followed by the subpath for a subagent. */
+export class RaftdSessionStore {
+    /** @param {Client} client @param {StoreOptions} options */
+    constructor(client: Client, options?: StoreOptions);
+    /** @type {((projectKey: string) => Promise<SessionSummaryEntry[]>) | undefined} */
+    listSessionSummaries: ((projectKey: string) => Promise<SessionSummaryEntry[]>) | undefined;
+    /**
+     * Skips entries whose `uuid` is stored. Throws NotFound if the transcript has vanished since it was loaded.
+     * @param {SessionKey} key @param {SessionStoreEntry[]} entries
+     */
+    append(key: SessionKey, entries: SessionStoreEntry[]): Promise<void>;
+    /** @param {SessionKey} key @returns {Promise<SessionStoreEntry[] | null>} */
+    load(key: SessionKey): Promise<SessionStoreEntry[] | null>;
+    /** @param {string} projectKey */
+    listSessions(projectKey: string): Promise<{
+        sessionId: string;
+        mtime: number;
+    }[]>;
+    /** @param {Omit<SessionKey, "subpath">} key */
+    listSubkeys({ projectKey, sessionId }: Omit<SessionKey, "subpath">): Promise<string[]>;
+    /**
+     * Without a subpath, it also deletes the transcripts of subagents.
+     * @param {SessionKey} key
+     */
+    delete(key: SessionKey): Promise<void>;
+    /**
+     * Waits until no other run holds the conversation, and returns the store to use for this run. After `wait` seconds it
+     * throws LeaseHeld. A run that stalls for `leaseTtl` seconds, 15 unless given, loses the conversation.
+     * @param {Omit<SessionKey, "subpath">} key
+     * @param {{ wait?: number, leaseTtl?: number, owner?: string, signal?: AbortSignal }} options
+     * @returns {Promise<ExclusiveSessionStore>}
+     */
+    exclusive({ projectKey, sessionId }: Omit<SessionKey, "subpath">, options?: {
+        wait?: number | undefined;
+        leaseTtl?: number | undefined;
+        owner?: string | undefined;
+        signal?: AbortSignal | undefined;
+    }): Promise<ExclusiveSessionStore>;
+    #private;
+}
+/** The store of one run, as `exclusive` returns it. Its writes fail once another run may hold the conversation. */
+export class ExclusiveSessionStore extends RaftdSessionStore {
+    /**
+     * @param {Client} client @param {StoreOptions & { lease: import("./lease.js").Lease }} options
+     * @param {() => Promise<number>} renew Returns the seconds until the next renewal. @param {number} seconds
+     */
+    constructor(client: Client, options: StoreOptions & {
+        lease: import("./lease.js").Lease;
+    }, renew: () => Promise<number>, seconds: number);
+    /** Aborts when the lease is lost or the transcript has vanished. Pass it to `query`, which then stops. */
+    abortController: AbortController;
+    /** @type {import("./lease.js").Lease} */
+    lease: import("./lease.js").Lease;
+    /** That of `abortController`. Its reason is LeaseLost or NotFound. */
+    get signal(): AbortSignal;
+    /** Waits for the appends in flight, then lets the next run begin. */
+    release(): Promise<void>;
+    [Symbol.asyncDispose](): Promise<void>;
+    #private;
+}
+export type SessionKey = {
+    projectKey: string;
+    sessionId: string;
+    subpath?: string;
+};
+export type SessionStoreEntry = {
+    [name: string]: unknown;
+    type: string;
+    uuid?: string | undefined;
+    timestamp?: string | undefined;
+};
+export type SessionSummaryEntry = {
+    sessionId: string;
+    mtime: number;
+    data: Record<string, unknown>;
+};
+export type Fold = (previous: SessionSummaryEntry | undefined, key: SessionKey, entries: SessionStoreEntry[]) => SessionSummaryEntry;
+export type StoreOptions = {
+    /**
+     * Of the names of all logs and leases: "claude/".
+     */
+    prefix?: string | undefined;
+    /**
+     * A transcript expires so many seconds after its last write or renewal.
+     */
+    ttl?: number | undefined;
+    /**
+     * Guards every write.
+     */
+    lease?: import("./transport.js").WriteOptions["lease"];
+    /**
+     * The SDK's function of that name. It enables `listSessionSummaries`.
+     */
+    foldSessionSummary?: Fold | undefined;
+};
+export type Client = import("./client.js").Client;

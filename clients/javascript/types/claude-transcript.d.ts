@@ -1,0 +1,22 @@
+/** @param {Record<string, any> | null} state @returns {Record<string, unknown> | undefined} */
+export function summaryOf(state: Record<string, any> | null): Record<string, unknown> | undefined;
+export class ClaudeTranscript {
+    /**
+     * @param {import("./client.js").Client} client @param {string} name
+     * @param {import("./claude-agent.js").SessionKey} key @param {import("./claude-agent.js").StoreOptions} options
+     */
+    constructor(client: import("./client.js").Client, name: string, key: import("./claude-agent.js").SessionKey, options: import("./claude-agent.js").StoreOptions);
+    load(): Promise<import("./claude-agent.js").SessionStoreEntry[] | null>;
+    /**
+     * An entry without a `uuid` gets a random id. If the SDK retries a batch that failed, the entry gets the same id
+     * again, since the batch or a part of it may have been stored.
+     * @param {SessionStoreEntry[]} entries
+     */
+    append(entries: SessionStoreEntry[]): Promise<void>;
+    #private;
+}
+export type SessionStoreEntry = import("./claude-agent.js").SessionStoreEntry;
+export type Message = {
+    id: string;
+    data: SessionStoreEntry;
+};
