@@ -23,7 +23,9 @@ extension EtcdServer {
             }
             return try step()
         }
-        let needsLeader = !isLocal || replica.isClosed
+        // A stream outlasts a node's join, and would end when the cluster's tokens arrive.
+        let isEarlyStream: Bool = call.method.shape == .bidirectional && replica.stateMachine.lastApplied == 0
+        let needsLeader = !isLocal || replica.isClosed || isEarlyStream
         let again = { [self] (isCurrent: Bool) throws(EtcdError) in
             try identify(call, for: access, isLocal: isLocal, isCurrent: isCurrent, then: step)
         }
