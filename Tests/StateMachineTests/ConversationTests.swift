@@ -43,6 +43,23 @@ import Testing
         #expect(summary?.revision == 5 && summary?.epoch == 1)
     }
 
+    /// Logs of an earlier release all have revision 1.
+    @Test mutating func equalRevisionsAreListedByName() {
+        let names = (0..<300).map { Array("p\(1000 + $0)".utf8) }
+        for name in [[0x6F]] + names + [[0x71]] { state.sessionLogs.put(name, SessionLog()) }
+        var (found, cursor): ([[UInt8]], SessionCursor?) = ([], nil)
+        while found.count < 400,
+            case .summaries(let logs, let next) = state.answer(
+                .recent(prefix: [0x70], startAfter: cursor, limit: 7, maxBytes: .max))
+        {
+            found += logs.map(\.name)
+            cursor = next.flatMap(SessionCursor.init)
+            if cursor == nil { break }
+            if found.count.isMultiple(of: 2) { apply(.deleteSessions(prefix: found[found.count - 1])) }
+        }
+        #expect(found == names)
+    }
+
     @Test mutating func aStateBeyondItsLimitRejectsTheWholeWrite() {
         let half = [UInt8](repeating: 0x31, count: SessionState.maximumBytes / 2)
         apply(Self.write { $0.stateChanges = [.init(name: [1], value: half)] })

@@ -91,6 +91,7 @@ struct ConversationModel {
             guard !log.entries.isEmpty else { return .sourceEmpty }
             guard logs[target] == nil else { return .targetExists }
             (log.epoch, log.isTruncated, log.forkedThrough) = (index, false, log.next - 1)
+            if case .copy = command.action { log.forkedThrough = nil }
             store(log, as: target, timestamp: timestamp)
             return .forked(revision: index)
         case .deleteIf(let condition) where !condition.holds(for: before?.revision):

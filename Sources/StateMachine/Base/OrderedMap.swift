@@ -121,17 +121,23 @@ public struct OrderedMap<Value: Sendable>: Sendable {
     /// The first `count` keys that do not sort before `start`. Reads no value.
     func keys(from start: [UInt8], count: Int) -> [[UInt8]] {
         var found: [[UInt8]] = []
+        forEachLeaf(from: start) { keys, _, range in
+            for index in range.prefix(count - found.count) { found.append(keys[index]) }
+            return found.count < count
+        }
+        return found
+    }
+
+    /// Calls `body` with the keys and values of each leaf, and the range of those that do not sort before `start`, until
+    /// it returns `false`. So a scan reads only what it needs.
+    func forEachLeaf(from start: [UInt8], _ body: (SortedKeys, [Value], Range<Int>) -> Bool) {
         var bound: Path? = lowerBound(of: start)
         for branch in branches[(bound?.branch ?? 0)...] {
             for leaf in branch.leaves[(bound?.leaf ?? 0)...] {
-                for index in (bound?.position ?? 0)..<leaf.count {
-                    guard found.count < count else { return found }
-                    found.append(leaf.keys[index])
-                }
+                guard body(leaf.keys, leaf.values, (bound?.position ?? 0)..<leaf.count) else { return }
                 bound = nil
             }
         }
-        return found
     }
 
     /// Calls `body` with the entries whose keys sort before `end`, the greatest first, until it returns `false`.

@@ -56,42 +56,6 @@ extension SessionLogs {
         return (items, fill.isCut ? last : nil)
     }
 
-    /// Scans the prefix, since no index serves every prefix.
-    /// - Complexity: O(logs with the prefix).
-    private func recent(
-        _ prefix: [UInt8], after start: SessionCursor?, limit: Int, maxBytes: Int,
-        _ summarize: (SessionLog) -> SessionSummary
-    ) -> SessionAnswer {
-        let count: Int = logs.count(from: prefix, to: KeyOrder.end(of: prefix))
-        guard count <= SessionQuery.maximumSorted else { return .tooMany(count: count) }
-        // One more than the page, to know whether another follows.
-        let wanted: Int = min(limit, count) + 1
-        var best: [SessionCursor] = []
-        var cutoff: SessionCursor?
-        logs.forEach(from: prefix) { name, log in
-            guard name.starts(with: prefix) else { return false }
-            let place: SessionCursor = SessionCursor(revision: log.revision, name: name)
-            if let start, place <= start { return true }
-            if let cutoff, place > cutoff { return true }
-            best.append(place)
-            if best.count == 4 * wanted {
-                best = Array(best.sorted().prefix(wanted))
-                cutoff = best.last
-            }
-            return true
-        }
-        var fill: PageFill = PageFill(limit: limit, maxBytes: maxBytes)
-        var named: [SessionAnswer.Named] = []
-        best.sort()
-        for place in best {
-            guard let summary = get(place.name).map(summarize), fill.admits(place.name.count + summary.byteCount) else {
-                break
-            }
-            named.append(SessionAnswer.Named(name: place.name, summary: summary))
-        }
-        return .summaries(named, next: fill.isCut ? best[named.count - 1].text : nil)
-    }
-
     private func entries(of session: [UInt8], startAfter: UInt64?, limit: Int, maxBytes: Int) -> SessionAnswer {
         guard let log = get(session), startAfter != .max else { return .entries([], next: nil) }
         var page = PageFill(limit: limit, maxBytes: maxBytes)

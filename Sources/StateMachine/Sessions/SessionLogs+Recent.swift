@@ -1,0 +1,97 @@
+import Bytes
+
+/// The place of a session log in a list by last change: the newest first, and equal revisions by name.
+public struct SessionCursor: Sendable, Equatable {
+    let revision: UInt64
+    let name: [UInt8]
+
+    /// `REVISION:NAME`.
+    var text: [UInt8] { Array("\(revision):".utf8) + name }
+}
+
+extension SessionCursor {
+    /// Parses ``text``.
+    public init?(text: [UInt8]) {
+        guard let colon = text.firstIndex(of: UInt8(ascii: ":")),
+            let revision = UInt64(String(decoding: text[..<colon], as: UTF8.self))
+        else { return nil }
+        self.init(revision: revision, name: Array(text[(colon + 1)...]))
+    }
+}
+
+extension SessionLogs {
+    /// A cursor within one scan. It has the log's position by name, since reading every name takes ten times as long.
+    private struct Rank: Comparable {
+        let revision: UInt64
+        let position: Int
+
+        static func < (left: Rank, right: Rank) -> Bool {
+            left.revision != right.revision ? left.revision > right.revision : left.position < right.position
+        }
+    }
+
+    /// A page of the logs with a prefix, by last change. It scans them, since no index serves every prefix.
+    /// - Complexity: O(logs with the prefix).
+    func recent(
+        _ prefix: [UInt8], after start: SessionCursor?, limit: Int, maxBytes: Int,
+        _ summarize: (SessionLog) -> SessionSummary
+    ) -> SessionAnswer {
+        let count: Int = logs.count(from: prefix, to: KeyOrder.end(of: prefix))
+        guard count <= SessionQuery.maximumSorted else { return .tooMany(count: count) }
+        // The position of the last name up to the cursor's, whose log may be gone.
+        let after: Rank? = start.map {
+            Rank(revision: $0.revision, position: logs.count(from: prefix, to: $0.name + [0]) - 1)
+        }
+        // One more than the page, to know whether another follows.
+        let ranks: [Rank] = best(min(limit, count) + 1, of: count, from: prefix, after: after)
+        let names: [Int: [UInt8]] = logs.keys(at: ranks.map(\.position).sorted(), from: prefix)
+        var fill: PageFill = PageFill(limit: limit, maxBytes: maxBytes)
+        var named: [SessionAnswer.Named] = []
+        var last: SessionCursor?
+        for rank in ranks {
+            guard let name = names[rank.position], let summary = get(name).map(summarize),
+                fill.admits(name.count + summary.byteCount)
+            else { break }
+            named.append(SessionAnswer.Named(name: name, summary: summary))
+            last = SessionCursor(revision: rank.revision, name: name)
+        }
+        return .summaries(named, next: fill.isCut ? last?.text : nil)
+    }
+
+    /// The first `wanted` ranks after `start`, among `count` logs from a name on.
+    private func best(_ wanted: Int, of count: Int, from name: [UInt8], after start: Rank?) -> [Rank] {
+        var best: [Rank] = []
+        var cutoff: Rank = Rank(revision: 0, position: .max)
+        var position: Int = 0
+        logs.forEachLeaf(from: name) { _, values, range in
+            for index in range.prefix(count - position) {
+                let rank: Rank = Rank(revision: values[index].revision, position: position)
+                position += 1
+                guard rank < cutoff, start.map({ $0 < rank }) ?? true else { continue }
+                best.append(rank)
+                guard best.count == 4 * wanted else { continue }
+                best = Array(best.sorted().prefix(wanted))
+                cutoff = best[wanted - 1]
+            }
+            return position < count
+        }
+        return Array(best.sorted().prefix(wanted))
+    }
+}
+
+extension OrderedMap<SessionLog> {
+    /// The keys at ascending positions, counted from `start`.
+    fileprivate func keys(at positions: [Int], from start: [UInt8]) -> [Int: [UInt8]] {
+        var found: [Int: [UInt8]] = [:]
+        var wanted: ArraySlice<Int> = positions[...]
+        var passed: Int = 0
+        forEachLeaf(from: start) { keys, _, range in
+            while let position = wanted.first, position < passed + range.count {
+                found[wanted.removeFirst()] = keys[range.lowerBound + position - passed]
+            }
+            passed += range.count
+            return !wanted.isEmpty
+        }
+        return found
+    }
+}
