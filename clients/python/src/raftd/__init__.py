@@ -1,7 +1,8 @@
 """The client of raftd, a replicated store of keys and session logs."""
 
-from ._async.client import AsyncClient, AsyncSession
+from ._async.client import AsyncClient
 from ._async.heaps import AsyncHeap, AsyncHeaps
+from ._async.session import AsyncSession
 from ._async.watch import AsyncWatch
 from ._contents import Contents, HeapInfo, ListedHeap
 from ._errors import (
@@ -13,6 +14,7 @@ from ._errors import (
     LeaseLost,
     NotFound,
     RaftdError,
+    SessionChanged,
     SourceChanged,
     Unauthorized,
     Unavailable,
@@ -28,14 +30,19 @@ from ._events import (
     SessionDelete,
     SessionFork,
     SessionTrim,
+    SessionTruncate,
+    SessionUpdate,
 )
 from ._heaps import TaggedHeap
 from ._keys import KeyValue
 from ._lease import Claim, Lease
 from ._leases import Holder
+from ._session_views import SessionContents
+from ._session_writes import Message, WriteResult
 from ._sessions import UNSET, Entry, Origin, SessionInfo
-from ._sync.client import Client, Session
+from ._sync.client import Client
 from ._sync.heaps import Heap, Heaps
+from ._sync.session import Session
 from ._sync.watch import Watch
 from ._transactions import (
     Condition,
@@ -84,6 +91,7 @@ __all__ = [
     "LeaseHeld",
     "LeaseLost",
     "ListedHeap",
+    "Message",
     "Missing",
     "NotFound",
     "Operation",
@@ -93,10 +101,14 @@ __all__ = [
     "RevisionIs",
     "Session",
     "SessionAppend",
+    "SessionChanged",
+    "SessionContents",
     "SessionDelete",
     "SessionFork",
     "SessionInfo",
     "SessionTrim",
+    "SessionTruncate",
+    "SessionUpdate",
     "SourceChanged",
     "TaggedHeap",
     "TransactionResult",
@@ -105,6 +117,7 @@ __all__ = [
     "UNSET",
     "ValueIs",
     "Watch",
+    "WriteResult",
     "WrongAddress",
 ]
 

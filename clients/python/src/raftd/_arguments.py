@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from decimal import Decimal
 from numbers import Integral, Real
 from pathlib import PurePath
-from types import NoneType
+from types import NoneType, UnionType
 from typing import Any, NamedTuple, TypeVar
 from uuid import UUID
 
@@ -35,16 +35,19 @@ _SECONDS = _Rule("a number of seconds (int or float)", (int, float, Real))
 _MAPPING = _Rule("a dict", (Mapping,))
 
 _RULES = {
-    **dict.fromkeys(["code", "output_heap", "to", "transaction_key"], _TEXT),
-    **dict.fromkeys(["input_heap", "output_fs", "expected_head", "owner", "idempotency_key"], _TEXT.or_none),
+    **dict.fromkeys(["code", "output_heap", "to", "transaction_key", "session_prefix"], _TEXT),
+    **dict.fromkeys(["input_heap", "output_fs", "expected_head", "owner", "idempotency_key", "id"], _TEXT.or_none),
     **dict.fromkeys(["key", "name"], _NAME),
     **dict.fromkeys(["content_type", "after"], _NAME.or_none),
     **dict.fromkeys(["keys", "sessions", "heaps", "contains"], _FILTER.or_none),
     **dict.fromkeys(["start", "revision"], _INTEGER),
-    **dict.fromkeys(["expected_index", "through", "stop"], _INTEGER.or_none),
+    **dict.fromkeys(["expected_index", "through", "stop", "truncate", "if_revision", "last"], _INTEGER.or_none),
     **dict.fromkeys(["expected_revision", "from_revision", "start_after"], _IN_URL.or_none),
     **dict.fromkeys(["limit_per_page", "after_token"], _IN_URL.or_none),
     **dict.fromkeys(["timeout", "wait", "lease_ttl"], _SECONDS),
+    **dict.fromkeys(["if_exists", "state"], _Rule("a bool", (bool,))),
+    "session_ttl": _SECONDS.or_none,
+    "set": _MAPPING.or_none,
     "prefix": _FILTER,
     "before": _IN_URL,
     "lease_value": _TEXT._replace(tolerated=(NoneType,)),
@@ -63,7 +66,14 @@ _RULES = {
     ),
     "authority": _Rule("the path of a PEM file, or None", (str, os.PathLike, NoneType), (bytes,)),
 }
-_PARAMETERS = {"lease_value": "value", "lease_ttl": "ttl", "after_token": "after", "transaction_key": "key"}
+_PARAMETERS = {
+    "lease_value": "value",
+    "lease_ttl": "ttl",
+    "after_token": "after",
+    "transaction_key": "key",
+    "session_prefix": "prefix",
+    "session_ttl": "ttl",
+}
 """Rules for parameters that share their name with one of another type."""
 
 
@@ -79,7 +89,7 @@ def check(**arguments: object) -> None:
         warnings.warn(str(error), DeprecationWarning, stacklevel=3)
 
 
-def list_of(name: str, items: Iterable[T], kind: type, description: str) -> list[T]:
+def list_of(name: str, items: Iterable[T], kind: type | UnionType, description: str) -> list[T]:
     """Raises TypeError unless all items are of this kind."""
     if not isinstance(items, Iterable) or isinstance(items, bytes | bytearray):
         raise _wrong(name, f"a list of {description}", items)

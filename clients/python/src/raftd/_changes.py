@@ -2,13 +2,13 @@
 
 `Changes` keeps its place, so that the stream goes on at another node after the last event, and not with it."""
 
-import json
 from collections import deque
 from dataclasses import replace
 from typing import Generic
 
 from . import _events as events
 from ._events import E, Event, KeyChange, Readers
+from ._json import loads
 from ._messages import Call, Request, query
 from ._queues import Lane
 
@@ -50,7 +50,7 @@ class Changes(Generic[E]):
     def _take_block(self, block: str) -> None:
         fields = dict(line.split(": ", 1) for line in block.split("\n") if ": " in line)
         if read := self._readers.get(fields.get("event", "")):
-            self.events.append(replace(read(json.loads(fields["data"])), id=fields["id"]))
+            self.events.append(replace(read(loads(fields["data"])), id=fields["id"]))
         # An event `error` needs nothing here: the node ends the stream, and tells the reason when it is asked again.
         if "id" in fields:
             self._last_id = fields["id"]

@@ -26,6 +26,15 @@ class LeaseHeld(Conflict):
         self.owner = owner
 
 
+class SessionChanged(Conflict):
+    """A session log is not at the expected revision, or no longer exists."""
+
+    def __init__(self, message: str, *, revision: int | None):
+        super().__init__(message)
+        self.revision = revision
+        """The log's present one. None if the log does not exist."""
+
+
 class LeaseLost(RaftdError):
     """The lease has ended, and somebody else may hold it. A write that depended on it has changed nothing."""
 

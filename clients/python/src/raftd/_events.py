@@ -60,11 +60,31 @@ class SessionTrim(Change):
 
 
 @dataclass(frozen=True)
+class SessionTruncate(Change):
+    """A session log has lost its newest entries."""
+
+    session: str
+    next_index: int
+    """The entries from this index on were removed."""
+    revision: int
+
+
+@dataclass(frozen=True)
+class SessionUpdate(Change):
+    """The state or the TTL of a session log was changed, or an empty log was created."""
+
+    session: str
+    revision: int
+
+
+@dataclass(frozen=True)
 class SessionDelete(Change):
     """A session log was dropped."""
 
     session: str
     revision: int
+    expired: bool = False
+    """True if its TTL ran out."""
 
 
 @dataclass(frozen=True)
@@ -94,7 +114,18 @@ class HeapDelete(Change):
     revision: int
 
 
-Event = KeyChange | SessionAppend | SessionFork | SessionTrim | SessionDelete | HeapTags | HeapWrite | HeapDelete
+Event = (
+    KeyChange
+    | SessionAppend
+    | SessionFork
+    | SessionTrim
+    | SessionTruncate
+    | SessionUpdate
+    | SessionDelete
+    | HeapTags
+    | HeapWrite
+    | HeapDelete
+)
 
 E = TypeVar("E", bound=Event)
 Readers = Mapping[str, Callable[[dict[str, Any]], E]]
@@ -118,13 +149,19 @@ def _fork(members: dict[str, Any]) -> SessionFork:
     return SessionFork(members["session"], Origin(**members["forked_from"]), members["revision"])
 
 
+def _session_delete(members: dict[str, Any]) -> SessionDelete:
+    return SessionDelete(members["session"], members["revision"], members.get("expired", False))
+
+
 KEYS: Readers[KeyChange] = {"put": _put, "delete": _delete}
 ALL: Readers[Event] = {
     **KEYS,
     "session_append": _append,
     "session_fork": _fork,
     "session_trim": lambda members: SessionTrim(members["session"], members["first_index"], members["revision"]),
-    "session_delete": lambda members: SessionDelete(members["session"], members["revision"]),
+    "session_truncate": lambda members: SessionTruncate(members["session"], members["next_index"], members["revision"]),
+    "session_update": lambda members: SessionUpdate(members["session"], members["revision"]),
+    "session_delete": _session_delete,
     "heap_write": lambda members: HeapWrite(members["heap"], members["size"], members["revision"]),
     "heap_delete": lambda members: HeapDelete(members["heap"], members["revision"]),
     "heap_tags": lambda members: HeapTags(members["heap"], members.get("tags"), members["revision"]),

@@ -9,6 +9,7 @@ from typing import Any, Generic, TypeVar
 from urllib.parse import quote, unquote_to_bytes, urlencode
 
 from ._files import Source
+from ._json import loads
 from ._queues import Lane
 
 T = TypeVar("T")
@@ -54,7 +55,7 @@ class Answer:
         return int(self.headers["etag"].removeprefix("W/").strip('"').partition("-")[0])
 
     def json(self) -> Any:
-        return json.loads(self.body)
+        return loads(self.body)
 
     @property
     def error(self) -> dict[str, Any]:

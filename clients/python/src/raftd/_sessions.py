@@ -1,11 +1,12 @@
-"""Session logs, which tell what code ran, from which heap to which: `/v1/sessions`."""
+"""Session logs, which hold the steps or the messages of a session: `/v1/sessions`."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from enum import Enum
-from typing import Any
+from typing import Any, Literal, get_args
 
 from ._errors import Conflict, NotFound
+from ._json import loads
 from ._messages import Answer, Call, Page, Request, json_request, query, segment, thing
 
 
@@ -17,10 +18,12 @@ class Unset(Enum):
 
 UNSET = Unset.UNSET
 
+Order = Literal["name", "changed"]
+
 
 @dataclass(frozen=True)
 class Entry:
-    """A step of a session: what code ran, from which heap to which."""
+    """A step of a session (what code ran, from which heap to which), or a message, which has `data` instead."""
 
     index: int
     input_heap: str | None
@@ -30,6 +33,10 @@ class Entry:
     timestamp: datetime
     meta: dict[str, Any] | None = None
     """What else is known of the step, such as its status, its output or its cost."""
+    id: str | None = None
+    """Of a message, if its writer gave one."""
+    data: Any = None
+    """Of a message: any JSON value."""
 
 
 @dataclass(frozen=True)
@@ -48,26 +55,48 @@ class SessionInfo:
     """Greater than 0 once the log was trimmed."""
     next_index: int
     forked_from: Origin | None
+    name: str = field(default="", compare=False)
+    revision: int | None = field(default=None, compare=False)
+    """Of the log's last change. None, like all that follows, from a server before 0.5."""
+    epoch: int | None = field(default=None, compare=False)
+    """The revision at which the log was created or last truncated."""
+    changed_at: datetime | None = field(default=None, compare=False)
+    ttl: float | None = field(default=None, compare=False)
+    expires_in: float | None = field(default=None, compare=False)
+    """In seconds, approximately. None without a TTL."""
+    state: dict[str, Any] | None = field(default=None, compare=False)
+    """None in a listing that did not ask for it."""
 
 
-def names(prefix: str, start_after: str | None = None) -> Call[Page[str]]:
+def names(prefix: str, start_after: str | None = None, order: Order = "name") -> Call[Page[str]]:
     def read(answer: Answer) -> Page[str]:
         document = answer.json()
-        return Page(document["sessions"], None if document["next"] is None else names(prefix, document["next"]))
+        return Page(document["sessions"], None if document["next"] is None else names(prefix, document["next"], order))
 
-    path = "/v1/sessions" + query(prefix=prefix, start_after=start_after)
-    return Call(Request(f"list sessions {prefix}*", "GET", path), read)
+    return Call(_listing(prefix, order, start_after=start_after), read)
+
+
+def details(prefix: str, order: Order, state: bool, start_after: str | None = None) -> Call[Page[SessionInfo]]:
+    def read(answer: Answer) -> Page[SessionInfo]:
+        document = answer.json()
+        items = [_info_of(members["name"], members) for members in document["sessions"]]
+        return Page(items, None if document["next"] is None else details(prefix, order, state, document["next"]))
+
+    return Call(_listing(prefix, order, start_after=start_after, detail="true", state="true" if state else None), read)
+
+
+def _listing(prefix: str, order: Order, **parameters: str | None) -> Request:
+    if order not in get_args(Order):
+        raise ValueError(f'order must be "name" or "changed", not {order!r}')
+    path = "/v1/sessions" + query(prefix=prefix, order=None if order == "name" else order, **parameters)
+    return Request(f"list sessions {prefix}*", "GET", path)
 
 
 def info(session: str) -> Call[SessionInfo | None]:
     def read(answer: Answer) -> SessionInfo | None:
-        if answer.status == 404:
-            return None
-        document = answer.json()
-        origin = document["forked_from"]
-        return SessionInfo(document["first_index"], document["next_index"], Origin(**origin) if origin else None)
+        return None if answer.status == 404 else _info_of(session, answer.json())
 
-    request = Request(f"read session {session}", "GET", _path(session), reads=thing("session", session))
+    request = Request(f"read session {session}", "GET", path_of(session), reads=thing("session", session))
     return Call(request, read, is_optional=True)
 
 
@@ -81,7 +110,7 @@ def entries(session: str, start_after: int | str | None, newest_first: bool, con
         return Page(items, None if following is None else entries(session, following, newest_first, contains))
 
     order = "desc" if newest_first else None
-    path = _path(session) + "/entries" + query(start_after=start_after, order=order, contains=contains)
+    path = path_of(session) + "/entries" + query(start_after=start_after, order=order, contains=contains)
     return Call(Request(f"read session {session}", "GET", path), read)
 
 
@@ -89,7 +118,7 @@ def latest(session: str) -> Call[Entry | None]:
     def read(answer: Answer) -> Entry | None:
         return None if answer.status == 404 else entry_of(answer.json())
 
-    path = _path(session) + "/entries/latest"
+    path = path_of(session) + "/entries/latest"
     request = Request(f"read session {session}", "GET", path, reads=thing("session", session))
     return Call(request, read, is_optional=True)
 
@@ -99,7 +128,7 @@ def append(session: str, expected_head: str | None | Unset, **members: object) -
     document = {name: value for name, value in members.items() if value is not None}
     if not isinstance(expected_head, Unset):
         document["expected_head"] = expected_head
-    request = json_request(f"append to session {session}", "POST", _path(session) + "/entries", document)
+    request = json_request(f"append to session {session}", "POST", path_of(session) + "/entries", document)
     return Call(request, lambda answer: int(answer.json()["index"]))
 
 
@@ -116,20 +145,25 @@ def fork(session: str, to: str, through: int | None) -> Call[None]:
                 raise NotFound(f"{subject}: {session} has no entry {through}. Nothing was changed: check the index.")
 
     document = {"to": to} if through is None else {"to": to, "through": through}
-    return Call(json_request(subject, "POST", _path(session) + "/fork", document), read)
+    return Call(json_request(subject, "POST", path_of(session) + "/fork", document), read)
 
 
 def trim(session: str, before: int) -> Call[int]:
-    request = Request(f"trim session {session}", "DELETE", _path(session) + "/entries" + query(before=before))
+    request = Request(f"trim session {session}", "DELETE", path_of(session) + "/entries" + query(before=before))
     return Call(request, lambda answer: int(answer.json()["removed"]))
 
 
-def delete(session: str) -> Call[bool]:
-    request = Request(f"delete session {session}", "DELETE", _path(session))
-    return Call(request, lambda answer: bool(answer.json()["deleted"]))
+def delete_prefix(prefix: str) -> Call[Page[int]]:
+    """Each page is how many logs were deleted by one write."""
+
+    def read(answer: Answer) -> Page[int]:
+        document = answer.json()
+        return Page([document["deleted"]], None if document["next"] is None else delete_prefix(prefix))
+
+    return Call(Request(f"delete sessions {prefix}*", "DELETE", "/v1/sessions" + query(prefix=prefix)), read)
 
 
-def _path(session: str) -> str:
+def path_of(session: str) -> str:
     return f"/v1/sessions/{segment(session)}"
 
 
@@ -142,4 +176,36 @@ def entry_of(members: dict[str, Any]) -> Entry:
         code=members["code"],
         timestamp=datetime.fromisoformat(members["timestamp"]),
         meta=members.get("meta"),
+        id=members.get("id"),
+        data=data_of(members),
+    )
+
+
+def is_message(members: dict[str, Any]) -> bool:
+    return "data" in members or "data_text" in members
+
+
+def data_of(members: dict[str, Any]) -> Any:
+    """raftd does not check `data_text`. If it is not JSON, the data is that text, and the log stays readable."""
+    if "data_text" not in members:
+        return members.get("data")
+    try:
+        return loads(members["data_text"])
+    except ValueError:
+        return members["data_text"]
+
+
+def time_of(text: str | None) -> datetime | None:
+    return None if text is None else datetime.fromisoformat(text)
+
+
+def _info_of(name: str, members: dict[str, Any]) -> SessionInfo:
+    origin = members["forked_from"]
+    return SessionInfo(
+        members["first_index"],
+        members["next_index"],
+        Origin(**origin) if origin else None,
+        name,
+        changed_at=time_of(members.get("changed_at")),
+        **{member: members.get(member) for member in ("revision", "epoch", "ttl", "expires_in", "state")},
     )

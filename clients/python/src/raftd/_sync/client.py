@@ -2,11 +2,11 @@
 
 """What can be asked of a cluster."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Self
+from typing import Self
 
 from .. import _changes as changes
 from .. import _keys as keys
@@ -15,16 +15,17 @@ from .. import _sessions as sessions
 from .. import _transactions as transactions
 from .. import _waits as waits
 from .._access import Token
-from .._arguments import check, list_of, tags_of
+from .._arguments import check, list_of
 from .._cluster import Cluster
 from .._events import Event, KeyChange
 from .._keys import KeyValue, lifetime
 from .._lease import Claim, Lease
 from .._leases import Holder, Terms, this_process
-from .._sessions import UNSET, Entry, SessionInfo, Unset
+from .._sessions import Order, SessionInfo
 from .._transactions import Condition, Operation, TransactionResult
 from .heaps import Heap, Heaps
 from .holding import holding
+from .session import Session
 from .transport import Transport
 from .watch import Watch
 
@@ -194,15 +195,29 @@ class Client:
 
     # Session logs and heaps
 
-    def session(self, name: str) -> "Session":
-        """The session with this name. It begins with its first entry."""
+    def session(self, name: str) -> Session:
+        """The session with this name. It begins with its first write."""
         check(name=name)
         return Session(self._transport, name)
 
-    def sessions(self, prefix: str = "") -> Iterator[str]:
-        """The names of the sessions with this prefix."""
+    def sessions(self, prefix: str = "", *, order: Order = "name") -> Iterator[str]:
+        """The names of the sessions with this prefix. With `order="changed"` the most recently changed comes first."""
         check(prefix=prefix)
-        return self._transport.items(sessions.names(prefix))
+        return self._transport.items(sessions.names(prefix, order=order))
+
+    def session_details(self, prefix: str = "", *, order: Order = "name", state: bool = False) -> Iterator[SessionInfo]:
+        """The same with the `info` of each. It includes the log's state only with `state=True`."""
+        check(prefix=prefix, state=state)
+        return self._transport.items(sessions.details(prefix, order, state))
+
+    def delete_sessions(
+        self, prefix: str, *, lease: Claim | str | None = None, idempotency_key: str | None = None
+    ) -> int:
+        """Deletes all sessions with this prefix, which must not be empty, and returns how many. If it fails some may be
+        left."""
+        check(session_prefix=prefix)
+        counts = self._transport.items(sessions.delete_prefix(prefix), lease, idempotency_key)
+        return sum([count for count in counts])
 
     def heap(self, name: str) -> Heap:
         """The same as `heaps[name]`."""
@@ -212,85 +227,3 @@ class Client:
     def heaps(self) -> Heaps:
         """`heaps[name]` is a heap, `heaps.list()` lists those with contents, and `heaps(tags)` finds them by tags."""
         return Heaps(self._transport)
-
-
-class Session:
-    """The log of one session. It exists as long as it has entries."""
-
-    def __init__(self, transport: Transport, name: str):
-        self._transport = transport
-        self.name = name
-
-    def __repr__(self) -> str:
-        return f"{type(self).__name__}({self.name!r})"
-
-    def info(self) -> SessionInfo | None:
-        """Which entries there are, and from where the log was forked. None if there are no entries."""
-        return self._transport.call(sessions.info(self.name))
-
-    def append(
-        self,
-        code: str,
-        output_heap: str,
-        *,
-        input_heap: str | None = None,
-        output_fs: str | None = None,
-        meta: Mapping[str, Any] | None = None,
-        tags: Mapping[str, str] | None = None,
-        expected_head: str | None | Unset = UNSET,
-        expected_index: int | None = None,
-        lease: Claim | str | None = None,
-        idempotency_key: str | None = None,
-    ) -> int:
-        """Returns the index. `meta` is anything that JSON can say. `tags` are merged into those of the output heap.
-
-        Raises Conflict unless the entry gets `expected_index`, and `expected_head` is the latest output heap; None: no
-        entries."""
-        check(code=code, output_heap=output_heap, input_heap=input_heap, output_fs=output_fs, meta=meta)
-        check(expected_head=None if expected_head is UNSET else expected_head, expected_index=expected_index)
-        call = sessions.append(
-            self.name,
-            expected_head,
-            code=code,
-            output_heap=output_heap,
-            input_heap=input_heap,
-            output_fs=output_fs,
-            meta=None if meta is None else dict(meta),
-            tags=None if tags is None else tags_of("tags", tags),
-            expected_index=expected_index,
-        )
-        return self._transport.call(call, lease, idempotency_key)
-
-    def entries(
-        self, start_after: int | None = None, *, newest_first: bool = False, contains: str | None = None
-    ) -> Iterator[Entry]:
-        """The entries in order, or the newest first; those that come after the index `start_after`, and have the text
-        `contains` in their code."""
-        check(start_after=start_after, contains=contains)
-        return self._transport.items(sessions.entries(self.name, start_after, newest_first, contains))
-
-    def latest(self) -> Entry | None:
-        """The entry that was added last. None if there are no entries."""
-        return self._transport.call(sessions.latest(self.name))
-
-    def fork(
-        self,
-        to: str,
-        *,
-        through: int | None = None,
-        lease: Claim | str | None = None,
-        idempotency_key: str | None = None,
-    ) -> "Session":
-        """Copies the log, up to the entry `through` if it is given. Raises Conflict if `to` has entries."""
-        check(to=to, through=through)
-        self._transport.call(sessions.fork(self.name, to, through), lease, idempotency_key)
-        return Session(self._transport, to)
-
-    def trim(self, before: int, *, lease: Claim | str | None = None, idempotency_key: str | None = None) -> int:
-        """Removes the entries with a lower index. Returns how many."""
-        check(before=before)
-        return self._transport.call(sessions.trim(self.name, before), lease, idempotency_key)
-
-    def delete(self, *, lease: Claim | str | None = None, idempotency_key: str | None = None) -> bool:
-        """Returns whether there were entries."""
-        return self._transport.call(sessions.delete(self.name), lease, idempotency_key)

@@ -1,0 +1,83 @@
+"""Operations on a session log that take several requests."""
+
+import asyncio
+from math import inf
+from random import SystemRandom
+
+from .. import _session_views as views
+from .. import _session_writes as writes
+from .._errors import Conflict, SessionChanged
+from .._lease import Claim
+from .._session_views import PAGE_ENTRIES, KnownIds, View
+from .._session_writes import Write, WriteResult
+from .._sessions import Entry, entry_of
+from .transport import AsyncTransport
+
+CATCH_UP_ENTRIES = 50
+"""The first page of a reader that has seen the log before."""
+MAX_BACKOFF_SECONDS = 0.2
+
+
+class Retries:
+    """Paces an operation that other writers can overtake."""
+
+    def __init__(self, transport: AsyncTransport, subject: str):
+        self._cluster = transport.cluster
+        self._subject = subject
+        self._deadline = inf
+        self._backoff = 0.0
+
+    async def pause(self) -> None:
+        """Call it before each retry. Raises Conflict once they have taken the client's timeout."""
+        now, timeout = self._cluster.clock(), self._cluster.timeout
+        self._deadline = min(self._deadline, now + timeout)
+        if now > self._deadline:
+            raise Conflict(f"{self._subject}: others kept changing it for {timeout:g} s. Nothing was changed: retry.")
+        await asyncio.sleep(SystemRandom().uniform(0, self._backoff))
+        self._backoff = min(2 * self._backoff + 0.002, MAX_BACKOFF_SECONDS)
+
+
+async def read(
+    transport: AsyncTransport, name: str, fields: str | None, last: int | None = None, known: KnownIds | None = None
+) -> View | None:
+    """The log, or its `last` entries, as of the first page. Entries that are `known` may be left out.
+
+    It reads backwards, so appends do not disturb it, and restarts when the epoch changes."""
+    wanted = inf if last is None else last
+    first_limit = CATCH_UP_ENTRIES if known and known.revision else PAGE_ENTRIES
+    retries = Retries(transport, f"read session {name}")
+    while True:
+        view, has_more = await transport.call(views.page(name, fields, int(max(1, min(wanted, first_limit))), None))
+        if view is None:
+            return None
+        count = int(min(wanted, view.next_index - (known.next_index if known and known.epoch == view.epoch else 0)))
+        while has_more and len(view.rows) < count:
+            limit = min(count - len(view.rows), PAGE_ENTRIES)
+            page, has_more = await transport.call(views.page(name, fields, limit, view.rows[-1]["index"]))
+            if page is None or page.epoch != view.epoch:
+                break
+            view.rows.extend(page.rows)
+        else:
+            del view.rows[count:]
+            view.rows.reverse()
+            return view
+        await retries.pause()
+
+
+async def catch_up(transport: AsyncTransport, name: str, known: KnownIds) -> KnownIds:
+    return known.after_read(await read(transport, name, "index,id", known=known))
+
+
+async def pop(transport: AsyncTransport, name: str, lease: Claim | str | None) -> tuple[Entry, WriteResult] | None:
+    """The truncation depends on the revision that was read, so it removes that entry or nothing."""
+    retries = Retries(transport, f"pop from session {name}")
+    while True:
+        view = await read(transport, name, None, last=1)
+        if view is None or not view.rows:
+            return None
+        entry = entry_of(view.rows[0])
+        call = writes.write(name, Write(truncate=entry.index).body(), view.revision)
+        try:
+            return entry, await transport.call(call, lease)
+        except SessionChanged:
+            await retries.pause()

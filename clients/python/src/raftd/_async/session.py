@@ -1,0 +1,209 @@
+"""One session log."""
+
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
+from typing import Any, overload
+
+from .. import _session_writes as writes
+from .. import _sessions as sessions
+from .._arguments import check, list_of, names_of, tags_of
+from .._errors import SessionChanged
+from .._lease import Claim
+from .._session_views import KnownIds, SessionContents
+from .._session_writes import Message, Write, WriteResult, messages_of
+from .._sessions import UNSET, Entry, SessionInfo, Unset
+from .._transactions import Delete, Put
+from . import logs
+from .transport import AsyncTransport
+
+
+class AsyncSession:
+    """The log of one session. Its entries are steps or messages, and it has a state and an optional TTL."""
+
+    def __init__(self, transport: AsyncTransport, name: str):
+        self._transport = transport
+        self._known = KnownIds()
+        self.name = name
+
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({self.name!r})"
+
+    async def info(self) -> SessionInfo | None:
+        """Which entries there are, the state, and from where the log was forked. None if there is no such log."""
+        return await self._transport.call(sessions.info(self.name))
+
+    @overload
+    async def append(
+        self,
+        message: Mapping[str, Any] | Message,
+        /,
+        *,
+        lease: Claim | str | None = None,
+        idempotency_key: str | None = None,
+    ) -> int: ...
+
+    @overload
+    async def append(
+        self,
+        code: str,
+        output_heap: str,
+        *,
+        input_heap: str | None = None,
+        output_fs: str | None = None,
+        meta: Mapping[str, Any] | None = None,
+        tags: Mapping[str, str] | None = None,
+        expected_head: str | None | Unset = UNSET,
+        expected_index: int | None = None,
+        lease: Claim | str | None = None,
+        idempotency_key: str | None = None,
+    ) -> int: ...
+
+    async def append(
+        self,
+        code: str | Mapping[str, Any] | Message,
+        output_heap: str | Unset = UNSET,
+        *,
+        input_heap: str | None = None,
+        output_fs: str | None = None,
+        meta: Mapping[str, Any] | None = None,
+        tags: Mapping[str, str] | None = None,
+        expected_head: str | None | Unset = UNSET,
+        expected_index: int | None = None,
+        lease: Claim | str | None = None,
+        idempotency_key: str | None = None,
+    ) -> int:
+        """Appends a message, which is a dict or a Message, or a step with its code and heaps. Returns the index.
+
+        Of a step, `meta` is anything that JSON can say, and `tags` are merged into those of the output heap. Raises
+        Conflict unless it gets `expected_index`, and `expected_head` is the latest output heap; None: no entries."""
+        if output_heap is UNSET:
+            if not isinstance(code, Mapping | Message):
+                raise TypeError("append takes a message as a dict or a Message, or a step as code and output_heap")
+            if expected_head is not UNSET or (input_heap, output_fs, meta, tags, expected_index) != (None,) * 5:
+                raise TypeError("a message takes only lease and idempotency_key: for conditions, use write")
+            message = code if isinstance(code, Message) else dict(code)
+            return (await self.write(append=[message], lease=lease, idempotency_key=idempotency_key)).next_index - 1
+        check(code=code, output_heap=output_heap, input_heap=input_heap, output_fs=output_fs, meta=meta)
+        check(expected_head=None if expected_head is UNSET else expected_head, expected_index=expected_index)
+        call = sessions.append(
+            self.name,
+            expected_head,
+            code=code,
+            output_heap=output_heap,
+            input_heap=input_heap,
+            output_fs=output_fs,
+            meta=None if meta is None else dict(meta),
+            tags=None if tags is None else tags_of("tags", tags),
+            expected_index=expected_index,
+        )
+        return await self._transport.call(call, lease, idempotency_key)
+
+    async def write(
+        self,
+        *,
+        append: Iterable[Any] = (),
+        truncate: int | None = None,
+        set: Mapping[str, Any] | None = None,
+        unset: str | Iterable[str] = (),
+        ttl: float | None | Unset = UNSET,
+        keys: Sequence[Put | Delete] = (),
+        if_revision: int | None = None,
+        if_exists: bool = False,
+        lease: Claim | str | None = None,
+        idempotency_key: str | None = None,
+    ) -> WriteResult:
+        """Does all of this or nothing, and creates the log if it is absent: drops the entries from the index `truncate`
+        on, appends JSON values or Messages, sets and unsets names in the state, and writes keys.
+
+        The log expires `ttl` seconds after its last write, even one that changes nothing; None removes the TTL.
+        Raises SessionChanged unless the log is at `if_revision` (0: it must not exist), or with `if_exists` if it is
+        absent."""
+        check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl)
+        check(if_revision=if_revision, if_exists=if_exists)
+        if if_exists and if_revision == 0:
+            raise ValueError("if_exists contradicts if_revision=0, which means that the log must not exist")
+        keys = list_of("keys", keys, Put | Delete, "Put or Delete")
+        write = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
+        call = writes.write(self.name, write.body(), if_revision, if_exists)
+        return await self._transport.call(call, lease, idempotency_key)
+
+    async def append_new(
+        self, entries: Iterable[Any], *, ttl: float | None | Unset = UNSET, lease: Claim | str | None = None
+    ) -> int:
+        """Appends, in one write, the Messages whose id is not in the log, and all entries without an id. Returns how
+        many. This is exact with any number of such writers. Keep this object: it caches the ids."""
+        check(session_ttl=None if ttl is UNSET else ttl)
+        messages = messages_of("entries", entries)
+        if not messages:
+            return 0
+        known = self._known
+        retries = logs.Retries(self._transport, f"append to session {self.name}")
+        while True:
+            # Even an empty write is sent: it verifies the cache.
+            write = Write(append=known.unknown(messages), ttl=ttl)
+            try:
+                result = await self._transport.call(writes.write(self.name, write.body(), known.revision), lease)
+            except SessionChanged:
+                await retries.pause()
+                known = await logs.catch_up(self._transport, self.name, known)
+            else:
+                self._known = known.after_write(write, result)
+                return len(write.append)
+
+    async def pop(self, *, lease: Claim | str | None = None) -> Entry | None:
+        """Removes and returns the newest entry. None if there are no entries. A failover never removes a second one."""
+        check(lease=lease)
+        popped = await logs.pop(self._transport, self.name, lease)
+        return None if popped is None else popped[0]
+
+    async def renew(self, *, lease: Claim | str | None = None) -> bool:
+        """Restarts the log's TTL, and keeps its revision. Returns whether the log exists."""
+        try:
+            await self.write(if_exists=True, lease=lease)
+        except SessionChanged:
+            return False
+        return True
+
+    async def read(self, *, last: int | None = None) -> SessionContents | None:
+        """All entries or the `last` ones, with the state, as of one revision. None if there is no such log."""
+        check(last=last)
+        if last is not None and last < 0:
+            raise ValueError(f"last must be 0 or more, not {last}")
+        view = await logs.read(self._transport, self.name, None, last)
+        return None if view is None else view.contents()
+
+    def entries(
+        self, start_after: int | None = None, *, newest_first: bool = False, contains: str | None = None
+    ) -> AsyncIterator[Entry]:
+        """The entries in order, or the newest first; those that come after the index `start_after`, and have the text
+        `contains` in their code or data."""
+        check(start_after=start_after, contains=contains)
+        return self._transport.items(sessions.entries(self.name, start_after, newest_first, contains))
+
+    async def latest(self) -> Entry | None:
+        """The entry that was added last. None if there are no entries."""
+        return await self._transport.call(sessions.latest(self.name))
+
+    async def fork(
+        self,
+        to: str,
+        *,
+        through: int | None = None,
+        lease: Claim | str | None = None,
+        idempotency_key: str | None = None,
+    ) -> "AsyncSession":
+        """Copies the log, up to the entry `through` if it is given. Raises Conflict if `to` exists."""
+        check(to=to, through=through)
+        await self._transport.call(sessions.fork(self.name, to, through), lease, idempotency_key)
+        return AsyncSession(self._transport, to)
+
+    async def trim(self, before: int, *, lease: Claim | str | None = None, idempotency_key: str | None = None) -> int:
+        """Removes the entries with a lower index. Returns how many."""
+        check(before=before)
+        return await self._transport.call(sessions.trim(self.name, before), lease, idempotency_key)
+
+    async def delete(
+        self, *, if_revision: int | None = None, lease: Claim | str | None = None, idempotency_key: str | None = None
+    ) -> bool:
+        """Returns whether the log existed. Raises SessionChanged unless it is at `if_revision`."""
+        check(if_revision=if_revision)
+        return await self._transport.call(writes.delete(self.name, if_revision), lease, idempotency_key)

@@ -1,0 +1,125 @@
+"""The atomic write to a session log: `POST /v1/sessions/NAME`."""
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+from typing import Any, TypeVar
+
+from . import _json
+from ._arguments import check, list_of
+from ._errors import SessionChanged
+from ._keys import if_revision
+from ._messages import Answer, Call, Request
+from ._sessions import UNSET, Unset, path_of, time_of
+from ._transactions import Operation
+
+T = TypeVar("T")
+
+MAX_ENTRIES = 1000
+"""Of one write."""
+MAX_VALUES = 200_000
+"""The JSON values that the entries of one write send as `data`. With their names and the largest state, a body stays
+below raftd's limit of a million."""
+
+
+@dataclass(frozen=True)
+class Message:
+    """The data of an entry together with its id. Where no id is needed, pass the data itself."""
+
+    data: Any
+    id: str | None = None
+    """1 to 512 bytes. Only `append_new` keeps ids unique."""
+
+    def __post_init__(self) -> None:
+        check(id=self.id)
+
+
+@dataclass(frozen=True)
+class WriteResult:
+    """A session log after a write."""
+
+    revision: int
+    """Of the log's last change."""
+    epoch: int
+    next_index: int
+    created: bool
+    changed_at: datetime | None
+
+
+@dataclass(frozen=True)
+class Write:
+    """What one write does, in this order."""
+
+    truncate: int | None = None
+    append: Sequence[Message] = ()
+    set: Mapping[str, Any] = field(default_factory=dict)
+    unset: Sequence[str] = ()
+    ttl: float | None | Unset = UNSET
+    keys: Sequence[Operation] = ()
+
+    def body(self) -> bytes:
+        members = {"set": dict(self.set), "unset": list(self.unset), "keys": [each._document() for each in self.keys]}
+        document: dict[str, Any] = {name: value for name, value in members.items() if value}
+        if self.truncate is not None:
+            document["truncate"] = int(self.truncate)
+        if not isinstance(self.ttl, Unset):
+            document["ttl"] = None if self.ttl is None else float(self.ttl)
+        parts = [_json.dumps(document)[1:-1].encode()] if document else []
+        if self.append:
+            parts.append(b'"append":[%b]' % b",".join(_encoded(self.append)))
+        return b"{%b}" % b",".join(parts)
+
+
+def messages_of(name: str, entries: Iterable[Any]) -> list[Message]:
+    """Raises TypeError for a single entry, which would otherwise be taken apart."""
+    if isinstance(entries, Mapping | str):
+        raise TypeError(f"{name} must be a list of messages, not {type(entries).__name__}")
+    return [each if isinstance(each, Message) else Message(each) for each in list_of(name, entries, object, "messages")]
+
+
+def write(session: str, body: bytes, revision: int | None = None, must_exist: bool = False) -> Call[WriteResult]:
+    """`revision` is the one that the log must have; 0: it must not exist."""
+
+    def read(answer: Answer) -> WriteResult:
+        document = answer.json()
+        head = document["revision"], document["epoch"], document["next_index"]
+        return WriteResult(*head, document["created"], time_of(document["changed_at"]))
+
+    condition = {"If-Match": "*"} if must_exist and revision is None else if_revision(revision)
+    headers = {"Content-Type": "application/json", **condition}
+    return _conditional(Call(Request(f"write to session {session}", "POST", path_of(session), headers, body), read))
+
+
+def delete(session: str, revision: int | None) -> Call[bool]:
+    request = Request(f"delete session {session}", "DELETE", path_of(session), if_revision(revision))
+    return _conditional(Call(request, lambda answer: bool(answer.json()["deleted"])))
+
+
+def changed(subject: str, revision: int | None) -> SessionChanged:
+    """`revision` is the log's present one."""
+    problem = "does not exist, or was deleted or has expired" if revision is None else f"is at revision {revision} now"
+    return SessionChanged(f"{subject}: the log {problem}. Nothing was changed: read it again.", revision=revision)
+
+
+def _conditional(call: Call[T]) -> Call[T]:
+    def is_mismatch(answer: Answer) -> bool:
+        return answer.status == 412 and answer.error["code"] == "revision_mismatch"
+
+    def read(answer: Answer) -> T:
+        if is_mismatch(answer):
+            raise changed(call.request.subject, answer.error["revision"])
+        return call.read(answer)
+
+    return replace(call, read=read, accepts=is_mismatch)
+
+
+def _encoded(messages: Iterable[Message]) -> Iterable[bytes]:
+    values_left = MAX_VALUES
+    for message in messages:
+        name = b"" if message.id is None else b'"id":%b,' % json.dumps(message.id).encode()
+        if strict := _json.strict(message.data, values_left):
+            values_left -= strict[1]
+            yield b'{%b"data":%b}' % (name, strict[0])
+        else:
+            yield b'{%b"data_text":%b}' % (name, json.dumps(_json.dumps(message.data), ensure_ascii=False).encode())
