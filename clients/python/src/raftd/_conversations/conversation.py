@@ -1,0 +1,158 @@
+"""One log as an adapter uses it: every write carries the TTL and the lease, and none revives a log that is gone."""
+
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from typing import Any
+from uuid import uuid4
+
+from .. import _session_writes as writes
+from .._async import logs
+from .._async.transport import AsyncTransport
+from .._errors import RaftdError, SessionChanged, Unavailable
+from .._lease import Claim
+from .._messages import Call, named
+from .._session_views import KnownIds, View
+from .._session_writes import Message, Write, WriteResult, messages_of
+from .._sessions import UNSET, Entry, Unset
+from .._transactions import Delete, Put
+
+IMPOSSIBLE_REVISION = 2**62
+
+
+class Conversation:
+    """Remembers what it last saw of the log. Once it has seen the log, a write raises SessionChanged if the log is
+    gone, until `load` finds it absent or `delete` is called."""
+
+    def __init__(
+        self,
+        transport: AsyncTransport,
+        name: str,
+        ttl: float | None,
+        lease: Callable[[], Claim | str | None],
+        is_held: bool,
+    ):
+        self.name = name
+        self._transport = transport
+        self._ttl: float | Unset = UNSET if ttl is None else ttl
+        self._lease = lease
+        self._is_held = is_held
+        self._subject = f"write to session {name}"
+        self._exists = False
+        self._head: tuple[int, int, int] | None = None
+        """The revision, epoch and next index that were seen last, unless a write may have changed them since."""
+        self._known = KnownIds()
+        self._unsettled: Call[WriteResult] | None = None
+        """The last write, while its outcome is unknown."""
+
+    async def load(self, last: int | None = None, *, cache_ids: bool = False) -> View | None:
+        """`cache_ids` saves `append_new` two requests, and needs all entries. While the conversation is held, a log
+        that has vanished raises SessionChanged."""
+        view = await logs.read(self._transport, self.name, "index,id,data", last)
+        if view is None and self._exists and self._is_held:
+            raise writes.changed(f"read session {self.name}", None)
+        self._saw(view)
+        if cache_ids:
+            self._known = KnownIds().after_read(view)
+        return view
+
+    async def write(
+        self,
+        *,
+        append: Iterable[Any] = (),
+        truncate: int | None = None,
+        set: Mapping[str, Any] | None = None,
+        unset: Sequence[str] = (),
+        keys: Sequence[Put | Delete] = (),
+        if_revision: int | None = None,
+    ) -> WriteResult:
+        """Like `AsyncSession.write`. If it equals the last write, whose outcome is unknown, it happens only once.
+
+        Without `if_revision`, a held conversation raises SessionChanged if someone else has changed its entries."""
+        body = Write(truncate, messages_of("append", append), set or {}, unset, self._ttl, keys).body()
+        head = self._head if self._is_held and if_revision is None else None
+        if self._unsettled is not None and self._unsettled.request.body == body:
+            with suppress(SessionChanged):
+                return await self._send(self._unsettled)
+        retries = logs.Retries(self._transport, self._subject)
+        while True:
+            call = writes.write(self.name, body, head[0] if head else if_revision, self._exists)
+            try:
+                return await self._send(named(call, str(uuid4())))
+            except SessionChanged:
+                if head is None:
+                    raise
+                # A change of the state alone, such as a new title, does not concern the run.
+                view = await logs.read(self._transport, self.name, "index", last=0)
+                if view is None or (view.epoch, view.next_index) != head[1:]:
+                    raise
+                head = (view.revision, view.epoch, view.next_index)
+            await retries.pause()
+
+    async def append_new(
+        self, messages: Sequence[Message], complete: Callable[[KnownIds, Write], Awaitable[Write]]
+    ) -> None:
+        """Like `AsyncSession.append_new`. `complete` adds the state to the write of the new messages. A log that was
+        truncated or recreated since it was seen counts as gone."""
+        known = self._known
+        retries = logs.Retries(self._transport, self._subject)
+        while True:
+            write = await complete(known, Write(append=known.unknown(messages), ttl=self._ttl))
+            call = writes.write(self.name, write.body(), known.revision)
+            try:
+                result = await self._transport.call(call, self._lease())
+            except SessionChanged:
+                await retries.pause()
+                present = await logs.catch_up(self._transport, self.name, known)
+                if self._known.epoch not in (0, present.epoch):
+                    raise writes.changed(self._subject, present.revision or None) from None
+                known = present
+            else:
+                self._known = known.after_write(write, result)
+                self._saw(result)
+                return
+
+    async def check_limits(self, write: Write) -> None:
+        """Raises InvalidRequest if the cluster would reject the write. Changes nothing."""
+        with suppress(SessionChanged):
+            await self._transport.call(writes.write(self.name, write.body(), IMPOSSIBLE_REVISION), self._lease())
+
+    async def pop(self) -> Entry | None:
+        self._head = None
+        popped = await logs.pop(self._transport, self.name, self._lease())
+        if popped is None:
+            return None
+        self._unsettled = None
+        self._saw(popped[1])
+        return popped[0]
+
+    async def delete(self) -> bool:
+        """Returns whether the log existed. The next write starts a new one."""
+        existed = await self._transport.call(writes.delete(self.name, None), self._lease())
+        self.forget()
+        return existed
+
+    def forget(self) -> None:
+        """For a log that this adapter has deleted."""
+        self._saw(None)
+        self._known = KnownIds()
+        self._unsettled = None
+
+    def _saw(self, head: View | WriteResult | None) -> None:
+        self._exists = head is not None
+        self._head = None if head is None else (head.revision, head.epoch, head.next_index)
+
+    async def _send(self, call: Call[WriteResult]) -> WriteResult:
+        is_retry = call is self._unsettled
+        try:
+            result = await self._transport.call(call, self._lease())
+        except BaseException as error:
+            is_unknown = not isinstance(error, RaftdError) or error.outcome_unknown
+            if is_unknown or (is_retry and isinstance(error, Unavailable)):
+                self._unsettled = call
+                self._head = None
+            elif is_retry:
+                self._unsettled = None
+            raise
+        self._unsettled = None
+        self._saw(result)
+        return result

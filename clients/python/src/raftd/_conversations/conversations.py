@@ -1,0 +1,136 @@
+"""The logs of one adapter, and holding one of them for a run."""
+
+import asyncio
+from collections import OrderedDict
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from math import inf
+from urllib.parse import quote, unquote
+from weakref import WeakValueDictionary
+
+from .._arguments import check
+from .._async.client import AsyncClient
+from .._errors import RaftdError
+from .._lease import Claim, Lease
+from .conversation import Conversation
+
+LeaseSource = Claim | str | Callable[[str], Claim | str | None] | None
+"""A lease, its claim, or a function of the session id that returns one."""
+
+MAX_CACHED_LOGS = 1024
+RETRY_SECONDS = 0.25
+"""After a failed renewal of a TTL."""
+
+
+def escaped(id: str) -> str:
+    """An id as part of a name. It has no slash, so the prefix of `a` does not match `a/b`."""
+    if not isinstance(id, str):
+        raise TypeError(f"an id must be a str, not {type(id).__name__}")
+    return quote(id, safe="", errors="surrogatepass")
+
+
+def unescaped(part: str) -> str:
+    return unquote(part, errors="surrogatepass")
+
+
+class Conversations:
+    def __init__(self, client: AsyncClient, prefix: str, ttl: float | None, lease: LeaseSource):
+        if not isinstance(client, AsyncClient):
+            raise TypeError(f"client must be a raftd.AsyncClient, not {type(client).__name__}")
+        check(session_prefix=prefix, session_ttl=ttl, lease=None if callable(lease) else lease)
+        if ttl is not None and not ttl >= 1:
+            raise ValueError(f"ttl must be at least 1 second, or None, not {ttl}")
+        self.client = client
+        self.prefix = prefix
+        self.ttl = ttl
+        self.held: Lease | None = None
+        """The lease of `exclusive`, in the instance that it yields."""
+        self._lease = lease
+        self._logs: OrderedDict[str, Conversation] = OrderedDict()
+        self._turns: WeakValueDictionary[tuple[asyncio.AbstractEventLoop, str], asyncio.Lock] = WeakValueDictionary()
+
+    def name(self, *ids: str) -> str:
+        """The prefix and the escaped ids, with slashes between the ids. With "" last it ends in a slash."""
+        return self.prefix + "/".join(map(escaped, ids))
+
+    def ids(self, name: str) -> list[str]:
+        """The inverse of `name`."""
+        return [unescaped(part) for part in name.removeprefix(self.prefix).split("/")]
+
+    def lease_of(self, session_id: str) -> Claim | str | None:
+        """What a write to this conversation depends on."""
+        return self._lease(session_id) if callable(self._lease) else self._lease
+
+    def log(self, name: str, session_id: str) -> Conversation:
+        """The same object for a name, as long as it is among the most recently used."""
+        log = self._logs.pop(name, None) or Conversation(
+            self.client._transport, name, self.ttl, lambda: self.lease_of(session_id), self.held is not None
+        )
+        self._logs[name] = log
+        if len(self._logs) > MAX_CACHED_LOGS:
+            self._logs.popitem(last=False)
+        return log
+
+    def turn(self, name: str) -> asyncio.Lock:
+        """Makes concurrent calls on one log run in the order in which they were made."""
+        return self._turns.setdefault((asyncio.get_running_loop(), name), asyncio.Lock())
+
+    async def delete_all(self, prefix: str, session_id: str) -> None:
+        """Deletes the logs whose names begin so."""
+        await self.client.delete_sessions(prefix, lease=self.lease_of(session_id))
+        self._forget(lambda name: name.startswith(prefix))
+
+    @asynccontextmanager
+    async def exclusive(
+        self,
+        name: str,
+        *,
+        wait: float,
+        lease_ttl: float,
+        owner: str | None,
+        on_lost: Callable[[Lease], object] | None,
+        is_prefix: bool = False,
+    ) -> AsyncIterator["Conversations"]:
+        """Holds the lease with the log's name, and yields a copy whose writes depend on it. Meanwhile it renews the TTL
+        of the log, or with `is_prefix` of all logs whose names begin so. The rest is as in `AsyncClient.lease`."""
+        if self._lease is not None:
+            raise ValueError(f"session {name} has a lease already, and a write takes only one: omit exclusive()")
+        async with self.client.lease(name, owner=owner, ttl=lease_ttl, wait=wait, on_lost=on_lost) as lease:
+            held = Conversations(self.client, self.prefix, self.ttl, lease)
+            held.held = lease
+            pause = await held._renew(name, is_prefix)
+            keeper = asyncio.create_task(held._keep(name, is_prefix, pause), name=f"TTL of {name}")
+            try:
+                yield held
+            finally:
+                keeper.cancel()
+                # What this instance saw before the run is out of date.
+                self._forget(lambda other: other.startswith(name) if is_prefix else other == name)
+                await asyncio.wait([keeper])
+
+    def _forget(self, is_chosen: Callable[[str], bool]) -> None:
+        for log in list(self._logs.values()):
+            if is_chosen(log.name):
+                log.forget()
+
+    async def _keep(self, name: str, is_prefix: bool, pause: float) -> None:
+        while pause < inf:
+            await asyncio.sleep(pause)
+            try:
+                pause = await self._renew(name, is_prefix)
+            except RaftdError:
+                # A lost lease ends the run, and with it this task.
+                pause = RETRY_SECONDS
+
+    async def _renew(self, name: str, is_prefix: bool) -> float:
+        """Returns the seconds until the next renewal."""
+        if is_prefix:
+            ttls = {info.name: info.ttl async for info in self.client.session_details(name) if info.ttl}
+        else:
+            info = await self.client.session(name).info()
+            ttls = {name: info.ttl} if info and info.ttl else {}
+        renewals = [self.client.session(each).renew(lease=self.held) for each in ttls]
+        for outcome in await asyncio.gather(*renewals, return_exceptions=True):
+            if isinstance(outcome, BaseException):
+                raise outcome
+        return min([self.ttl or inf, *ttls.values()]) / 3
