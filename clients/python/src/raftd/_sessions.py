@@ -88,7 +88,7 @@ def details(prefix: str, order: Order, state: bool, start_after: str | None = No
 def _listing(prefix: str, order: Order, **parameters: str | None) -> Request:
     if order not in get_args(Order):
         raise ValueError(f'order must be "name" or "changed", not {order!r}')
-    path = "/v1/sessions" + query(prefix=prefix, order=None if order == "name" else order, **parameters)
+    path = "/v1/sessions" + query(prefix=prefix, order=None if order == "name" else order, limit=1000, **parameters)
     return Request(f"list sessions {prefix}*", "GET", path)
 
 

@@ -1,0 +1,126 @@
+"""A transcript is the log PREFIX + `PROJECT/SESSION/`, and that of a subagent has its subpath after the last slash."""
+
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from copy import copy
+from functools import partial
+from math import inf
+from typing import Self
+
+from claude_agent_sdk import (
+    SessionKey,
+    SessionListSubkeysKey,
+    SessionStoreEntry,
+    SessionStoreListEntry,
+    SessionSummaryEntry,
+)
+
+from .. import AsyncClient, Lease, SessionInfo
+from .._conversations import Conversations, LeaseSource
+from . import _batches as batches
+from . import _summaries as summaries
+
+
+class RaftdSessionStore:
+    """A `claude_agent_sdk.SessionStore`. Each transcript expires `ttl` seconds after its last write.
+
+    With `lease` every write depends on a lease: give a Lease, its claim, or a function of the session id. The SDK does
+    not stop when a write fails, but yields a MirrorErrorMessage."""
+
+    def __init__(
+        self, client: AsyncClient, *, prefix: str = "claude/", ttl: float | None = None, lease: LeaseSource = None
+    ):
+        self._conversations = Conversations(client, prefix, ttl, lease)
+        self._identifier = batches.Identifier()
+
+    @property
+    def lease(self) -> Lease | None:
+        """The lease of `exclusive`, in the store that it yields."""
+        return self._conversations.held
+
+    @asynccontextmanager
+    async def exclusive(
+        self,
+        key: SessionKey,
+        *,
+        wait: float = inf,
+        lease_ttl: float = 15.0,
+        owner: str | None = None,
+        on_lost: Callable[[Lease], object] | None = None,
+    ) -> AsyncIterator[Self]:
+        """Holds the conversation with its subagents, and yields the store to run with. Raises LeaseHeld if another run
+        still holds it after `wait` seconds. If the lease is lost, writes fail, the body is cancelled, and LeaseLost is
+        raised."""
+        async with self._conversations.exclusive(
+            self._main(key), wait=wait, lease_ttl=lease_ttl, owner=owner, on_lost=on_lost, is_prefix=True
+        ) as held:
+            store = copy(self)
+            store._conversations = held
+            yield store
+
+    async def append(self, key: SessionKey, entries: list[SessionStoreEntry]) -> None:
+        """Skips entries whose `uuid` is stored. Raises SessionChanged if the log has vanished since it was loaded."""
+        if not entries:
+            return
+        name = self._name(key)
+        async with self._conversations.turn(name):
+            log = self._conversations.log(name, key["session_id"])
+            with self._identifier.identified(name, entries) as messages:
+                await batches.append(log, messages, partial(summaries.with_summary, log, key))
+
+    async def load(self, key: SessionKey) -> list[SessionStoreEntry] | None:
+        """The transcript. None if there is none."""
+        name = self._name(key)
+        async with self._conversations.turn(name):
+            view = await self._conversations.log(name, key["session_id"]).load(cache_ids=True)
+        return None if view is None else view.data()
+
+    async def list_sessions(self, project_key: str) -> list[SessionStoreListEntry]:
+        """The main transcripts of the project."""
+        found = await self._transcripts(project_key, state=False)
+        return [{"session_id": session_id, "mtime": _mtime(info)} for session_id, info in found.items()]
+
+    async def list_session_summaries(self, project_key: str) -> list[SessionSummaryEntry]:
+        """The summaries of the main transcripts, except those that TypeScript wrote last."""
+        found = await self._transcripts(project_key, state=True)
+        return [
+            {"session_id": session_id, "mtime": _mtime(info), "data": data}
+            for session_id, info in found.items()
+            if (data := summaries.stored(info.state)) is not None
+        ]
+
+    async def list_subkeys(self, key: SessionListSubkeysKey) -> list[str]:
+        """The subpaths of the conversation's subagents."""
+        main = self._main(key)
+        names = self._conversations.client.sessions(main)
+        return [self._conversations.ids(name)[-1] async for name in names if name != main]
+
+    async def delete(self, key: SessionKey) -> None:
+        """Without a `subpath` it deletes the subagents' transcripts too."""
+        name = self._name(key)
+        async with self._conversations.turn(name):
+            if key.get("subpath") is None:
+                await self._conversations.delete_all(name, key["session_id"])
+            else:
+                await self._conversations.log(name, key["session_id"]).delete()
+
+    def _main(self, key: SessionKey | SessionListSubkeysKey) -> str:
+        return self._conversations.name(key["project_key"], key["session_id"], "")
+
+    def _name(self, key: SessionKey) -> str:
+        if key.get("subpath") == "":
+            raise ValueError(f"session {key['session_id']}: the subpath is empty. Omit it for the main transcript.")
+        return self._conversations.name(key["project_key"], key["session_id"], key.get("subpath") or "")
+
+    async def _transcripts(self, project_key: str, state: bool) -> dict[str, SessionInfo]:
+        found = {}
+        conversations = self._conversations
+        async for info in conversations.client.session_details(conversations.name(project_key, ""), state=state):
+            match conversations.ids(info.name):
+                case [_, session_id, ""]:
+                    found[session_id] = info
+        return found
+
+
+def _mtime(info: SessionInfo) -> int:
+    return 0 if info.changed_at is None else round(info.changed_at.timestamp() * 1000)
