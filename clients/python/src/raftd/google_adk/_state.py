@@ -1,0 +1,74 @@
+"""Where ADK's state is stored: a session's own in the state of its log, and each `app:` or `user:` name in a key."""
+
+from collections import defaultdict
+from collections.abc import Mapping
+from typing import Any
+
+from google.adk.sessions import State
+from google.adk.sessions._session_util import extract_json_safe_state_delta
+
+from .. import _json
+from .._conversations import Conversations
+from .._transactions import Put
+
+UPDATE_TIME = State.TEMP_PREFIX + "last_update_time"
+"""In the state of a log. ADK never stores a name with this prefix, so it collides with none."""
+AS_TEXT = "$json"
+"""The only member of an object that holds, as JSON text, a value that is not strict JSON."""
+MAX_VALUES = 100_000
+"""A value with more parts is stored as text."""
+KEYS_PER_PAGE = 1000
+
+
+def changes(
+    logs: Conversations, app_name: str, user_id: str, delta: dict[str, Any], time: float
+) -> tuple[dict[str, Any], list[Put]]:
+    """What a write sets in the state of the log, and which keys it puts."""
+    scopes = extract_json_safe_state_delta(delta)
+    keys = {logs.name(app_name, "app", name): value for name, value in scopes["app"].items()}
+    keys |= {logs.name(app_name, "user", user_id, name): value for name, value in scopes["user"].items()}
+    own = {name: _wrapped(value) for name, value in scopes["session"].items()}
+    return own | {UPDATE_TIME: time}, [Put(key, _json.dumps(value)) for key, value in keys.items()]
+
+
+def of_session(stored: Mapping[str, Any]) -> dict[str, Any]:
+    """A session's own names, from the state of its log."""
+    return {name: _unwrapped(value) for name, value in stored.items() if name != UPDATE_TIME}
+
+
+def update_time(stored: Mapping[str, Any]) -> float:
+    return float(stored.get(UPDATE_TIME, 0.0))
+
+
+async def of_app(logs: Conversations, app_name: str) -> dict[str, Any]:
+    """The names have no `app:`."""
+    keys = logs.client.list(logs.name(app_name, "app", ""), limit_per_page=KEYS_PER_PAGE)
+    return {logs.ids(each.key)[-1]: _json.loads(each.value) async for each in keys}
+
+
+async def of_users(logs: Conversations, app_name: str, user_id: str | None) -> defaultdict[str, dict[str, Any]]:
+    """By user: of this one, or of all. The names have no `user:`."""
+    prefix = logs.name(app_name, "user", "") if user_id is None else logs.name(app_name, "user", user_id, "")
+    states: defaultdict[str, dict[str, Any]] = defaultdict(dict)
+    async for each in logs.client.list(prefix, limit_per_page=KEYS_PER_PAGE):
+        *_, user, name = logs.ids(each.key)
+        states[user][name] = _json.loads(each.value)
+    return states
+
+
+def shared(app: Mapping[str, Any], user: Mapping[str, Any]) -> dict[str, Any]:
+    """Both as a session shows them."""
+    scopes = {State.APP_PREFIX: app, State.USER_PREFIX: user}
+    return {prefix + name: value for prefix, scope in scopes.items() for name, value in scope.items()}
+
+
+def _wrapped(value: Any) -> Any:
+    return value if _json.strict(value, MAX_VALUES) and not _is_wrapper(value) else {AS_TEXT: _json.dumps(value)}
+
+
+def _unwrapped(value: Any) -> Any:
+    return _json.loads(value[AS_TEXT]) if _is_wrapper(value) else value
+
+
+def _is_wrapper(value: Any) -> bool:
+    return isinstance(value, dict) and value.keys() == {AS_TEXT}
