@@ -11,6 +11,7 @@ from raftd import AsyncClient, LeaseHeld, LeaseLost
 from raftd.google_adk import RaftdSessionService
 
 from .adk import CHAT, USER, ask, event, in_loop, services, texts, turns
+from .harness import killing_leaders
 
 
 @in_loop
@@ -117,28 +118,15 @@ async def test_a_held_session_that_vanishes_is_not_started_again(node):
 
 
 @in_loop
-async def test_runs_do_not_notice_that_leaders_are_killed(cluster, urls):
-    progress = asyncio.Event()
-    is_over = False
-
-    async def converse(service, session_id):
+async def test_runs_do_not_notice_that_leaders_are_killed(cluster, urls, random):
+    async def converse(service, session_id, killed):
         asked = []
-        while not is_over:
+        while len(killed) < 3:
             asked.append(f"{session_id} {len(asked)}")
             async with service.exclusive(**USER, session_id=session_id) as held:
                 await ask(held, asked[-1], session_id=session_id)
-            progress.set()
         session = await service.get_session(**USER, session_id=session_id)
         assert (texts(session), session.state["calls"]) == (turns(*asked), len(asked))
 
-    async with services(*urls) as (first, _, _), asyncio.TaskGroup() as tasks:
-        for session_id in "abcd":
-            tasks.create_task(converse(first, session_id))
-        for _ in range(3):
-            leader = await asyncio.to_thread(cluster.wait_leader)
-            progress.clear()
-            await progress.wait()
-            leader.kill()
-            leader.start()
-            await asyncio.to_thread(cluster.wait_ready)
-        is_over = True
+    async with services(*urls) as (first, _, _), killing_leaders(cluster, random) as killed:
+        await asyncio.gather(*(converse(first, session_id, killed) for session_id in "abcd"))
