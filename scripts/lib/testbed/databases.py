@@ -1,0 +1,66 @@
+"""Debian's database servers on loopback, to compare raftd with."""
+
+import os
+import shutil
+import socket
+import subprocess
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from . import children
+from .node import NodeFailure
+from .ports import LOOPBACK, free_ports
+
+START_SECONDS = 30.0
+
+
+@contextmanager
+def postgres() -> Iterator[str]:
+    """The address of a new server with the default settings. It refuses to run as root."""
+    programs = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
+    user = "postgres" if os.geteuid() == 0 else None
+    [port] = free_ports(1)
+    with TemporaryDirectory() as folder:
+
+        def call(program: str, *arguments: str) -> None:
+            command = [str(programs / program), f"--pgdata={folder}", *arguments]
+            subprocess.run(command, user=user, cwd=folder, check=True, stdout=subprocess.DEVNULL)
+
+        if user:
+            shutil.chown(folder, user)
+        call("initdb", "--auth=trust", "--username=postgres", "--encoding=UTF8")
+        call("pg_ctl", f"--options=-h {LOOPBACK} -p {port} -k {folder}", f"--log={folder}/log", "start")
+        try:
+            yield f"postgresql://postgres@{LOOPBACK}:{port}/postgres"
+        finally:
+            call("pg_ctl", "stop")
+
+
+@contextmanager
+def redis() -> Iterator[str]:
+    """The address of a new server that calls fsync before it acknowledges a write."""
+    [port] = free_ports(1)
+    with TemporaryDirectory() as folder:
+        log = Path(folder) / "log"
+        place = ["--bind", LOOPBACK, "--port", str(port), "--dir", folder]
+        durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
+        server = children.start(["redis-server", *place, *durability], log)
+        try:
+            deadline = time.monotonic() + START_SECONDS
+            while not _answers_ping(port):
+                if server.poll() is not None or time.monotonic() > deadline:
+                    raise NodeFailure(f"Redis did not start:\n{log.read_text()}")
+                time.sleep(0.02)
+            yield f"redis://{LOOPBACK}:{port}"
+        finally:
+            children.stop(server)
+
+
+def _answers_ping(port: int) -> bool:
+    with suppress(OSError), socket.create_connection((LOOPBACK, port), timeout=1) as connection:
+        connection.sendall(b"PING\r\n")
+        return connection.recv(16).startswith(b"+PONG")
+    return False
