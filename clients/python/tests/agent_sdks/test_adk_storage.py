@@ -4,6 +4,7 @@ import asyncio
 from contextlib import contextmanager
 from functools import reduce
 from math import inf
+from string import ascii_lowercase
 
 import pytest
 from google.adk.errors import StaleSessionError
@@ -86,8 +87,8 @@ async def test_of_two_writers_with_the_same_history_one_is_stale_and_writes_no_k
 async def test_concurrent_appends_to_one_session_object_are_stored_in_order(node):
     async with services(node.url) as (first, second, _):
         session = await first.create_session(**CHAT)
-        await asyncio.gather(*(first.append_event(session, event(text)) for text in "abcde"))
-        assert texts(await second.get_session(**CHAT)) == list("abcde")
+        await asyncio.gather(*(first.append_event(session, event(text)) for text in ascii_lowercase))
+        assert texts(await second.get_session(**CHAT)) == list(ascii_lowercase)
 
 
 @in_loop
