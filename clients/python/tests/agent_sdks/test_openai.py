@@ -1,0 +1,207 @@
+"""The Session for the OpenAI Agents SDK."""
+
+import asyncio
+from threading import Event
+from uuid import uuid4
+
+import pytest
+from agents import Agent, Runner, SQLiteSession, function_tool
+from agents.memory import Session
+from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
+from raftd import AsyncClient, InvalidRequest, LeaseLost, SessionChanged
+from raftd.openai_agents import RaftdSession
+from servers import forward, serving
+from transcripts import hard_values
+
+from .harness import killing_leaders, revoke, with_client
+
+
+@pytest.fixture
+def chat():
+    return f"user-7/{uuid4()}"
+
+
+def said(content):
+    return {"role": "user", "content": content}
+
+
+def responding(respond):
+    return Agent(name="assistant", model=ScriptedModel([ModelStep.respond(respond)]))
+
+
+async def compare(session, reference, random):
+    items = [said(random.choice(["same", "é\0", "\ud83d", random.random()])) for _ in range(random.randrange(5))]
+    limit = random.choice([None, None, 0, 1, 3, 2000])
+    calls = [("add_items", items), ("get_items", limit), ("pop_item",), ("clear_session",)]
+    [(method, *arguments)] = random.choices(calls, [10, 8, 6, 1])
+    assert await getattr(session, method)(*arguments) == await getattr(reference, method)(*arguments), method
+
+
+@pytest.mark.parametrize("settings", [None, {"limit": 4}])
+@with_client
+async def test_random_operations_agree_with_sqlite(client, chat, random, settings):
+    session, reference = (
+        RaftdSession(client, chat, session_settings=settings),
+        SQLiteSession(chat, session_settings=settings),
+    )
+    assert isinstance(session, Session) and session.session_settings == reference.session_settings
+    for _ in range(400):
+        await compare(session, reference, random)
+    async with session.exclusive() as held:
+        for _ in range(400):
+            await compare(held, reference, random)
+    assert await session.get_items(10_000) == await reference.get_items(10_000)
+    await session.add_items([said("last")])
+    assert await session.get_items(-1) == [], "as the SDK documents it, though SQLiteSession returns all items"
+
+
+@with_client
+async def test_they_agree_while_leaders_are_killed(client, cluster, random):
+    async def work(session):
+        reference = SQLiteSession("reference")
+        while len(killed) < 4:
+            await compare(session, reference, random)
+        assert await session.get_items() == await reference.get_items()
+
+    sessions = [RaftdSession(client, str(uuid4()), ttl=600) for _ in range(6)]
+    async with sessions.pop().exclusive() as held, killing_leaders(cluster, random) as killed:
+        await asyncio.gather(*map(work, [held, *sessions]))
+
+
+@with_client
+async def test_the_runner_stores_the_same_as_in_sqlite(client, chat):
+    @function_tool
+    def weather(city: str) -> str:
+        return f"snow in {city}"
+
+    async def converse(session):
+        call = function_call("weather", {"city": "Oslo"}, call_id="call-1")
+        model = ScriptedModel([[call], [assistant_message("Snow.", item_id="1")], [assistant_message("Sun.")]])
+        agent = Agent(name="assistant", model=model, tools=[weather])
+        await Runner.run(agent, "Today?", session=session)
+        async for _ in Runner.run_streamed(agent, "And tomorrow?", session=session).stream_events():
+            pass
+        return [call.input for call in model.calls], await session.get_items()
+
+    async with RaftdSession(client, chat).exclusive() as session:
+        inputs, items = await converse(session)
+    assert len(items) == 6 and (inputs, items) == await converse(SQLiteSession(chat))
+
+
+@with_client
+async def test_concurrent_runs_take_turns(client, chat):
+    async def respond(call):
+        await asyncio.sleep(0.01)
+        return [assistant_message(f"{len(call.input)} {call.input[-1]['content']}", item_id=str(uuid4()))]
+
+    async def turn(question):
+        async with RaftdSession(client, chat).exclusive() as session:
+            await Runner.run(responding(respond), question, session=session)
+
+    await asyncio.gather(*map(turn, "abcdefgh"))
+    items = await RaftdSession(client, chat).get_items()
+    assert [item["content"][0]["text"] for item in items[1::2]] == [
+        f"{index + 1} {items[index]['content']}" for index in range(0, 16, 2)
+    ]
+
+
+@with_client
+async def test_a_stalled_run_cannot_write(client, cluster, chat):
+    session = RaftdSession(client, chat)
+
+    async def respond(call):
+        revoke(held.lease, cluster)
+        async with session.exclusive() as successor:
+            await successor.add_items([said("successor")])
+        return [assistant_message("stale")]
+
+    with pytest.raises(LeaseLost):
+        async with session.exclusive(lease_ttl=600) as held:
+            await Runner.run(responding(respond), "question", session=held)
+    stale = RaftdSession(client, chat, lease=held.lease.claim)
+    for call in (stale.pop_item, stale.clear_session, lambda: stale.add_items([said("stale")])):
+        with pytest.raises(LeaseLost):
+            await call()
+    assert await session.get_items() == [said("question"), said("successor")]
+    with pytest.raises(ValueError, match="has a lease already"):
+        await stale.exclusive().__aenter__()
+
+
+@with_client
+async def test_a_run_does_not_revive_a_deleted_conversation(client, chat):
+    async def respond(call):
+        await RaftdSession(client, chat).clear_session()
+        return [assistant_message("too late")]
+
+    session = RaftdSession(client, chat)
+    with pytest.raises(SessionChanged):
+        await Runner.run(responding(respond), "question", session=session)
+    assert await client.session(session.name).info() is None
+
+
+@with_client
+async def test_a_held_conversation_outlives_its_ttl(client, chat):
+    session = RaftdSession(client, chat, ttl=3)
+    async with client.feed(sessions=session.name) as feed:
+        async with session.exclusive() as held:
+            await held.add_items([said("hi")])
+            await client.session(session.name + "-unheld").write(ttl=5)
+            expired = (event.session async for event in feed if getattr(event, "expired", False))
+            assert await anext(expired) == session.name + "-unheld"
+            assert await held.get_items() == [said("hi")]
+        assert await anext(expired) == session.name
+
+
+def test_a_cancelled_write_is_completed_first(node, chat):
+    has_arrived, may_pass = Event(), Event()
+
+    def respond(request):
+        if request.method == "POST":
+            has_arrived.set()
+            may_pass.wait()
+        return forward(request, node.url)
+
+    async def main():
+        async with AsyncClient(url, timeout=50) as client:
+            session = RaftdSession(client, chat)
+            task = asyncio.create_task(session.add_items([said("hi")]))
+            await asyncio.to_thread(has_arrived.wait)
+            task.cancel()
+            done, _ = await asyncio.wait([task], timeout=0.1)
+            may_pass.set()
+            await asyncio.wait([task])
+            assert not done and task.cancelled() and await session.get_items() == [said("hi")]
+
+    with serving(respond) as url:
+        asyncio.run(main())
+
+
+@with_client
+async def test_concurrent_calls_of_one_run_keep_their_order(client, chat):
+    items = list(map(said, range(20)))
+    async with RaftdSession(client, chat).exclusive() as session:
+        await asyncio.gather(*(session.add_items([item]) for item in items))
+        assert await session.get_items() == items
+        await session.replace_items([said("summary")])
+        assert await session.get_items() == [said("summary")]
+
+
+@with_client
+async def test_hard_values_and_50_000_items_come_back_equal(client, chat):
+    session = RaftdSession(client, chat)
+    hard, many = list(map(said, hard_values().values())), list(map(said, range(50_000)))
+    for batch in [*([item] for item in hard), *(many[start : start + 1000] for start in range(0, 50_000, 1000))]:
+        await session.add_items(batch)
+    is_equal = await session.get_items() == hard + many and await session.get_items(2500) == many[-2500:]
+    assert is_equal
+
+
+@pytest.mark.parametrize(("count", "size", "limit"), [(1001, 1, "1,?000"), (2, 5_000_000, "max-append-size")])
+@with_client
+async def test_a_batch_over_a_limit_is_not_split(client, chat, count, size, limit):
+    session = RaftdSession(client, chat)
+    await session.add_items([said("kept")])
+    for write in (session.add_items, session.replace_items):
+        with pytest.raises(InvalidRequest, match=limit):
+            await write([said("x" * size)] * count)
+    assert await session.get_items() == [said("kept")]
