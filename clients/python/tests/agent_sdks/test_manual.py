@@ -1,0 +1,55 @@
+"""The programs in CONVERSATIONS.md, the example, and the types of the adapters."""
+
+import faulthandler
+import re
+import subprocess
+import sys
+
+import pytest
+from guide import CLIENT, REPOSITORY, output, programs
+
+PROGRAMS = programs(CLIENT / "CONVERSATIONS.md")
+EXAMPLE = REPOSITORY / "examples" / "conversation.py"
+STAND_IN = """
+import functools, claude_agent_sdk
+claude_agent_sdk.ClaudeAgentOptions = functools.partial(claude_agent_sdk.ClaudeAgentOptions, cli_path={cli!r})
+"""
+"""Precedes a program that would start Claude Code."""
+
+
+@pytest.mark.parametrize("program", PROGRAMS, ids=lambda program: re.search(r"from raftd\.(\w+)", program)[1])
+def test_a_program_of_the_manual(program, urls, scripted_cli):
+    if "claude_agent_sdk" in program:
+        program = STAND_IN.format(cli=str(scripted_cli)) + program
+        expected = ["I remember 0 entries.", "I remember 2 entries."]
+    else:
+        expected = re.findall(r"print\(.*\)  # (.+)", program)
+    assert expected and output(program, urls).splitlines() == expected
+
+
+def test_the_second_worker_of_the_example_continues(urls):
+    printed = subprocess.run([sys.executable, EXAMPLE, *urls], check=True, stdout=subprocess.PIPE, text=True).stdout
+    assert printed.splitlines() == [
+        "worker 1 holds the conversation, which has 0 items",
+        "worker 1: How is the weather in Oslo? It is snowing.",
+        "worker 1: And tomorrow? ...",
+        "worker 1 was killed",
+        "worker 2 holds the conversation, which has 3 items",
+        "worker 2: And tomorrow? Clear and cold.",
+        "worker 2: What should I pack? A warm coat.",
+        "worker 2 is done, and the conversation has 6 items",
+    ]
+
+
+def test_types(tmp_path):
+    # Without a cache, reading the frameworks can take mypy longer than a test may run.
+    faulthandler.cancel_dump_traceback_later()
+    pages = [tmp_path / f"program{number}.py" for number in range(len(PROGRAMS))]
+    for page, program in zip(pages, PROGRAMS, strict=True):
+        page.write_text(program)
+    package = CLIENT / "src" / "raftd"
+    adapters = [*package.glob("claude_agent/*.py"), *package.glob("google_adk/*.py"), package / "openai_agents.py"]
+    cache = REPOSITORY / ".build" / "mypy-agent-sdks-cache"
+    command = [sys.executable, "-m", "mypy", f"--cache-dir={cache}", *adapters, EXAMPLE, *pages]
+    done = subprocess.run(command, cwd=CLIENT, stdout=subprocess.PIPE, text=True)
+    assert done.returncode == 0, done.stdout
