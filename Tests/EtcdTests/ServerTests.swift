@@ -76,6 +76,16 @@ import Testing
         #expect(node.call("KV/Put", put).error == .userEmpty)
     }
 
+    @Test func aWatchAtAJoiningNodeWaitsForTheTokens() {
+        (node.tokenStanding, node.hasLeader) = (.leaderless, false)
+        let client = node.call("Watch/Watch", watch, as: "app")
+        createToken(writing: "a")
+        (node.tokenStanding, node.hasLeader) = (.current, true)
+        node.settle()
+        node.pass(milliseconds: 100)
+        #expect(!client.isFinished && node.server.hub.count == 1)
+    }
+
     @Test func aWatchEndsWhenItsTokenExpires() {
         createToken(writing: "a", expiresAt: 2000)
         let client = node.call("Watch/Watch", watch, as: "app")
