@@ -242,3 +242,17 @@ def test_a_feed_reports_messages_and_expiry(client: Client, session: Session) ->
         assert next(feed) == SessionUpdate(session.name, revision)
         event = next(feed)
         assert isinstance(event, SessionDelete) and event.expired
+
+
+def test_listing_and_deleting_take_several_pages(node: Node, client: Client) -> None:
+    names = [f"paged/{number:04}" for number in range(1010)]
+
+    async def create() -> list[int]:
+        async with AsyncClient(node.url, timeout=50) as writer:
+            return [each.revision for each in await asyncio.gather(*(writer.session(name).write() for name in names))]
+
+    newest_first = [name for _, name in sorted(zip(asyncio.run(create()), names, strict=True), reverse=True)]
+    assert list(client.sessions("paged/", order="changed")) == newest_first
+    assert [info.name for info in client.session_details("paged/", order="changed")] == newest_first
+    assert [info.name for info in client.session_details("paged/")] == names
+    assert client.delete_sessions("paged/", idempotency_key="paged") == 1010
