@@ -82,6 +82,8 @@ enum Sessions {
                 json.list("entries", entries: entries, showing: fields)
                 // Text, since 0 is false in many languages, and whoever goes on while it is true would stop there.
                 json.pair("next", optional: next.map(String.init))
+                // Scripts of earlier releases compare such a page as text.
+                if fields.isOfSteps, !withState { return }
                 json.pairs(ofRevision: summary)
                 json.pair("next_index", summary?.indexes.upperBound ?? 0)
                 if withState { json.pair(state: summary?.state) }

@@ -35,6 +35,9 @@ import Testing
                 "next":null,"revision":2,"epoch":2,"next_index":3}
                 """)
         #expect(try read("GET /v1/sessions/c/entries?contains=nul%22&fields=index")["entries"] == [["index": 0]])
+        #expect(
+            try world.text("GET /v1/sessions/c/entries?fields=code&limit=1")
+                == #"200 {"entries":[{"code":""}],"next":"0"}"#)
         #expect(try read("GET /v1/sessions/c/entries/latest")["revision"] == 2)
     }
 

@@ -41,6 +41,11 @@ public struct SessionFields: Sendable {
     /// True if texts without a small limit are among them.
     public var showsLongTexts: Bool { fields.contains { $0 == .code || $0 == .meta || $0 == .data } }
 
+    /// True if it selects a member that only steps have, and none that only messages have.
+    var isOfSteps: Bool {
+        fields.contains { $0 != .index && $0 != .timestamp } && !fields.contains { $0 == .id || $0 == .data }
+    }
+
     /// Writes the chosen members of an entry.
     public func write(_ logged: LoggedSessionEntry, to json: inout JSONWriter) {
         for field in fields {
