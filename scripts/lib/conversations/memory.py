@@ -23,7 +23,7 @@ SETTLE_SECONDS = 600.0
 
 
 async def measure(cluster: Cluster, conversations: int, writes: int) -> bool:
-    """Prints the table. True if no node's resident size after the last write exceeds the goal."""
+    """Prints the table. True if each node meets the goal, both after the last write and after a restart."""
     async with AsyncClient(cluster.wait_leader().url, timeout=50) as client:
         stored = 0
         # All conversations grow side by side, as they do in use.
@@ -45,7 +45,7 @@ async def measure(cluster: Cluster, conversations: int, writes: int) -> bool:
     print("| Resident size | After the last write | Peak | After a restart |\n| --- | --- | --- | --- |")
     for name, row in sizes.items():
         print(f"| {name} | {' | '.join(f'{size / 1e6:,.0f} MB ({size / stored:.2f} times)' for size in row)} |")
-    return all(row[0] <= GOAL * stored for row in sizes.values())
+    return all(max(written, restarted) <= GOAL * stored for written, _, restarted in sizes.values())
 
 
 async def _write(client: AsyncClient, numbers: Iterator[int], part: int, parts: int) -> int:
