@@ -55,7 +55,6 @@ public enum Daemon {
         let notifier = ServiceNotifier(environment: Arguments.variable)
         let recovery = try LogReading(of: directory, options, on: loop)
         let ports = try StartupPorts(on: loop, options, certificates, limit: limit) { recovery.progress }
-        let start = try recovery.run(logger, notifier)
         var random = SystemRandomNumberGenerator()
         var settings = options.replicaSettings
         if options.maxContentsSize == nil,
@@ -64,8 +63,10 @@ public enum Daemon {
             settings.contents.maxSize = capacity / 2
         }
         let replica = Replica(
-            start, settings: settings, boot: random.next(), seed: random.next(),
+            try recovery.run(logger, notifier), settings: settings, boot: random.next(), seed: random.next(),
             now: Instant(nanoseconds: loop.nowNanoseconds))
+        // Replay has freed the parts of the snapshot that it replaced, in an arena that the loop does not allocate from.
+        loop.workers.returnFreeMemory()
         let resolver = NameResolver(on: loop)
         let driver = ReplicaDriver(
             on: loop, replica: replica, disk: try DiskRunner(on: loop, directory: directory), resolver: resolver,
