@@ -103,7 +103,7 @@ public struct Trial {
         try simulation.awaitEqualContents()
         try conversations.awaitExpiry()
         // A node may have joined meanwhile, or moved.
-        try simulation.converge { simulation.knowsAllAddresses }
+        try simulation.converge { simulation.knowsAllAddresses && !operators.isWaiting }
         withExtendedLifetime((contents, locks, conversations)) {}
         try load.checkHistory()
         try leases.check()

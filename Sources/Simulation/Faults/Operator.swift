@@ -6,6 +6,8 @@ import Replica
 final class Operator {
     private enum Request {
         case leave(Int)
+        /// Of a member whose disk is gone. Nothing follows, unless it was late and removed the new node.
+        case cleanup
         case transfer
     }
 
@@ -164,6 +166,7 @@ final class Operator {
         for (id, request, _, _) in answered {
             guard case .done? = simulation.adminAnswers[id] else { continue }
             switch request {
+            case .cleanup: break
             case .transfer: simulation.counters.add(.transferDone)
             case .leave(let place):
                 simulation.counters.add(.leaveDone)
@@ -187,7 +190,8 @@ final class Operator {
             guard let instance = node.replica?.identity.instance,
                 let bound = members.first(where: { $0.nodeID == node.nodeID })?.instance, bound != instance
             else { continue }
-            simulation.administer(.leave(nodeID: node.nodeID), at: leader.place)
+            let id: UInt64 = simulation.administer(.leave(nodeID: node.nodeID), at: leader.place)
+            requests.append((id, .cleanup, leader.place, leader.boot))
         }
     }
 }
