@@ -19,7 +19,23 @@ from . import (
     watches,
 )
 
-MODULES = (ranges, txn, watches, leases, locks, keys, sessions, conversations, bodies, mcp, connections, mixed, tokens, cluster, heaps)
+MODULES = (
+    ranges,
+    txn,
+    watches,
+    leases,
+    locks,
+    keys,
+    sessions,
+    conversations,
+    bodies,
+    mcp,
+    connections,
+    mixed,
+    tokens,
+    cluster,
+    heaps,
+)
 """In the order in which they run. The last case of `heaps` deletes the heaps of the state."""
 
 ALL = sorted(CASES, key=lambda case: [module.__name__ for module in MODULES].index(case.body.__module__))

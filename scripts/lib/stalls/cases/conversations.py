@@ -19,7 +19,9 @@ async def largest_writes(bench: Bench, count: int) -> None:
     await bench.follower.http(writes * count, tolerated=OVERLOADED)
     await bench.client.http([get(f"{log}/entries")] * count)
     for first in range(0, 100_000, 10_000):
-        await bench.client.one(with_json("POST", log, {"set": dict.fromkeys(map(str, range(first, first + 10_000)), 1)}))
+        await bench.client.one(
+            with_json("POST", log, {"set": dict.fromkeys(map(str, range(first, first + 10_000)), 1)})
+        )
     await bench.client.http([with_json("POST", log, {"unset": ["absent"]}), get(log)] * count * 5)
     await bench.client.one(delete(log))
 
