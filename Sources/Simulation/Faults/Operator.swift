@@ -6,7 +6,7 @@ import Replica
 final class Operator {
     private enum Request {
         case leave(Int)
-        /// Of a member whose disk is gone. Nothing follows, unless it was late and removed the new node.
+        /// Of a member whose disk is gone. If it arrives late, it removes the node that has joined under that name.
         case cleanup
         case transfer
     }
@@ -118,7 +118,7 @@ final class Operator {
         }
         guard raft.committedConfiguration.configuration.member(named: node.nodeID) == nil else {
             guard simulation.now >= replacement.nextLeave else { return }
-            simulation.administer(.leave(nodeID: node.nodeID), at: leader.place)
+            ask(.leave(nodeID: node.nodeID), at: leader.place, .cleanup)
             return replacement.nextLeave = simulation.now.advanced(byMilliseconds: 1_000)
         }
         node.hasLostDisk = false
@@ -190,8 +190,7 @@ final class Operator {
             guard let instance = node.replica?.identity.instance,
                 let bound = members.first(where: { $0.nodeID == node.nodeID })?.instance, bound != instance
             else { continue }
-            let id: UInt64 = simulation.administer(.leave(nodeID: node.nodeID), at: leader.place)
-            requests.append((id, .cleanup, leader.place, leader.boot))
+            ask(.leave(nodeID: node.nodeID), at: leader.place, .cleanup)
         }
     }
 }
