@@ -57,5 +57,9 @@ extension StateMachine {
     }
 
     /// The ``LogClock`` time and the earliest deadline of a session log, in milliseconds; `nil` if no log has a TTL.
-    public var sessionExpiry: (clock: UInt64, deadline: UInt64)? { sessionLogs.firstDeadline.map { (clock.now, $0) } }
+    @inline(__always)
+    public var sessionExpiry: (clock: UInt64, deadline: UInt64)? {
+        guard let deadline = sessionLogs.deadlines.first else { return nil }
+        return (clock.now, deadline)
+    }
 }

@@ -111,7 +111,7 @@ import Testing
             if round.isMultiple(of: 5) { twin.state = try state.restored() }
             #expect(twin.apply(operation) == apply(operation), "seed \(seed)")
             #expect(twin.state.hash == state.hash && twin.state.contentBytes == state.contentBytes, "seed \(seed)")
-            #expect(twin.state.sessionLogs.firstDeadline == state.sessionLogs.firstDeadline, "seed \(seed)")
+            #expect(twin.state.sessionLogs.deadlines.first == state.sessionLogs.deadlines.first, "seed \(seed)")
         }
         for name: UInt8 in 0x61...0x63 { apply(.deleteSessions(prefix: [name])) }
         #expect(state.sessionLogs.bytes == 0 && state.sessionLogs.hash == .zero && state.sessionExpiry == nil)

@@ -84,9 +84,6 @@ public struct ServerConnection {
     @inline(__always)
     public var outstanding: Int { slots.count }
 
-    /// The received size of the body that is arriving. It mutates nothing; see ``demands()``.
-    public mutating func bufferedBodyBytes() -> Int { parser.bufferedBodyBytes }
-
     /// True while the owner should read from the socket. When it stops reading, TCP slows the client down.
     @inline(__always)
     public var wantsRead: Bool {
@@ -104,9 +101,11 @@ public struct ServerConnection {
         return heldRequest == nil ? !heldInput.isEmpty && hasRoom : isAnswered
     }
 
-    /// ``canResume`` and ``wantsRead`` together. It changes nothing, but a class that holds the connection would copy it for a call that
-    /// does not mutate.
-    public mutating func demands() -> (canResume: Bool, wantsRead: Bool) { (canResume, wantsRead) }
+    /// ``canResume``, ``wantsRead`` and the received size of the body that is arriving. It changes nothing, but a class that holds the
+    /// connection would copy it for a call that does not mutate.
+    public mutating func demands() -> (canResume: Bool, wantsRead: Bool, bodyBytes: Int) {
+        (canResume, wantsRead, parser.bufferedBodyBytes)
+    }
 
     /// True if another request may run now: none with an unsafe method is running, and no response may be a stream.
     @inline(__always)

@@ -28,10 +28,10 @@ extension Replica {
 
     /// Sets the time for that entry. Once a turn, after apply.
     func scheduleSessionExpiry(now: Instant) {
-        sessionExpiry.deadline = .never
-        guard raft.isLeader, !isStopping, let (clock, deadline) = stateMachine.sessionExpiry else {
-            return sessionExpiry.clock = nil
+        guard let (clock, deadline) = stateMachine.sessionExpiry, raft.isLeader, !isStopping else {
+            return sessionExpiry = SessionExpiry()
         }
+        sessionExpiry.deadline = .never
         // A new leader does not know how long the clock has stood still, so it begins with an entry.
         guard let known = sessionExpiry.clock else {
             sessionExpiry.clock = (clock, now)

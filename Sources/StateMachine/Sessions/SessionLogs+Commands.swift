@@ -1,5 +1,3 @@
-import Bytes
-
 // The commands of session logs. Each change is recorded in the history.
 
 extension SessionLogs {
@@ -133,20 +131,12 @@ extension SessionLogs {
         return (UInt64(names.count), batch.isCut ? names.last : nil)
     }
 
-    /// The earliest deadline of a log, in ``LogClock`` time; `nil` if none has a TTL.
-    var firstDeadline: UInt64? {
-        deadlines.count == 0 ? nil : deadlines.keys(from: [], count: 1).first.map { KeyOrder.head(of: $0, from: 0) }
-    }
-
     /// Deletes logs whose deadline has passed, the earliest first, as many as one entry may.
     mutating func expire(at moment: SessionMoment, history: inout ChangeHistory) {
         var batch: PageFill = PageFill(limit: Self.maximumDeleted.logs, maxBytes: Self.maximumDeleted.chunks)
         var names: [[UInt8]] = []
-        deadlines.forEach { key, _ in
-            let name: [UInt8] = Array(key.dropFirst(8))
-            guard KeyOrder.head(of: key, from: 0) <= moment.clock, batch.admits(get(name)?.chunks.count ?? 0) else {
-                return false
-            }
+        deadlines.forEach { name, deadline in
+            guard deadline <= moment.clock, batch.admits(get(name)?.chunks.count ?? 0) else { return false }
             names.append(name)
             return true
         }

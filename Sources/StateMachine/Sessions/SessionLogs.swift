@@ -4,8 +4,7 @@ import Bytes
 struct SessionLogs: Sendable {
     private(set) var logs = OrderedMap<SessionLog>()
     private var chunks = SessionChunks()
-    /// The logs that have a TTL. A key is the deadline (``KeyOrder/key(of:)``), then the name.
-    private(set) var deadlines: OrderedMap<Bool> = OrderedMap()
+    private(set) var deadlines: SessionDeadlines = SessionDeadlines()
     /// The bytes beside the closed chunks.
     private var ownBytes = 0
     /// About how many bytes they take, names included, the same on every node. What forks share counts once.
@@ -75,15 +74,6 @@ struct SessionLogs: Sendable {
     private static func ownBytes(_ name: [UInt8], _ log: SessionLog) -> Int {
         (log.openChunk?.byteCount ?? 0) + name.count + SessionLog.overhead + (log.origin?.session.count ?? 0)
             + (log.header?.state.byteCount ?? 0)
-    }
-}
-
-extension OrderedMap<Bool> {
-    /// Updates ``SessionLogs/deadlines``; 0 stands for no deadline.
-    fileprivate mutating func move(_ name: [UInt8], from old: UInt64, to new: UInt64) {
-        guard old != new else { return }
-        if old > 0 { remove(KeyOrder.key(of: old) + name) }
-        if new > 0 { put(KeyOrder.key(of: new) + name, true) }
     }
 }
 

@@ -49,8 +49,8 @@ final class LargeBodies {
 extension ServerSession {
     /// Requests or returns the permit for a large body.
     /// - Returns: false while the connection must wait for it.
-    func mayReadBody() -> Bool {
-        guard connection.bufferedBodyBytes() > LargeBodies.thresholdBytes else {
+    func mayRead(bodyBytes: Int) -> Bool {
+        guard bodyBytes > LargeBodies.thresholdBytes else {
             if bodyPermit != nil, connection.outstanding == 0 { bodyPermit = nil }
             return true
         }

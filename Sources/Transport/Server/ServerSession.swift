@@ -236,10 +236,10 @@ extension ServerSession {
         let hasWritten = writeOutput()
         if !permits.isEmpty || !laterResponses.isEmpty { settleLargeResponses() }
         if connection.isFinished, connection.outputBytes == 0 { return hasWritten ? linger() : closeSilently() }
-        let (canResume, wantsRead) = connection.demands()
+        let (canResume, wantsRead, bodyBytes) = connection.demands()
         if canResume, !tcp.isCongested { planResume() }
         planStreamEvents()
-        let reads = mayReadBody() && wantsRead && !tcp.isCongested && !hasPeerEnded
+        let reads = mayRead(bodyBytes: bodyBytes) && wantsRead && !tcp.isCongested && !hasPeerEnded
         guard reads != isReading else { return }
         isReading = reads
         if reads {
