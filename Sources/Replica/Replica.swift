@@ -186,9 +186,10 @@ public final class Replica {
         publishAttributes(now: now)
         driveMembership(now: now)
         driveCorruptionCheck(now: now)
-        driveUpgrade(now: now)
+        let wasLeader: Bool = raft.isLeader
+        if wasLeader { driveUpgrade(now: now) }
         driveLeases(now: now, wallClock: wallClock)
-        expireSessions(now: now, wallClock: wallClock)
+        if wasLeader { expireSessions(now: now, wallClock: wallClock) }
         driveContents(now: now)
         resetFlowControl()
         proposeForwarded(now: now, wallClock: wallClock)
@@ -210,7 +211,7 @@ public final class Replica {
         settleStateLimit()
         updateAdmission()
         driveHistory(now: now)
-        scheduleSessionExpiry(now: now)
+        if raft.isLeader { scheduleSessionExpiry(now: now) }
         recordConfiguration()
         startDiskJobs(now: now)
         reportChanges(now: now)
@@ -224,8 +225,8 @@ public final class Replica {
             snapshotTransferDeadline)
         let retried = min(
             storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,
-            corruptionCheckDeadline, leaseDeadline, tokenDeadline, upgradeDeadline, flowControl.deadline,
-            contents.deadline, history.deadline, sessionExpiry.deadline)
+            corruptionCheckDeadline, tokenDeadline, flowControl.deadline, contents.deadline, history.deadline,
+            raft.isLeader ? min(leaseDeadline, upgradeDeadline, sessionExpiry.deadline) : .never)
         // A step that is due and could not be taken waits for another input.
         return min(ready.deadline, own, max(retried, now.advanced(byMilliseconds: 1)))
     }

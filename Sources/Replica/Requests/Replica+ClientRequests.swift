@@ -76,8 +76,11 @@ extension Replica {
         var first: Instant = min(
             writes.deadlines.first?.at ?? .never, reads.deadlines.first?.at ?? .never,
             forwards.received.first?.deadline ?? .never)
-        if unapplied.isOnWorker, first != .never { first = first.advanced(byMilliseconds: deadlineGraceMilliseconds) }
-        return min(max(first, unapplied.graceEnd), retryDeadline(now: now) ?? .never)
+        if first != .never {
+            if unapplied.isOnWorker { first = first.advanced(byMilliseconds: deadlineGraceMilliseconds) }
+            first = max(first, unapplied.graceEnd)
+        }
+        return min(first, retryDeadline(now: now) ?? .never)
     }
 
     private func retryDeadline(now: Instant) -> Instant? {

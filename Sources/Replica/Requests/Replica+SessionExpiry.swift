@@ -8,8 +8,8 @@ struct SessionExpiry {
     /// The shortest time between two entries.
     static let pauseMilliseconds: UInt64 = 100
 
-    /// The state's clock, and the time since which it has not advanced.
-    var clock: (reading: UInt64, since: Instant)?
+    /// The state's clock, the time since which it has not advanced, and the term in which this node saw that.
+    var clock: (reading: UInt64, since: Instant, term: Term)?
     /// The last entry that this node appended.
     var entry: (position: LogPosition, at: Instant)?
     /// The time at which the next step is due without another input.
@@ -26,19 +26,19 @@ extension Replica {
         sessionExpiry.clock?.since = now
     }
 
-    /// Sets the time for that entry. Once a turn, after apply.
+    /// Sets the time for that entry. Once in each turn of a leader, after apply.
     func scheduleSessionExpiry(now: Instant) {
-        guard let (clock, deadline) = stateMachine.sessionExpiry, raft.isLeader, !isStopping else {
+        guard let (clock, deadline) = stateMachine.sessionExpiry, !isStopping else {
             return sessionExpiry = SessionExpiry()
         }
         sessionExpiry.deadline = .never
         // A new leader does not know how long the clock has stood still, so it begins with an entry.
-        guard let known = sessionExpiry.clock else {
-            sessionExpiry.clock = (clock, now)
+        guard let known = sessionExpiry.clock, known.term == raft.currentTerm else {
+            sessionExpiry.clock = (clock, now, raft.currentTerm)
             return sessionExpiry.deadline = now
         }
         let since: Instant = known.reading == clock ? known.since : now
-        sessionExpiry.clock = (clock, since)
+        sessionExpiry.clock = (clock, since, known.term)
         var due: Instant = since.advanced(
             byMilliseconds: min(deadline - min(deadline, clock), SessionExpiry.tickMilliseconds))
         if let (position, time) = sessionExpiry.entry {

@@ -116,13 +116,14 @@ extension Replica {
             recordedPlace = place
             recordMembers(raft.configuration)
         }
-        if raft.isFormed { formation = nil }
-        // `FORMAT` names the cluster only once the first entry of its log is durable here, or a snapshot that covers it: a named cluster
-        // promises a log.
-        guard raft.isFormed, raft.persistedIndex > 0, !receiver.isInstalling else { return }
+        guard raft.isFormed else { return }
+        if formation != nil { formation = nil }
         let isNewCluster = recordedCluster != raft.clusterID
         // Asked in every turn: what the members run is looked up only as long as it matters.
         guard isNewCluster || recordedLogContents < .newest && recordedLogContents < logContents else { return }
+        // `FORMAT` names the cluster only once the first entry of its log is durable here, or a snapshot that covers it: a named cluster
+        // promises a log.
+        guard raft.persistedIndex > 0, !receiver.isInstalling else { return }
         recordedCluster = raft.clusterID
         recordedLogContents = max(recordedLogContents, logContents)
         record(
