@@ -180,8 +180,10 @@ public final class Replica {
         driveLeadershipTransfer(now: now)
         driveSnapshotTransfers(now: now)
         driveFormation(now: now)
-        driveSearch(now: now)
-        driveListedNodes(now: now)
+        if !admission.isRemoved, !isStopping {
+            driveSearch(now: now)
+            driveListedNodes(now: now)
+        }
         driveClusterJoin(now: now)
         publishAttributes(now: now)
         driveMembership(now: now)

@@ -40,7 +40,7 @@ struct ListedNodes {
 extension Replica {
     /// Asks the listed nodes for their clusters. Once a turn.
     func driveListedNodes(now: Instant) {
-        guard raft.isFormed, !admission.isRemoved, !isStopping else { return }
+        guard raft.isFormed else { return }
         for address in listedNodes.due(now: now) { send(hello(to: address), .greeting(address: address)) }
     }
 

@@ -15,7 +15,7 @@ extension Replica {
     /// Searches while a member is missing, and as leader records the members that have moved. Once a turn.
     func driveSearch(now: Instant) {
         // Also a node that does not know yet whether the entry with the members is committed.
-        guard raft.log.lastIndex > 0, !admission.isRemoved, !isStopping else { return }
+        guard raft.log.lastIndex > 0 else { return }
         if raft.leader != nil { leaderSeen = now }
         if now >= reported.copiesEnd { reported.copies = nil }
         recordMoves(now: now)

@@ -84,6 +84,7 @@ extension Replica {
     }
 
     private func retryDeadline(now: Instant) -> Instant? {
+        guard writes.hasQueued || !reads.queue.isEmpty || !reads.renewals.isEmpty else { return nil }
         var due: Instant?
         if !raft.isLeader, writes.hasQueued, let end = forwards.pause.end { due = end }
         if !raft.isLeader, !reads.queue.isEmpty, let end = reads.pause.end { due = min(due ?? .never, end) }

@@ -48,10 +48,11 @@ final class LargeBodies {
 
 extension ServerSession {
     /// Requests or returns the permit for a large body.
+    /// - Parameter hasWritten: true if a response may have ended.
     /// - Returns: false while the connection must wait for it.
-    func mayRead(bodyBytes: Int) -> Bool {
+    func mayRead(bodyBytes: Int, hasWritten: Bool) -> Bool {
         guard bodyBytes > LargeBodies.thresholdBytes else {
-            if bodyPermit != nil, connection.outstanding == 0 { bodyPermit = nil }
+            if hasWritten, bodyPermit != nil, connection.outstanding == 0 { bodyPermit = nil }
             return true
         }
         if bodyPermit == nil {
