@@ -239,7 +239,8 @@ extension ServerSession {
         let (canResume, wantsRead, bodyBytes) = connection.demands()
         if canResume, !tcp.isCongested { planResume() }
         planStreamEvents()
-        let reads = mayRead(bodyBytes: bodyBytes, hasWritten: hasWritten) && wantsRead && !tcp.isCongested && !hasPeerEnded
+        let reads =
+            mayRead(bodyBytes: bodyBytes, hasWritten: hasWritten) && wantsRead && !tcp.isCongested && !hasPeerEnded
         guard reads != isReading else { return }
         isReading = reads
         if reads {

@@ -23,7 +23,7 @@ final class BackupHold {
     private let path: String
     private let isScheduled: Bool
     /// The thread and the pipe whose closing stops it.
-    private var renewer: (thread: pthread_t, pipe: Int32)?
+    private var renewer: (thread: BackgroundThread, pipe: Int32)?
 
     /// - Parameter interval: of scheduled backups, in seconds.
     static func begin(_ client: ClusterClient, interval: UInt64?) throws -> Start {
@@ -99,21 +99,13 @@ final class BackupHold {
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }  // discarded: it cannot fail for an open descriptor
         let renewal = Renewal(client, path: path, revision: revision)
         renewal.stop = ends[0]
-        var thread = pthread_t()
-        let code: Int32 = pthread_create(
-            &thread, nil,
-            { argument in
-                if let argument { Unmanaged<Renewal>.fromOpaque(argument).takeRetainedValue().run() }
-                return nil
-            }, Unmanaged.passRetained(renewal).toOpaque())
-        guard code == 0 else { throw ToolFailure("cannot start a thread: \(String(cString: strerror(code)))") }
-        renewer = (thread, ends[1])
+        renewer = (try BackgroundThread(renewal.run), ends[1])
     }
 
     private func stopRenewing() {
         guard let (thread, pipe) = renewer.take() else { return }
         close(pipe)
-        pthread_join(thread, nil)
+        thread.join()
     }
 
     /// The work of the thread. It shares no connection with the main one.

@@ -22,17 +22,22 @@ struct EtcdFile {
         guard try BoltFile.isRecognized(read) else { return nil }
     }
 
-    /// Opens the database and runs `body`. No etcd can start on the file meanwhile.
+    /// Opens the database and runs `body`, which must write nothing: a snapshot's digest is checked meanwhile. No etcd can
+    /// start on the file.
     /// - Throws: ``ToolFailure`` if the file is in use or corrupt.
     func withDatabase<Value>(_ body: (EtcdDatabase) throws -> Value) throws -> Value {
         guard flock(file.descriptor, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
             throw ToolFailure("\(path) is in use: stop etcd first, or take a snapshot with `etcdctl snapshot save`")
         }
         do {
-            if isSnapshot { try checkDigest() }
-            let bolt: BoltFile = try BoltFile(size: isSnapshot ? size - SHA256.length : size, read: read)
-            guard isSnapshot || size.isMultiple(of: 512) else { throw ImportFailure.corrupt("it ends within a page") }
-            return try body(try EtcdDatabase(bolt))
+            var digest: Result<Void, any Error> = .success(())
+            let checker: BackgroundThread? =
+                isSnapshot ? try BackgroundThread { digest = Result(catching: checkDigest) } : nil
+            let value: Result<Value, any Error> = Result { try body(try database()) }
+            checker?.join()
+            // A wrong digest explains any other failure.
+            try digest.get()
+            return try value.get()
         } catch ImportFailure.corrupt(let reason) {
             throw ToolFailure("\(path) is corrupt or truncated: \(reason). Use another snapshot or another member's db")
         }
@@ -49,6 +54,12 @@ struct EtcdFile {
         var log: WriteAheadLog = WriteAheadLog(after: index)
         for name in names.dropFirst(first ?? 0) { log.add(file: try StandardIO.read(file: "\(folder)/\(name)")) }
         return log
+    }
+
+    private func database() throws -> EtcdDatabase {
+        let bolt: BoltFile = try BoltFile(size: isSnapshot ? size - SHA256.length : size, read: read)
+        guard isSnapshot || size.isMultiple(of: 512) else { throw ImportFailure.corrupt("it ends within a page") }
+        return try EtcdDatabase(bolt)
     }
 
     private func checkDigest() throws {
