@@ -12,3 +12,7 @@ int writeback_range(int descriptor, int64_t offset, int64_t count) {
 }
 
 int writeback_file_system(int descriptor) { return syncfs(descriptor) == 0 ? 0 : errno; }
+
+void writeback_start(int descriptor, int64_t offset, int64_t count) {
+    (void)sync_file_range(descriptor, offset, count, SYNC_FILE_RANGE_WRITE);
+}

@@ -1,3 +1,5 @@
+import CWriteback
+import Glibc
 public import Raft
 public import StateMachine
 
@@ -88,7 +90,7 @@ public enum DirectoryRewrite {
         try PrivateFolder.make(directory)
         for name in [SegmentedLog.directory, SnapshotFile.directory] { try PrivateFolder.make("\(directory)/\(name)") }
         let executor = try DiskExecutor(directory: directory, keepsFilesOpen: false)
-        try write(SnapshotEncoder(state), of: state.position, with: executor)
+        try write(SnapshotEncoder(state), of: state.position, in: directory, with: executor)
         var operations = emptyLog(behind: state.position, of: state.configuration.clusterID)
         operations += MetaFile.operations(for: HardState(currentTerm: term, votedFor: nil))
         operations += PeersFile.operations(for: state.configuration.members)
@@ -99,14 +101,18 @@ public enum DirectoryRewrite {
     }
 
     private static func write(
-        _ encoder: SnapshotEncoder, of position: LogPosition, with executor: DiskExecutor
+        _ encoder: SnapshotEncoder, of position: LogPosition, in directory: String, with executor: DiskExecutor
     ) throws(DiskFailure) {
         var encoder = encoder
         let path = SnapshotFile.path(of: position, isReceived: false)
         try perform([.create(path: path)], with: executor)
+        let file: OpenFile = try OpenFile("\(directory)/\(path)", fullPath: "\(directory)/\(path)", flags: O_RDONLY)
+        defer { withExtendedLifetime(file) {} }
         var offset: UInt64 = 0
         while let bytes = encoder.next() {
             try perform([.write(path: path, offset: offset, bytes: bytes)], with: executor)
+            // The disk works while the next frame is encoded, so little is left for the fsync.
+            writeback_start(file.descriptor, Int64(offset), Int64(bytes.count))
             offset += UInt64(bytes.count)
         }
         try perform([.sync(path: path), .syncDirectory(path: SnapshotFile.directory)], with: executor)
