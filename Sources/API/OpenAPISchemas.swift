@@ -153,7 +153,7 @@ enum OpenAPISchemas {
                 [
                     "entries": list(reference("Entry")), "next": nullable("string"), "revision": nullable("integer"),
                     "epoch": nullable("integer"), "next_index": count, "state": nullable("object"),
-                ], required: ["entries", "next", "revision", "epoch", "next_index"]),
+                ], required: ["entries", "next"]),
             "Acquire": object(
                 [
                     "owner": reference("Name"), "ttl": seconds, "value": nullable("string"),

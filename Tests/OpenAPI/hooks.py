@@ -33,9 +33,25 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
         if isinstance(members, dict) and str(members.get("wait")).replace(".", "", 1).isdigit():
             members["wait"] = 0
     # A key stands once in each branch.
-    for branch in ("then", "else"):
+    for branch in ("then", "else", "keys"):
         if isinstance(case.body, dict) and isinstance(case.body.get(branch), list):
             case.body[branch] = case.body[branch][:1]
+    # A write cannot both set and unset a name.
+    if (
+        isinstance(case.body, dict)
+        and isinstance(case.body.get("set"), dict)
+        and isinstance(case.body.get("unset"), list)
+    ):
+        case.body["unset"] = [
+            name for name in case.body["unset"] if not isinstance(name, str) or name not in case.body["set"]
+        ]
+    if case.path == "/v1/sessions":
+        # With this order, the cursor must come from a previous page.
+        if case.query.get("order") == "changed" and isinstance(case.query.get("start_after"), str):
+            del case.query["start_after"]
+        # The state is part of the details.
+        if str(case.query.get("state")).lower() == "true" and str(case.query.get("detail")).lower() == "false":
+            del case.query["detail"]
     # A revision is written without a fraction.
     for comparison in case.body.get("compare") or [] if isinstance(case.body, dict) else []:
         if isinstance(comparison, dict) and isinstance(comparison.get("revision"), float):
