@@ -1,3 +1,4 @@
+public import StateMachine
 public import HTTP
 import Raft
 
@@ -20,7 +21,7 @@ public struct Routes: Sendable {
 
     public init(
         of port: Route.Ports, origins: OriginValidator, maxValueSize: Int,
-        maxAppendSize: Int = SessionWrites.defaultAppendSize, maxHeapSize: UInt64 = .max
+        maxAppendSize: Int = SessionWrite.defaultMaximumBytes, maxHeapSize: UInt64 = .max
     ) {
         routes = Routes.all.filter { $0.ports.contains(port) }
         isOpenToPages = port == .client

@@ -5,8 +5,6 @@ import StateMachine
 
 /// The writes of `/v1/sessions`.
 public enum SessionWrites {
-    /// The default of `--max-append-size`, in bytes.
-    public static let defaultAppendSize: Int = 8 << 20
     /// The nesting of a body: 48 levels of data. Responses then stay within the 64 levels that many parsers accept.
     private static let maximumDepth: Int = 51
     /// Bounds the time and memory of parsing.
@@ -16,19 +14,14 @@ public enum SessionWrites {
     static func maxBodySize(maxAppendSize: Int) -> Int { 3 * maxAppendSize + (64 << 10) }
 
     static func write(_ request: APIRequest) throws(APIError) -> APICall {
-        guard let object = try request.json(maxDepth: maximumDepth, maxValues: maximumValues).object else {
-            throw .badRequest("invalid_body", "the body must be a JSON object")
-        }
-        var write: SessionWrite
-        let keys: [JSONValue]
-        do throws(ArgumentFailure) {
+        let (parsed, keys): (SessionWrite, [JSONValue]) = try request.readObject(
+            "invalid_body", maxDepth: maximumDepth, maxValues: maximumValues
+        ) { object in
             let arguments: Arguments = try Arguments(
                 object, allowed: ["truncate", "append", "set", "unset", "ttl", "keys"])
-            write = try SessionWrite(arguments)
-            keys = try arguments.list("keys", maximum: SessionWrite.maximumKeyOperations)
-        } catch {
-            throw .badRequest("invalid_body", error.description)
+            return (try SessionWrite(arguments), try arguments.list("keys", maximum: SessionWrite.maximumKeyOperations))
         }
+        var write: SessionWrite = parsed
         write.condition = try request.putCondition()
         write.keys = try TransactionDocument.operations(keys, named: "keys")
         guard !write.keys.contains(where: \.isRead) else {

@@ -99,8 +99,10 @@ public struct APIRequest: Sendable {
 
     /// The result of `read` for the body, a JSON object.
     /// - Throws: 415 if the body is not JSON; 400 if it is malformed, with `code` if `read` fails.
-    func readObject<Value>(_ code: String, _ read: (JSONObject) throws -> Value) throws(APIError) -> Value {
-        guard let object = try json().object else {
+    func readObject<Value>(
+        _ code: String, maxDepth: Int = 64, maxValues: Int = .max, _ read: (JSONObject) throws -> Value
+    ) throws(APIError) -> Value {
+        guard let object = try json(maxDepth: maxDepth, maxValues: maxValues).object else {
             throw .badRequest("invalid_body", "the body is no JSON object")
         }
         return try APIError.unlessRead(code) { try read(object) }

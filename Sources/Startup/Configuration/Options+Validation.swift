@@ -14,7 +14,7 @@ extension Options {
         static let httpHost = "127.0.0.1"
         static let clusterHost = "0.0.0.0"
         static let maxValueSize: UInt64 = 1 << 20
-        static let maxAppendSize: UInt64 = 8 << 20
+        static let maxAppendSize: UInt64 = UInt64(SessionWrite.defaultMaximumBytes)
         static let maxHeapSize: UInt64 = 1 << 30
         static let segmentSize: UInt64 = 64 << 20
         static let snapshotEntries: UInt64 = 100_000

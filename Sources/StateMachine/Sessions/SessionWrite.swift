@@ -3,6 +3,8 @@ import Bytes
 /// An atomic change of a conversation: it truncates the log, appends messages, updates state and TTL, and writes keys.
 /// It creates the log if that is absent. If it changes nothing in an existing log, it only restarts the TTL.
 public struct SessionWrite: Sendable, Equatable {
+    /// The default of `--max-append-size`.
+    public static let defaultMaximumBytes: Int = 8 << 20
     public static let maximumMessages: Int = 1000
     public static let maximumStateChanges: Int = 10_000
     public static let maximumKeyOperations: Int = 128

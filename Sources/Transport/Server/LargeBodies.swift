@@ -1,6 +1,6 @@
-import Reactor
-import HTTP
 import Bytes
+import HTTP
+import Reactor
 
 /// Limits how many HTTP/1.1 connections hold a large request body. The others stop reading, and continue in order.
 final class LargeBodies {
