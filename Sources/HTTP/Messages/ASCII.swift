@@ -30,6 +30,17 @@ enum ASCII {
     static func lowercased(_ byte: UInt8) -> UInt8 { byte &- 0x41 < 26 ? byte | 0x20 : byte }
 }
 
+extension String {
+    /// The same as `utf8.allSatisfy`, whose iterator takes ten times as long.
+    @inline(__always)
+    func allBytes(satisfy isAllowed: (UInt8) -> Bool) -> Bool {
+        let utf8: String.UTF8View = utf8
+        let bytes: Span<UInt8> = utf8.span
+        for offset in bytes.indices where !isAllowed(bytes[offset]) { return false }
+        return true
+    }
+}
+
 extension [UInt8] {
     /// True if the bytes in `range` are exactly `text`.
     func equals(_ text: String, in range: Range<Int>) -> Bool {
@@ -51,8 +62,9 @@ extension [UInt8] {
     private func equalsIgnoringCase(_ text: String, from start: Int) -> Bool {
         let utf8 = text.utf8
         let bytes = utf8.span
-        for offset in bytes.indices where ASCII.lowercased(self[start + offset]) != ASCII.lowercased(bytes[offset]) {
-            return false
+        let own: Span<UInt8> = span.extracting(start..<start + bytes.count)
+        for offset in bytes.indices where own[offset] != bytes[offset] {
+            guard ASCII.lowercased(own[offset]) == ASCII.lowercased(bytes[offset]) else { return false }
         }
         return true
     }

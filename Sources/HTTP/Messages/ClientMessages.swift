@@ -19,7 +19,7 @@ public struct HTTPClientRequest: Sendable {
     public init(_ method: HTTPMethod, _ target: String, headers: [HTTPHeader] = [], body: [UInt8] = []) {
         precondition(method != .other && method != .connect, "a client sends methods that it knows")
         assert(
-            target.utf8.first == UInt8(ascii: "/") && target.utf8.allSatisfy(ASCII.isVisible),
+            target.utf8.first == UInt8(ascii: "/") && target.allBytes(satisfy: ASCII.isVisible),
             "\(target) is no target in origin form"
         )
         self.method = method

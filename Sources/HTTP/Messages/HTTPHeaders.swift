@@ -62,9 +62,9 @@ public struct HTTPHeader: Sendable, Hashable {
     ///   - name: must be a token (RFC 9110, section 5.6.2); it comes from the program, so only tests check it.
     ///   - value: may come from outside. Control characters become spaces, so that it cannot inject a header line.
     public init(_ name: String, _ value: String) {
-        assert(!name.isEmpty && name.utf8.allSatisfy(ASCII.isToken), "\(name) is no header name")
+        assert(!name.isEmpty && name.allBytes(satisfy: ASCII.isToken), "\(name) is no header name")
         self.name = name
-        self.value = value.utf8.allSatisfy(ASCII.isFieldContent) ? value : HTTPHeader.sanitised(value)
+        self.value = value.allBytes(satisfy: ASCII.isFieldContent) ? value : HTTPHeader.sanitised(value)
     }
 
     private static func sanitised(_ value: String) -> String {

@@ -59,7 +59,7 @@ public struct HTTPResponse: Sendable {
     }
 
     private init(_ status: HTTPStatus, _ contentType: String?, _ headers: [HTTPHeader], _ content: Content) {
-        assert(contentType?.utf8.allSatisfy(ASCII.isFieldContent) ?? true, "a content type is the program's own")
+        assert(contentType?.allBytes(satisfy: ASCII.isFieldContent) ?? true, "a content type is the program's own")
         self.status = status
         self.contentType = contentType
         self.headers = headers

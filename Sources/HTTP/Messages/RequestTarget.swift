@@ -86,11 +86,11 @@ public struct QueryParameters: Sendable {
 
     /// The first value of `name`, compared byte by byte.
     public func first(_ name: String) -> [UInt8]? {
-        parameters.first { $0.name.elementsEqual(name.utf8) }?.value
+        parameters.first { $0.name.equals(name, in: $0.name.indices) }?.value
     }
 
     /// All values of `name`, in order.
     public func all(_ name: String) -> [[UInt8]] {
-        parameters.filter { $0.name.elementsEqual(name.utf8) }.map(\.value)
+        parameters.filter { $0.name.equals(name, in: $0.name.indices) }.map(\.value)
     }
 }
