@@ -43,12 +43,15 @@ public struct ByteWriter: Sendable {
     /// Appends the shortest LEB128 encoding of `value`: 1 to 10 bytes.
     @inlinable
     public mutating func appendVarint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
+        guard value >= 0x80 else { return bytes.append(UInt8(truncatingIfNeeded: value)) }
+        bytes.append(addingCapacity: (70 - value.leadingZeroBitCount) / 7) { output in
+            var rest: UInt64 = value
+            while rest >= 0x80 {
+                output.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+                rest >>= 7
+            }
+            output.append(UInt8(truncatingIfNeeded: rest))
         }
-        bytes.append(UInt8(truncatingIfNeeded: rest))
     }
 
     /// Appends the bytes as they are.

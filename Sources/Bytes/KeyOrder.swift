@@ -8,6 +8,18 @@ public enum KeyOrder {
         return shared < right.count && left[shared] < right[shared]
     }
 
+    /// The same as `key.starts(with: prefix)`, but compares a word at a time.
+    @inlinable
+    public static func key(_ key: [UInt8], startsWith prefix: [UInt8]) -> Bool {
+        key.count >= prefix.count && sharedPrefixCount(key, prefix) == prefix.count
+    }
+
+    /// The same as `==`, but compares a word at a time.
+    @inlinable
+    public static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+        left.count == right.count && sharedPrefixCount(left, right) == left.count
+    }
+
     /// The least key that a list of the keys with a prefix may show when it goes on after a key.
     public static func first(prefix: [UInt8], after last: [UInt8]?) -> [UInt8] {
         guard let last, !precedes(last, prefix) else { return prefix }
@@ -54,10 +66,12 @@ public enum KeyOrder {
     @inlinable
     public static func head(of key: [UInt8], from offset: Int) -> UInt64 {
         precondition(offset <= key.count, "no byte \(offset) in a key of \(key.count)")
-        if offset &+ 8 <= key.count {
-            // Safe: eight bytes follow the offset, and any bits are an integer.
+        if key.count >= 8 {
+            let start: Int = min(offset, key.count &- 8)
+            // Safe: eight bytes follow the start, and any bits are an integer.
             return unsafe key.withUnsafeBytes { raw in
-                UInt64(bigEndian: unsafe raw.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+                UInt64(bigEndian: unsafe raw.loadUnaligned(fromByteOffset: start, as: UInt64.self))
+                    << (8 * (offset - start))
             }
         }
         var head: UInt64 = 0
