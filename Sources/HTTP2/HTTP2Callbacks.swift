@@ -45,10 +45,11 @@ extension HTTP2Connection {
 
     private func begin(_ frame: Frame) -> Int32 {
         guard frame.pointee.isRequest else { return 0 }
-        let stream = HTTP2Stream(id: frame.pointee.hd.stream_id, fieldCount: keptFields.count)
+        let stream = HTTP2Stream(id: frame.pointee.hd.stream_id)
         streams[stream.id] = stream
         incompleteHead = stream.id
         head.removeAll()
+        keptFields.beginHead()
         // Streams take turns only if they are incremental. The client's priorities are ignored.
         var priority: nghttp2_extpri = nghttp2_extpri(urgency: UInt32(NGHTTP2_EXTPRI_DEFAULT_URGENCY), inc: 1)
         let status: Int32 = nghttp2_session_change_extpri_stream_priority(session, stream.id, &priority, 1)
@@ -67,10 +68,10 @@ extension HTTP2Connection {
         }
         guard frame.pointee.isRequest else { return 0 }
         head.append(name: nameBuffer, value: valueBuffer)
-        if let place = keptFields.firstIndex(where: { $0.count == name.count && $0.elementsEqual(name) }) {
-            stream.fields[place] = Array(value.prefix(Self.maximumFieldBytes))
-        } else if name.equals(":method") {
+        if name.equals(":method") {
             stream.isPost = value.equals("POST")
+        } else {
+            keptFields.add(name: name, value: value)
         }
         return 0
     }
@@ -87,6 +88,7 @@ extension HTTP2Connection {
         guard let stream = stream(frame.pointee.hd.stream_id) else { return 0 }
         if frame.pointee.isRequest {
             incompleteHead = nil
+            stream.fields = keptFields.endHead()
             stream.hasBody = !frame.pointee.endsStream
             stream.isClaimed = claims(stream)
             if !stream.isClaimed {

@@ -39,7 +39,7 @@ public final class HTTP2Connection {
     private static let unclaimedWindow: Int = 1 << 20
 
     private(set) var session: OpaquePointer?
-    let keptFields: [[UInt8]]
+    var keptFields: KeptFields
     let claims: (HTTP2Stream) -> Bool
     /// The fields of the head that is arriving.
     var head: HTTP2Head = HTTP2Head()
@@ -64,7 +64,7 @@ public final class HTTP2Connection {
     ///   - claims: called when a head is complete. If true, its other fields are dropped, and the stream's window opens
     ///     by itself. If false, see ``HTTP2Stream/takeHead()`` and ``openWindow(of:unreadBytes:)``.
     public init(keeping keptFields: [[UInt8]], claims: @escaping (HTTP2Stream) -> Bool = { _ in true }) {
-        self.keptFields = keptFields
+        self.keptFields = KeptFields(names: keptFields)
         self.claims = claims
         var options: OpaquePointer?
         allocated(nghttp2_option_new(&options))
@@ -115,7 +115,7 @@ public final class HTTP2Connection {
             let count = nghttp2_session_mem_send(session, &start)
             hasFailed = count < 0
             guard count > 0 else { break }
-            if output.isEmpty { output.reserveCapacity(min(pendingBytes, limit) + 512) }
+            if output.isEmpty { output.reserveCapacity(min(pendingBytes + 48 * finishingStreams, limit) + 512) }
             output += UnsafeBufferPointer(start: start, count: count)
         }
         return output
@@ -123,8 +123,11 @@ public final class HTTP2Connection {
 
     /// The events of receiving and sending since the last call.
     public func takeEvents() -> [Event] {
-        defer { events = [] }
-        return events
+        guard !events.isEmpty else { return [] }
+        var taken: [Event] = []
+        taken.reserveCapacity(events.count)
+        swap(&taken, &events)
+        return taken
     }
 
     /// Lets the client send more on a stream that is not claimed.

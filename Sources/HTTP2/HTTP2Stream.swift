@@ -7,7 +7,7 @@ public typealias HTTP2Field = (name: String, value: String)
 public final class HTTP2Stream {
     let id: Int32
     /// The fields of the request that the connection was told to keep, in the order of their names; `nil` for those that it lacks.
-    public internal(set) var fields: [[UInt8]?]
+    public internal(set) var fields: [[UInt8]?] = []
     /// Any object of the owner; released when the stream has closed.
     public var context: AnyObject?
 
@@ -42,10 +42,7 @@ public final class HTTP2Stream {
     var isDeferred = false
     var isReset: Bool = false
 
-    init(id: Int32, fieldCount: Int) {
-        self.id = id
-        fields = Array(repeating: nil, count: fieldCount)
-    }
+    init(id: Int32) { self.id = id }
 
     /// The bytes of the response that are not framed yet.
     public internal(set) var pendingBytes: Int = 0
@@ -85,7 +82,7 @@ public final class HTTP2Stream {
     func close() {
         head = nil
         body = []
-        pieces = FIFO()
+        if !pieces.isEmpty { pieces = FIFO() }
         pendingBytes = 0
         isClosed = true
     }

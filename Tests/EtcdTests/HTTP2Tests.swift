@@ -38,6 +38,18 @@ private enum Frame: UInt8 {
         for cut in 0...whole.count { #expect(feed([Array(whole[..<cut]), Array(whole[cut...])]) == ("/body.", false)) }
     }
 
+    @Test func aRequestDoesNotInheritFieldsOfThePreviousOne() {
+        func request(_ stream: Int, token: String?) -> [UInt8] {
+            let field = token.map { [0, 5] + bytes("token") + [UInt8($0.utf8.count)] + bytes($0) } ?? []
+            return Frame.headers(stream, flags: 4, [0x83, 0x86, 0x84] + field)
+        }
+        let tokens = ["one", "one", nil, "two", "owt", "", nil]
+        let connection = HTTP2Connection(keeping: [bytes("token")])
+        let requests = tokens.enumerated().flatMap { request(2 * $0.offset + 1, token: $0.element) }
+        (Self.opening + requests).withUnsafeBytes(connection.receive)
+        #expect(connection.takeEvents().map { $0.stream.fields[0] } == tokens.map { $0.map(bytes) })
+    }
+
     /// A few of them are served, and a flood ends the connection.
     private func expectGuard(
         few: Int, many: Int, _ location: SourceLocation = #_sourceLocation, _ pieces: (Range<Int>) -> [[UInt8]]

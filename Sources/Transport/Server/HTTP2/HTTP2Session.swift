@@ -26,6 +26,7 @@ public final class HTTP2Session {
     /// The server's when the connection was accepted.
     let options: HTTPServerOptions
     let handler: HTTPServer.Handler
+    private let service: HTTP2Service?
     let server: HTTPServer
     private let tcp: TCPConnection
     /// See `HTTP2Session+Exchanges.swift`.
@@ -49,11 +50,12 @@ public final class HTTP2Session {
         self.owner = owner
         self.options = options
         self.handler = handler
+        service = options.http2Service
         tcp = owner.tcp
         server = owner.server
         account = owner.account
         connection = HTTP2Connection(
-            keeping: options.http2Service?.keptFields ?? [], claims: options.http2Service?.claims ?? { _ in false })
+            keeping: service?.keptFields ?? [], claims: service?.claims ?? { _ in false })
         lastHeard = server.loop.nowNanoseconds
         lastSecond = lastHeard
     }
@@ -190,18 +192,19 @@ public final class HTTP2Session {
 
     /// Passes events to the handler in their order, as many as this turn has time for.
     private func tell(_ events: [HTTP2Connection.Event]) {
-        var rest: ArraySlice<HTTP2Connection.Event> = events[...]
+        var next: Int = 0
         if backlog.isEmpty {
-            while let event = rest.popFirst() {
-                tell(event)
+            while next < events.count {
+                tell(events[next])
+                next += 1
                 // A single request has three events, and needs no look at the clock.
-                if rest.count > 2, server.loop.shouldYield { break }
+                if next.isMultiple(of: 3), next < events.count, server.loop.shouldYield { break }
             }
-            guard !rest.isEmpty else { return }
+            guard next < events.count else { return }
             tcp.stopReading()
             server.loop.deferFairly(tellBacklog)
         }
-        for event in rest { backlog.append(event) }
+        for event in events[next...] { backlog.append(event) }
     }
 
     private func tellBacklog() {
@@ -218,7 +221,7 @@ public final class HTTP2Session {
         case .request: lastExchange = server.loop.nowNanoseconds
         case .data, .end: break
         }
-        if stream.isClaimed { options.http2Service?.handler(event, self) } else { dispatch(event, of: stream) }
+        if stream.isClaimed { service?.handler(event, self) } else { dispatch(event, of: stream) }
         if case .closed = event { stream.context = nil }
     }
 }

@@ -1,0 +1,42 @@
+import Glibc
+
+/// Collects the request fields that the owner of a connection needs, one head at a time.
+///
+/// Consecutive requests usually repeat their values, and then share one array of them.
+struct KeptFields {
+    private let names: [[UInt8]]
+    /// In the order of `names`. Those that the current head has not set are left from earlier heads.
+    private var values: [[UInt8]?]
+    /// A bit for each value that the current head has set.
+    private var present: UInt64 = 0
+
+    init(names: [[UInt8]]) {
+        precondition(names.count <= UInt64.bitWidth, "\(names.count) kept fields exceed the limit of 64")
+        self.names = names
+        values = Array(repeating: nil, count: names.count)
+    }
+
+    mutating func beginHead() { present = 0 }
+
+    /// Keeps the value if the name is one of those wanted.
+    mutating func add(name: UnsafeBufferPointer<UInt8>, value: UnsafeBufferPointer<UInt8>) {
+        guard let place = names.firstIndex(where: name.equals) else { return }
+        let kept: UnsafeBufferPointer<UInt8> = UnsafeBufferPointer(
+            rebasing: value.prefix(HTTP2Connection.maximumFieldBytes))
+        if values[place].map(kept.equals) != true { values[place] = Array(kept) }
+        present |= 1 << place
+    }
+
+    /// The values of the current head; `nil` for those that it lacks.
+    mutating func endHead() -> [[UInt8]?] {
+        for place in values.indices where present & 1 << place == 0 && values[place] != nil { values[place] = nil }
+        return values
+    }
+}
+
+extension UnsafeBufferPointer<UInt8> {
+    fileprivate func equals(_ bytes: [UInt8]) -> Bool {
+        guard count == bytes.count, let baseAddress else { return isEmpty && bytes.isEmpty }
+        return memcmp(baseAddress, bytes, count) == 0
+    }
+}
