@@ -10,11 +10,12 @@ extension RequestOp {
             || txn.failure.contains { $0.contains(where: isSuch) }
     }
 
-    public var mayWrite: Bool { contains { $0.put != nil || $0.deleteRange != nil } }
+    public var mayWrite: Bool { writeCount > 0 }
 
     /// True if it reads, and all its ranges may be stale.
     public var isSerializable: Bool {
-        contains { $0.range != nil } && !contains { $0.range?.serializable == false } && !mayWrite
+        if case .range(let range) = self { return range.serializable }
+        return contains { $0.range != nil } && !contains { $0.range?.serializable == false } && !mayWrite
     }
 
     /// The most transactions within each other in a write: a log entry adds two levels to the 64 of a message.
@@ -52,11 +53,8 @@ extension RequestOp {
     public func validate(_ limits: RequestLimits) throws(EtcdError) {
         try validate(limits.keyBytes, operations: limits.operations)
         guard case .txn(let txn) = self else { return }
-        for branch in [txn.success, txn.failure] {
-            guard branch.writeCount <= limits.writes else { throw .tooManyOperations }
-            // discarded: only that there is no conflict matters here
-            if branch.count > 1 || branch.first?.txn != nil { _ = try Writes(branch) }
-        }
+        try txn.success.validateWrites(limits)
+        try txn.failure.validateWrites(limits)
     }
 
     private func validate(_ longestKey: Int, operations: Int) throws(EtcdError) {
@@ -72,9 +70,8 @@ extension RequestOp {
             let count = max(txn.compare.count, txn.success.count, txn.failure.count)
             if count > operations { throw .tooManyOperations }
             if txn.compare.contains(where: \.key.isEmpty) { throw .emptyKey }
-            for operation in txn.success + txn.failure {
-                try operation.validate(longestKey, operations: operations - count)
-            }
+            for operation in txn.success { try operation.validate(longestKey, operations: operations - count) }
+            for operation in txn.failure { try operation.validate(longestKey, operations: operations - count) }
         case .empty: throw .keyNotFound
         case .ambiguous: throw EtcdError(.invalidArgument, "an operation of a transaction is one request, not several")
         }
@@ -83,6 +80,12 @@ extension RequestOp {
 
 extension [RequestOp] {
     fileprivate var writeCount: Int { reduce(0) { $0 + $1.writeCount } }
+
+    fileprivate func validateWrites(_ limits: RequestLimits) throws(EtcdError) {
+        guard writeCount <= limits.writes else { throw .tooManyOperations }
+        // discarded: only that there is no conflict matters here
+        if count > 1 || first?.txn != nil { _ = try Writes(self) }
+    }
 }
 
 /// The keys that a branch may write. A key is put once, and not both put and deleted; the two branches of a transaction exclude each other.

@@ -11,14 +11,16 @@ extension EtcdCall {
     private static let longBytes: Int = 8 << 20
 
     /// Sends a small response.
-    /// - Parameter revision: of its header; that of this node's state by default.
-    func send(_ response: consuming some Response, revision: Int64? = nil) {
+    /// - Parameters:
+    ///   - revision: of its header; that of this node's state by default.
+    ///   - byteCount: about the size of its keys and values.
+    func send(_ response: consuming some Response, revision: Int64? = nil, byteCount: Int = 0) {
         response.header = server.header(revision: revision)
-        send(encoded: encoding.encode(response))
+        send(encoded: encoding.encode(response, reserving: 96 + byteCount))
     }
 
     @inline(never)
-    func send(encoded message: [UInt8]) {
+    func send(encoded message: consuming [UInt8]) {
         guard isOpen else { return }
         if let permit = permit.take() {
             channel?.send(pieces: [message], holding: permit)
@@ -96,7 +98,10 @@ extension EtcdCall {
 
     /// Sends the one response of a call, of any size, and keeps it while it waits for room.
     func reply(_ response: some Response, byteCount: Int, revision: Int64? = nil) {
-        guard byteCount > EtcdCall.smallBytes else { return reply(response, revision: revision) }
+        guard byteCount > EtcdCall.smallBytes else {
+            send(response, revision: revision, byteCount: byteCount)
+            return finish()
+        }
         let retry: () -> Void = { [self] in reply(response, byteCount: byteCount, revision: revision) }
         guard makeRoom(for: byteCount, orRetry: retry) else { return }
         send([response], byteCount: byteCount, revision: revision) { [self] in finish() }

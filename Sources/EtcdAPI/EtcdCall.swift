@@ -19,7 +19,7 @@ public final class EtcdCall {
     /// The time that its client gives it; `nil` for any.
     let timeoutMilliseconds: UInt64?
     let encoding: Encoding
-    unowned let server: EtcdServer
+    let server: EtcdServer
     /// Known from its first request on.
     var caller = Caller.nobody { didSet { registration?.caller = caller } }
     /// The watches of a call that has any.

@@ -16,7 +16,7 @@ public protocol EtcdChannel: AnyObject {
     /// Calls `granted` once the budget has room, possibly at once, and never after the call has closed.
     func reserve(_ byteCount: Int, then granted: @escaping (ResponseBudget.Permit) -> Void)
 
-    func send(_ message: [UInt8])
+    func send(_ message: consuming [UInt8])
     /// Sends one message, and keeps the permit until the client has taken it.
     func send(pieces: [[UInt8]], holding permit: ResponseBudget.Permit?)
     func finish(_ error: EtcdError?)

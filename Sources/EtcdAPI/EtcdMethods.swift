@@ -20,6 +20,7 @@ public final class EtcdMethod: @unchecked Sendable {
     }
 
     let name: String
+    private let nameBytes: [UInt8]
     let paths: [String]
     public let shape: Shape
     /// The error of a call that raftd does not serve.
@@ -29,40 +30,53 @@ public final class EtcdMethod: @unchecked Sendable {
 
     /// - Parameter isLocal: true for a request that is answered without a leader.
     private init<Request: Message>(
-        _ name: String, _ paths: [String],
-        _ handler: @escaping (EtcdServer) -> (Request, EtcdCall) throws(EtcdError) -> Void,
+        _ name: String, _ paths: [String], serve handler: @escaping (Request, EtcdCall) throws(EtcdError) -> Void,
         _ shape: Shape = .unary, for access: Access = .permitted, isLocal: @escaping (Request) -> Bool = { _ in false }
     ) {
         (self.name, self.paths, self.shape) = (name.contains(".") ? "/\(name)" : "/etcdserverpb.\(name)", paths, shape)
-        handle = { (bytes, call) throws(EtcdError) in
-            let serve: (Request) throws(EtcdError) -> Void = { (request) throws(EtcdError) in
-                try call.server.identify(call, for: access, isLocal: isLocal(request)) { () throws(EtcdError) in
-                    try handler(call.server)(request, call)
-                }
+        nameBytes = Array(self.name.utf8)
+        let serve: (Request, EtcdCall) throws(EtcdError) -> Void = { (request, call) throws(EtcdError) in
+            if try call.server.identify(call, for: access) { return try handler(request, call) }
+            try call.server.identifyByLeader(call, for: access, isLocal: isLocal(request)) { () throws(EtcdError) in
+                try handler(request, call)
             }
+        }
+        handle = { (bytes, call) throws(EtcdError) in
             let limits: RequestLimits = call.server.settings.limits
             guard call.encoding == .json, bytes.count > JSONParser.inlineBytes else {
-                return try serve(try call.encoding.request(from: bytes, limits))
+                return try serve(try call.encoding.request(from: bytes, limits), call)
             }
             call.server.environment.offload(.short, while: { call.isOpen }) {
                 Result { () throws(EtcdError) -> Request in try Encoding.json.request(from: bytes, limits) }
             } then: { result in
-                call.attempt { () throws(EtcdError) in try serve(try result.get()) }
+                call.attempt { () throws(EtcdError) in try serve(try result.get(), call) }
             }
         }
     }
 
+    /// For a method of the server. Binding it to the server allocates, so frequent calls use the other form.
+    private convenience init<Request: Message>(
+        _ name: String, _ paths: [String],
+        _ method: @escaping (EtcdServer) -> (Request, EtcdCall) throws(EtcdError) -> Void,
+        _ shape: Shape = .unary, for access: Access = .permitted, isLocal: @escaping (Request) -> Bool = { _ in false }
+    ) {
+        self.init(
+            name, paths, serve: { (request, call) throws(EtcdError) in try method(call.server)(request, call) }, shape,
+            for: access, isLocal: isLocal)
+    }
+
     private init(_ name: String, _ paths: [String], refusing reason: String) {
         (self.name, self.paths, shape) = ("/etcdserverpb.\(name)", paths, .unary)
+        nameBytes = Array(self.name.utf8)
         rejection = EtcdError(.unimplemented, reason)
         handle = { (_, _) throws(EtcdError) in throw EtcdError(.unimplemented, reason) }
     }
 
     private static let all = [
-        EtcdMethod("KV/Range", ["kv/range"], EtcdServer.range, isLocal: \.serializable),
-        EtcdMethod("KV/Put", ["kv/put"], EtcdServer.put),
-        EtcdMethod("KV/DeleteRange", ["kv/deleterange"], EtcdServer.deleteRange),
-        EtcdMethod("KV/Txn", ["kv/txn"], EtcdServer.transact),
+        EtcdMethod("KV/Range", ["kv/range"], serve: KeyOperation.range, isLocal: \.serializable),
+        EtcdMethod("KV/Put", ["kv/put"], serve: KeyOperation.put),
+        EtcdMethod("KV/DeleteRange", ["kv/deleterange"], serve: KeyOperation.deleteRange),
+        EtcdMethod("KV/Txn", ["kv/txn"], serve: KeyOperation.transact),
         EtcdMethod("KV/Compact", ["kv/compaction"], EtcdServer.compact),
         EtcdMethod("Watch/Watch", ["watch"], EtcdServer.watch, .bidirectional, isLocal: always),
 
@@ -117,14 +131,14 @@ public final class EtcdMethod: @unchecked Sendable {
         "Auth/", [], refusing: "raftd has tokens in place of users and roles: use raftctl token")
     private static let unknown = EtcdMethod(
         "", [], refusing: "raftd does not know this call: docs/ETCD.md lists those that it serves")
-    private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
     private static let byPath = Dictionary(
         uniqueKeysWithValues: all.flatMap { method in method.paths.map { ($0, method) } })
 
     private static func always(_: some Message) -> Bool { true }
 
     public static func named(_ name: [UInt8]) -> EtcdMethod {
-        byName[String(decoding: name, as: UTF8.self)] ?? (name.starts(with: users.name.utf8) ? users : unknown)
+        // The frequent calls come first in the table.
+        all.first { KeyOrder.areEqual($0.nameBytes, name) } ?? (name.starts(with: users.nameBytes) ? users : unknown)
     }
 
     public static func at(_ path: ArraySlice<UInt8>) -> EtcdMethod {

@@ -6,28 +6,33 @@ import StateMachine
 
 // Who calls. A login takes the name and the text of a token, and the answer is that token: so it holds on every node, and does not time out.
 extension EtcdServer {
-    /// Finds the caller, and goes on.
-    /// - Parameters:
-    ///   - isLocal: true if an open cluster serves the request without a leader.
-    ///   - isCurrent: true if the leader was asked for the tokens already.
+    /// Finds the caller by the tokens that this node knows.
+    /// - Parameter isCurrent: true if the leader was asked for the tokens already.
+    /// - Returns: false if the leader must be asked first.
     @inline(never)
-    func identify(
-        _ call: EtcdCall, for access: EtcdMethod.Access, isLocal: Bool, isCurrent: Bool = false,
+    func identify(_ call: EtcdCall, for access: EtcdMethod.Access, isCurrent: Bool = false) throws(EtcdError) -> Bool {
+        guard call.caller === Caller.nobody, access != .everybody else { return true }
+        guard let caller = try caller(with: call.credentials, isCurrent: isCurrent) else { return false }
+        call.caller = caller
+        if access == .administrator, !caller.rules.isAdministrator {
+            try permit { throw caller.forbidden("administer the cluster") }
+        }
+        return true
+    }
+
+    /// Asks the leader for the tokens, finds the caller, and continues.
+    /// - Parameter isLocal: true if a cluster without tokens serves the request without a leader.
+    @inline(never)
+    func identifyByLeader(
+        _ call: EtcdCall, for access: EtcdMethod.Access, isLocal: Bool,
         then step: @escaping () throws(EtcdError) -> Void
     ) throws(EtcdError) {
-        guard call.caller === Caller.nobody, access != .everybody else { return try step() }
-        if let caller = try caller(with: call.credentials, isCurrent: isCurrent) {
-            call.caller = caller
-            if access == .administrator, !caller.rules.isAdministrator {
-                try permit { throw caller.forbidden("administer the cluster") }
-            }
-            return try step()
-        }
         // A stream outlasts a node's join, and would end when the cluster's tokens arrive.
         let isEarlyStream: Bool = call.method.shape == .bidirectional && replica.stateMachine.lastApplied == 0
         let needsLeader = !isLocal || replica.isClosed || isEarlyStream
         let again = { [self] (isCurrent: Bool) throws(EtcdError) in
-            try identify(call, for: access, isLocal: isLocal, isCurrent: isCurrent, then: step)
+            if try identify(call, for: access, isCurrent: isCurrent) { return try step() }
+            try identifyByLeader(call, for: access, isLocal: isLocal, then: step)
         }
         if !needsLeader, !standing.hasLeader { return try again(true) }
         tokens.inquire(needsLeader: needsLeader) { [self] failure in

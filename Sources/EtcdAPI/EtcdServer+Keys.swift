@@ -3,43 +3,12 @@ import Etcd
 import ReplicaTypes
 import StateMachine
 
-// The services KV and Watch.
+// Compaction and the service Watch. `KeyOperation` serves the other calls of KV.
 extension EtcdServer {
-    func range(_ request: RangeRequest, _ call: EtcdCall) throws(EtcdError) {
-        try answer(.range(request), call) { $0.range }
-    }
-
-    func put(_ request: PutRequest, _ call: EtcdCall) throws(EtcdError) {
-        try answer(.put(request), call) { $0.put }
-    }
-
-    func deleteRange(_ request: DeleteRangeRequest, _ call: EtcdCall) throws(EtcdError) {
-        try answer(.deleteRange(request), call) { $0.deleteRange }
-    }
-
-    func transact(_ request: TxnRequest, _ call: EtcdCall) throws(EtcdError) {
-        try answer(.txn(request), call) { $0.txn }
-    }
-
     func compact(_ request: CompactionRequest, _ call: EtcdCall) {
         write(.compaction(request), for: call) { [self] result in
             // The next watch or read here must meet it.
             readBarrier(for: call) { call.reply(HeaderResponse(), revision: result.revision) }
-        }
-    }
-
-    private func answer<Reply: Response>(
-        _ operation: RequestOp, _ call: EtcdCall, _ part: @escaping (ResponseOp) -> Reply?
-    ) throws(EtcdError) {
-        // A read that has to wait for room is executed again; the response to a write is kept.
-        let retry: () -> Void = { [self] in
-            call.attempt { () throws(EtcdError) in try answer(operation, call, part) }
-        }
-        let measured: (Int) -> Void = { if call.makeRoom(for: $0, orRetry: retry) { retry() } }
-        try perform(operation, for: call, measured: measured) { [self] result in
-            let byteCount: Int = result.byteCount
-            guard call.makeRoom(for: operation.mayWrite ? 0 : byteCount, orRetry: retry) else { return track(call) }
-            call.reply(result.response.flatMap(part) ?? Reply(), byteCount: byteCount, revision: result.revision)
         }
     }
 

@@ -14,10 +14,16 @@ extension EtcdServer {
         replica.ask(request, by: caller) { [self] answer in
             call.attempt { () throws(EtcdError) in
                 guard case .failed(let failure) = answer else { return try step(answer) }
-                guard failure.isTransient, mayWait(call) else { throw EtcdError(failure, standing) }
-                later(call) { self.ask(request, for: call, by: caller, then: step) }
+                try retry(call, after: failure) { self.ask(request, for: call, by: caller, then: step) }
             }
         }
+    }
+
+    /// Runs `step` at the next tick.
+    /// - Throws: if the failure is not transient, or the call has waited long enough.
+    func retry(_ call: EtcdCall, after failure: RequestFailure, _ step: @escaping () -> Void) throws(EtcdError) {
+        guard failure.isTransient, mayWait(call) else { throw EtcdError(failure, standing) }
+        later(call, step)
     }
 
     /// Logs a command. Its error ends the call.
@@ -26,10 +32,17 @@ extension EtcdServer {
     {
         ask(.write(.etcd(command)), for: call, by: call.caller) { [self] (answer) throws(EtcdError) in
             guard case .outcome(.etcd(let result)) = answer else { throw EtcdError(answer, standing) }
-            guard replica.stateMachine.etcdRevision < result.revision else { return try step(result.checked()) }
-            // A follower learns the result before it has applied the entry, and clients read their write at once.
-            replica.readBarrier { _ in call.attempt { () throws(EtcdError) in try step(result.checked()) } }
+            try afterApplying(result, for: call, then: step)
         }
+    }
+
+    /// Continues once this node has applied the write that had this result. A follower learns the result before that,
+    /// and clients read their write at once.
+    func afterApplying(
+        _ result: EtcdResult, for call: EtcdCall, then step: @escaping (EtcdResult) throws(EtcdError) -> Void
+    ) throws(EtcdError) {
+        guard replica.etcdRevision < result.revision else { return try step(result.checked()) }
+        replica.readBarrier { _ in call.attempt { () throws(EtcdError) in try step(result.checked()) } }
     }
 
     /// Continues once this node has applied every write that was acknowledged anywhere.
@@ -38,55 +51,11 @@ extension EtcdServer {
         ask(.readBarrier, for: call, by: call.caller) { (_) throws(EtcdError) in try step() }
     }
 
-    /// Validates and executes an operation. One that cannot write stays out of the log.
-    /// - Parameter measured: gets the size of a large response instead, if the call has no room for that yet.
-    @inline(never)
+    /// Validates and executes an operation. Its error ends the call.
     func perform(
-        _ operation: RequestOp, for call: EtcdCall, measured: ((Int) -> Void)? = nil,
-        then step: @escaping (EtcdResult) throws(EtcdError) -> Void
+        _ operation: RequestOp, for call: EtcdCall, then step: @escaping (EtcdResult) throws(EtcdError) -> Void
     ) throws(EtcdError) {
-        try validate(operation)
-        guard !operation.mayWrite else {
-            guard !replica.stateMachine.needsUpgrade(for: operation) else {
-                return try awaitUpgrade(for: call) { [self] () throws(EtcdError) in
-                    try perform(operation, for: call, then: step)
-                }
-            }
-            if operation.put == nil { try checkWrite(operation) }
-            return write(.operation(operation), for: call, then: step)
-        }
-        let read = ClientRequest.Body.read(.etcd(operation), operation.isSerializable ? .stale : .linearizable)
-        ask(read, for: call, by: call.caller) { [self] (answer) throws(EtcdError) in
-            if case .outcome(.etcd(let result)) = answer { return try step(result.checked()) }
-            guard case .keyspace(let keyspace) = answer else { throw EtcdError(answer, standing) }
-            if measured != nil { try LongRead.checkLimit(of: self) }
-            track(call)
-            LongRead(operation, in: keyspace, for: call, measured: measured).start { result in
-                call.attempt { () throws(EtcdError) in try step(result.checked()) }
-            }
-        }
-    }
-
-    /// Retries a write that needs disk format 7. A new cluster reaches it within seconds, and a single node with its
-    /// first command of this API.
-    private func awaitUpgrade(for call: EtcdCall, retry: @escaping () throws(EtcdError) -> Void) throws(EtcdError) {
-        guard mayWait(call) else {
-            throw EtcdError(
-                .failedPrecondition,
-                "the request exceeds the limits of release 0.4 (\(StateMachine.formerEtcdLimits)). Nothing was changed: upgrade every member to 0.5 or later, and start any that is down"
-            )
-        }
-        countRevisions(for: call) { [self] in later(call) { call.attempt(retry) } }
-    }
-
-    private func checkWrite(_ operation: RequestOp) throws(EtcdError) {
-        guard operation.depth <= RequestOp.maximumWriteDepth else {
-            throw EtcdError(
-                .invalidArgument,
-                "the request may write, and exceeds the limit of \(RequestOp.maximumWriteDepth) nested transactions. Nothing was changed"
-            )
-        }
-        try replica.stateMachine.checkCostBeforeLogging(of: operation)
+        try KeyOperation(operation, for: call, then: step).start()
     }
 
     func validate(_ operation: RequestOp) throws(EtcdError) {

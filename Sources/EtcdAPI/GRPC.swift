@@ -14,25 +14,28 @@ public enum GRPC {
 
     /// True for `application/grpc`, alone or with a suffix such as `+proto`.
     public static func isContentType(_ value: [UInt8]?) -> Bool {
-        guard let value, value.starts(with: contentType) else { return false }
+        guard let value, KeyOrder.key(value, startsWith: contentType) else { return false }
         return value.count == contentType.count || "+;".utf8.contains(value[contentType.count])
     }
 
     /// True if a request of HTTP/2 is meant as a call of gRPC. Under `/v1` a value may have any content type.
     public static func isCall(path: [UInt8], contentType: [UInt8]?) -> Bool {
-        packages.contains { path.starts(with: $0) } || isContentType(contentType) && !path.starts(with: "/v1/".utf8)
+        packages.contains { KeyOrder.key(path, startsWith: $0) }
+            || isContentType(contentType) && !path.starts(with: "/v1/".utf8)
     }
 
-    public static func frame(_ message: [UInt8]) -> [UInt8] {
-        var bytes: [UInt8] = prefix(byteCount: message.count, reserving: message.count)
-        bytes += message
+    /// Inserts the prefix, in place if the message has spare capacity.
+    public static func frame(_ message: consuming [UInt8]) -> [UInt8] {
+        let count: Int = message.count
+        var bytes: [UInt8] = consume message
+        bytes.insert(contentsOf: repeatElement(0, count: prefixBytes), at: 0)
+        for place in 1..<prefixBytes { bytes[place] = UInt8(truncatingIfNeeded: count >> (32 - 8 * place)) }
         return bytes
     }
 
     /// The bytes that precede a message of this size.
-    /// - Parameter capacity: the spare capacity of the result.
-    public static func prefix(byteCount: Int, reserving capacity: Int = 0) -> [UInt8] {
-        var writer: ByteWriter = ByteWriter(reserving: prefixBytes + capacity)
+    public static func prefix(byteCount: Int) -> [UInt8] {
+        var writer: ByteWriter = ByteWriter(reserving: prefixBytes)
         writer.append(0 as UInt8)
         writer.append(UInt32(byteCount).byteSwapped)
         return writer.bytes

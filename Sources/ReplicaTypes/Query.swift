@@ -19,7 +19,7 @@ public enum Query: Sendable {
     /// The time that the lease with this token has left, as the leader tells it.
     case leaseTime(UInt64)
     /// An operation of etcd's API that cannot write.
-    indirect case etcd(RequestOp)
+    case etcd(RequestOp)
     /// The index of the last entry applied.
     case revision
     /// The whole state.

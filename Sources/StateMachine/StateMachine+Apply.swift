@@ -14,8 +14,11 @@ extension StateMachine {
     }
 
     /// The same, unless the entry may change more than `limit` keys.
+    /// - Parameter decoded: the command in the entry, if the caller has it.
     /// - Throws: with the state unchanged.
-    public mutating func apply(_ entry: LogEntry, changingAtMost limit: Int) throws(LongEntry) -> Outcome? {
+    public mutating func apply(_ entry: LogEntry, decoded: Command? = nil, changingAtMost limit: Int) throws(LongEntry)
+        -> Outcome?
+    {
         precondition(
             entry.index == lastApplied + 1, "entry \(entry.position) applied after \(lastApplied): entries come densely"
         )
@@ -24,7 +27,7 @@ extension StateMachine {
             if entry.kind == .configuration { configure(entry) }
             return nil
         }
-        guard let outcome = applyCommand(entry, limit: limit) else { throw LongEntry() }
+        guard let outcome = applyCommand(entry, decoded: decoded, limit: limit) else { throw LongEntry() }
         history.trim(keeping: entry.index)
         if history.revisions.isCounting { trimRevisions() }
         return outcome
@@ -43,12 +46,16 @@ extension StateMachine {
     /// Carries out a command. One that does not decode is invalid on every node alike: it was committed, so none may stop at it. But one of a kind
     /// that is unknown here was carried out by others.
     /// - Returns: `nil`, with the state unchanged, if it may change more than `limit` keys.
-    private mutating func applyCommand(_ entry: LogEntry, limit: Int) -> Outcome? {
+    private mutating func applyCommand(_ entry: LogEntry, decoded: Command?, limit: Int) -> Outcome? {
         var time: LeaderTime?
         do {
             var reader = ByteReader(entry.payload)
             time = try LeaderTime(reading: &reader)
-            let command: Command = try Command(readingToEndOf: &reader)
+            // discarded: a command that cannot be decoded differs too
+            assert(
+                decoded == nil || decoded == (try? Command.decode(payload: entry.payload)),
+                "\(entry.position) has another command")
+            let command: Command = if let decoded { decoded } else { try Command(readingToEndOf: &reader) }
             if limit < .max, changesManyKeys(command.operation, limit: limit) { return nil }
             advance(to: entry.position, at: time)
             return once(command, index: entry.index)

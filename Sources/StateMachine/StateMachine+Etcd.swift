@@ -5,12 +5,14 @@ import Raft
 
 extension StateMachine {
     /// The keys as etcd's clients see them.
+    @inline(__always)
     public var keyspace: Keyspace { Keyspace(keys: keys, revisions: history.revisions, revision: etcdRevision) }
 
     /// True from the first command of etcd's API on.
     @inline(__always)
     public var countsEtcdRevisions: Bool { history.revisions.isCounting }
 
+    @inline(__always)
     public var etcdRevision: Int64 {
         guard !history.revisions.isCounting else { return history.revisions.present }
         return max(1, Int64(clamping: history.keys.last?.revision ?? history.keys.floor - 1))
@@ -41,6 +43,11 @@ extension StateMachine {
             guard alarms.all.isEmpty || !command.mayGrowState else { throw .noSpace }
             switch command {
             case .beginCounting: break
+            // The most common command needs no plan: it has one step, a fixed cost and a small outcome.
+            case .operation(.put(let request)) where !request.prevKV:
+                try RequestOp.put(request).validate(limitsAtApply)
+                try check(request)
+                result.response = .put(put(request))
             case .operation(let operation):
                 var plan = try plan(operation)
                 var known: ArraySlice<RangeResponse?> = plan.knownRanges
@@ -116,9 +123,11 @@ extension StateMachine {
         )
     }
 
+    /// `--max-txn-ops` is checked before logging: it may differ between members, and between runs of one.
+    private var limitsAtApply: RequestLimits { logContents >= .backups ? RequestLimits(operations: .max) : .former }
+
     private func plan(_ operation: RequestOp) throws(EtcdError) -> TransactionPlan {
-        // `--max-txn-ops` is checked before logging: it may differ between members, and between runs of one.
-        try operation.validate(logContents >= .backups ? RequestLimits(operations: .max) : .former)
+        try operation.validate(limitsAtApply)
         let keyspace = keyspace
         if logContents >= .backups {
             try checkCost(of: operation)

@@ -16,6 +16,7 @@ extension StateMachine {
     /// The limits before disk format 7, beside a quarter of the smallest `--max-state-size`.
     private static let formerHistoryLimits: (count: Int, bytes: Int) = (100_000, 256 << 20)
 
+    @inline(__always)
     public var historyStatus: HistoryStatus {
         HistoryStatus(
             floor: history.revisions.floor, changeCount: history.revisions.count, byteCount: history.revisions.bytes,

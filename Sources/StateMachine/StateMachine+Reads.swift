@@ -140,6 +140,7 @@ extension StateMachine {
     public var allTokens: [AccessToken] { tokens.all }
 
     /// The index of the entry that last changed the tokens; 0 before the first.
+    @inline(__always)
     public var tokenRevision: UInt64 { tokens.revision }
 
     // MARK: Releases

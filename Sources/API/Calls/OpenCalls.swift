@@ -183,7 +183,7 @@ public final class OpenCalls {
     /// - Complexity: O(1) unless the tokens or the node's condition have changed.
     public func applied() {
         guard !calls.isEmpty else { return }
-        let revision = replica.stateMachine.tokenRevision
+        let revision = replica.tokenRevision
         guard revision != checkedTokenRevision || nodeReason != checkedNodeReason else { return }
         checkedTokenRevision = revision
         checkAll()

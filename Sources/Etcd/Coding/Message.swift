@@ -38,10 +38,16 @@ extension FieldVisitor {
 /// The value of a field, in both formats.
 public protocol FieldValue: Sendable, Equatable {
     static var wireType: WireType { get }
+    /// The size of its protobuf encoding in bytes, if that is known without encoding it.
+    var knownLength: Int? { get }
     init(from reader: inout ProtobufReader) throws(MalformedMessage)
     func write(to writer: inout ProtobufWriter)
     init(json: JSONValue) throws(MalformedMessage)
     func write(to writer: inout JSONFieldWriter)
+}
+
+extension FieldValue {
+    public var knownLength: Int? { nil }
 }
 
 public protocol Scalar: FieldValue {
@@ -70,11 +76,12 @@ public struct MalformedMessage: Error, Equatable, CustomStringConvertible {
 public enum Encoding: Sendable {
     case protobuf, json
 
+    /// - Parameter capacity: the expected size in protobuf, in bytes.
     @_semantics("optimize.no.crossmodule")
-    public func encode(_ message: some Message) -> [UInt8] {
+    public func encode(_ message: some Message, reserving capacity: Int = 96) -> [UInt8] {
         switch self {
         case .protobuf:
-            var writer = ProtobufWriter()
+            var writer = ProtobufWriter(output: ByteWriter(reserving: capacity))
             message.write(to: &writer)
             return writer.output.bytes
         case .json:
@@ -84,12 +91,21 @@ public enum Encoding: Sendable {
         }
     }
 
+    /// Appends a message in protobuf, after its length as a varint.
+    @_semantics("optimize.no.crossmodule")
+    public static func appendLengthPrefixed(_ message: some Message, to output: inout ByteWriter) {
+        var writer: ProtobufWriter = ProtobufWriter(output: consume output)
+        writer.writeWithLength(message)
+        output = writer.output
+    }
+
     /// Encodes a message of any size, without one long buffer.
     @_semantics("optimize.no.crossmodule")
     public func encodeInPieces(_ message: some Message) -> [[UInt8]] {
         switch self {
         case .protobuf:
-            var writer: ProtobufWriter = ProtobufWriter(cutter: PieceCutter(isCutting: true))
+            var writer: ProtobufWriter = ProtobufWriter(
+                output: ByteWriter(reserving: 96), cutter: PieceCutter(isCutting: true))
             message.write(to: &writer)
             return writer.cutter.pieces + [writer.output.bytes]
         case .json:

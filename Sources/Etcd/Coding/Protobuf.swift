@@ -10,7 +10,7 @@ public enum WireType: UInt64, Sendable {
 }
 
 public struct ProtobufWriter: FieldVisitor {
-    var output = ByteWriter(reserving: 96)
+    var output: ByteWriter
     var cutter: PieceCutter = PieceCutter()
 
     public mutating func field(_ number: Int, _ name: StaticString, _ value: inout some Scalar) {
@@ -31,6 +31,14 @@ public struct ProtobufWriter: FieldVisitor {
     private mutating func write<Value: FieldValue>(_ number: Int, _ value: Value) {
         output.appendVarint(UInt64(number) << 3 | Value.wireType.rawValue)
         guard Value.wireType == .lengthDelimited else { return value.write(to: &self) }
+        writeWithLength(value)
+    }
+
+    mutating func writeWithLength(_ value: some FieldValue) {
+        if let length = value.knownLength {
+            output.appendVarint(UInt64(length))
+            return value.write(to: &self)
+        }
         // Most lengths take one byte. Behind a longer one the value is moved.
         var place = output.count
         output.append(0 as UInt8)

@@ -53,6 +53,7 @@ extension Bool: Scalar {
 extension [UInt8]: FieldValue, Scalar {
     public static var wireType: WireType { .lengthDelimited }
     public var isDefault: Bool { isEmpty }
+    public var knownLength: Int? { count }
 
     public init(from reader: inout ProtobufReader) { self.init(reader.readRest()) }
 
@@ -107,7 +108,8 @@ extension Enumeration {
     public var isDefault: Bool { rawValue == 0 }
 
     public init(from reader: inout ProtobufReader) throws(MalformedMessage) {
-        try self.init(json: JSONValue(reader.readVarint()))
+        let number: UInt64 = try reader.readVarint()
+        self = if let known = Self(rawValue: Int(clamping: number)) { known } else { try Self(json: JSONValue(number)) }
     }
 
     public func write(to writer: inout ProtobufWriter) { writer.output.appendVarint(UInt64(rawValue)) }

@@ -62,8 +62,13 @@ public struct EtcdResult: Message {
 
 extension ResponseOp {
     public var byteCount: Int {
-        if let txn { return txn.responses.reduce(0) { $0 + 256 + $1.byteCount } }
-        return put?.prevKV?.byteCount ?? (range?.kvs ?? deleteRange?.prevKVs ?? []).reduce(0) { $0 + $1.byteCount }
+        switch self {
+        case .txn(let txn): txn.responses.reduce(0) { $0 + 256 + $1.byteCount }
+        case .put(let put): put.prevKV?.byteCount ?? 0
+        case .range(let range): range.kvs.reduce(0) { $0 + $1.byteCount }
+        case .deleteRange(let delete): delete.prevKVs.reduce(0) { $0 + $1.byteCount }
+        case .empty: 0
+        }
     }
 }
 

@@ -41,7 +41,8 @@ public struct Compare: RangedMessage {
 
 /// One operation of a transaction.
 public enum RequestOp: Message {
-    case range(RangeRequest)
+    /// Indirect, since it is three times as large as the others, and operations are moved a lot.
+    indirect case range(RangeRequest)
     case put(PutRequest)
     case deleteRange(DeleteRangeRequest)
     case txn(TxnRequest)

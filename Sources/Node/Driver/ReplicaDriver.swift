@@ -100,14 +100,18 @@ final class ReplicaDriver: ReplicaAccess {
     // MARK: Requests and answers
 
     var stateMachine: StateMachine { replica.stateMachine }
+    var etcdRevision: Int64 { replica.stateMachine.etcdRevision }
+    var logContents: FormatFile.LogContents { replica.stateMachine.logContents }
+    var tokenRevision: UInt64 { replica.stateMachine.tokenRevision }
     var isClosed: Bool { replica.isClosed }
     var tokenStanding: TokenStanding { replica.tokenStanding(now: now) }
     var standing: ReplicaStanding { replica.standing }
     var corruptionReason: String? { replica.corruptionReason }
 
     func submit(_ request: AdmittedRequest, for pending: PendingRequest) {
-        let id = waiting.insert(.client(pending, since: loop.nowNanoseconds))
-        receive(.client(ClientRequest(id: id, body: request.body)))
+        let now: Instant = now
+        let id = waiting.insert(.client(pending, since: now.nanoseconds))
+        replica.receive(.client(ClientRequest(id: id, body: request.body)), now: now)
     }
 
     func submit(_ message: PeerRequest, for handle: ResponseHandle) {

@@ -3,9 +3,10 @@ public enum Quorum {
     /// The highest value that a majority has reached.
     /// - Parameter values: one number for each voter; without voters the result is 0.
     public static func reached(_ values: [UInt64]) -> UInt64 {
-        guard !values.isEmpty else { return 0 }
-        let descending = values.sorted(by: >)
-        return descending[values.count / 2]
+        // Quadratic, but voters are few, and sorting would allocate.
+        values.reduce(0) { best, value in
+            value > best && values.count { $0 >= value } > values.count / 2 ? value : best
+        }
     }
 
     public enum Verdict: Sendable, Equatable { case won, lost, pending }

@@ -50,7 +50,9 @@ extension Raft {
     /// counts like any other.
     mutating func advanceCommit() {
         guard commitIndex < log.lastIndex else { return }
-        var matches = isVoter ? [persistedIndex] : []
+        var matches: [LogIndex] = []
+        matches.reserveCapacity(progress.count + 1)
+        if isVoter { matches.append(persistedIndex) }
         for place in progress.indices where !progress[place].isLearner { matches.append(progress[place].matchIndex) }
         let index = Quorum.reached(matches)
         guard index > commitIndex, log.term(at: index) == currentTerm else { return }

@@ -117,6 +117,7 @@ public struct SegmentedLog: Sendable {
     /// - Complexity: O(bytes)
     public mutating func append(_ entries: ArraySlice<LogEntry>, commitIndex: LogIndex) -> [DiskOperation] {
         var operations: [DiskOperation] = []
+        operations.reserveCapacity(2)
         inFlight = nil
         var rest = entries
         while !rest.isEmpty {

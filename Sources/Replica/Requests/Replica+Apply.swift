@@ -84,8 +84,9 @@ extension Replica {
     private func apply(_ entry: LogEntry, now: Instant) -> Bool {
         budget?.begin("applying a log entry")
         let outcome: Outcome?
+        let command: Command? = ownCommand(in: entry)
         do throws(LongEntry) {
-            outcome = try stateMachine.apply(entry, changingAtMost: settings.maxInlineChanges)
+            outcome = try stateMachine.apply(entry, decoded: command, changingAtMost: settings.maxInlineChanges)
         } catch {
             unapplied.worker = .applying(since: now)
             effects.append(.apply(ApplyJob(state: stateMachine, entry: entry)))

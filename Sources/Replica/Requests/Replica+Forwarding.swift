@@ -81,8 +81,8 @@ struct Sequences {
     private(set) var next: UInt64 = 1
     /// Every lower number is answered: the retry table may forget it (thesis 6.3).
     private(set) var completedBelow: UInt64 = 1
-    /// Answered numbers at or above `completedBelow`; looked up, never iterated.
-    private var answered: Set<UInt64> = []
+    /// Answered numbers at or above `completedBelow`.
+    private var answered: SerialMap<Void> = SerialMap()
 
     mutating func take() -> UInt64 {
         defer { next += 1 }
@@ -90,8 +90,8 @@ struct Sequences {
     }
 
     mutating func complete(_ sequence: UInt64) {
-        answered.insert(sequence)
-        while answered.remove(completedBelow) != nil { completedBelow += 1 }
+        answered.set((), forKey: sequence)
+        while answered.removeValue(forKey: completedBelow) != nil { completedBelow += 1 }
     }
 }
 

@@ -33,7 +33,7 @@ struct PendingReads {
     }
 
     /// The queries of this node's clients.
-    var waiting: [ClientRequest.ID: Query] = [:]
+    var waiting: SerialMap<Query> = SerialMap()
     /// The reads for which no round was started yet.
     var queue = FIFO<ClientRequest.ID>()
     var deadlines = FIFO<(at: Instant, id: ClientRequest.ID)>()
@@ -82,7 +82,7 @@ extension Replica {
             return answer(
                 .failed(.overloaded(reason: "\(reads.waiting.count) reads wait on this node; retry later")), to: id)
         }
-        reads.waiting[id] = query
+        reads.waiting.set(query, forKey: id)
         let renewed = query.renewedLeases
         if case .renew = query, renewed.count == 1 {
             addRenewal(id, renewed[0], now: now)
@@ -205,6 +205,7 @@ extension Replica {
         for read in ready.reads {
             guard let round = reads.rounds.removeValue(forKey: read.id) else { continue }
             var ids: [ClientRequest.ID] = []
+            ids.reserveCapacity(round.sources.count)
             for source in round.sources {
                 switch source {
                 case .client(let id): ids.append(id)

@@ -1,4 +1,5 @@
 import Bytes
+import Etcd
 import Raft
 import StateMachine
 
@@ -35,8 +36,7 @@ struct PendingWrites {
         }
     }
 
-    /// Looked up, never iterated.
-    var waiting: [Number: Write] = [:]
+    var waiting: SerialMap<Write> = SerialMap()
     /// The writes that are neither appended here nor on their way to a leader.
     var queue = FIFO<Number>()
     /// Large writes that were taken from `queue` and wait to be forwarded.
@@ -52,7 +52,7 @@ struct PendingWrites {
 
     mutating func add(_ write: Write) -> Number {
         defer { nextNumber += 1 }
-        waiting[nextNumber] = write
+        waiting.set(write, forKey: nextNumber)
         queue.append(nextNumber)
         deadlines.append((write.deadline, nextNumber))
         byteCount += write.byteCount
@@ -101,6 +101,14 @@ struct Proposals {
         // A new term may begin below indexes that were given out in an old one.
         if appended.last?.first?.term != new.term { appended.append(FIFO()) }
         appended[appended.count - 1].append(new)
+    }
+
+    /// The source of the entry at a position, if it is the next one that this node appended in its newest term.
+    func source(at position: LogPosition) -> Source? {
+        guard let next = appended.last?.first, next.index == position.index, next.term == position.term else {
+            return nil
+        }
+        return next.source
     }
 
     /// Removes a command that was appended at `index` or before, of the newest term first.
@@ -202,8 +210,7 @@ extension Replica {
                 continue
             }
             write.mayBeLogged = true
-            let command = command(for: write).encode()
-            payloads.append(Command.payload(timestamp: wallClock, mayFall: mayTimeFall, commandBytes: command))
+            payloads.append(command(for: write).payload(timestamp: wallClock, mayFall: mayTimeFall))
             proposals.proposed.append(.local(number))
         }
         if writes.queue.isEmpty { writes.queue.prepend(held) } else { yieldProposing(after: held) }
@@ -220,10 +227,8 @@ extension Replica {
     /// - Returns: the index of its entry; `nil` if it may not be logged now.
     func propose(_ operation: Operation, now: Instant, wallClock: UInt64) -> LogIndex? {
         guard !raft.isHandingOver, !isCorrupt, refusal(of: operation, spaceRefusal) == nil else { return nil }
-        let command = Command(operation).encode()
         proposals.proposed.append(.leader)
-        raft.step(
-            .propose([Command.payload(timestamp: wallClock, mayFall: mayTimeFall, commandBytes: command)]), now: now)
+        raft.step(.propose([Command(operation).payload(timestamp: wallClock, mayFall: mayTimeFall)]), now: now)
         return raft.log.lastIndex
     }
 
@@ -243,6 +248,17 @@ extension Replica {
         return Command(
             write.operation, requestID: forwards.requestID(sequence), completedBelow: forwards.sequences.completedBelow,
             idempotencyKey: write.key)
+    }
+
+    /// The command of an entry, if this node encoded it and so need not decode it.
+    ///
+    /// Only for etcd's operations: they were decoded from protobuf and validated, so encoding does not alter them, and
+    /// their arrays have no spare capacity that the state would keep.
+    func ownCommand(in entry: LogEntry) -> Command? {
+        guard case .local(let number) = proposals.source(at: entry.position), let write = writes.waiting[number],
+            write.sequence == nil, write.key == nil, case .etcd(.operation(_)) = write.operation
+        else { return nil }
+        return Command(write.operation)
     }
 
     // MARK: Outcomes

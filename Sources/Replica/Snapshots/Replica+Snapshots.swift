@@ -35,6 +35,7 @@ struct Snapshots {
     var hasWork: Bool { waiting != nil || !retired.isEmpty }
 
     /// True if another may be begun.
+    @inline(__always)
     func isFree(now: Instant) -> Bool { waiting == nil && writing == nil && now >= retryAt }
 
     /// The time at which a failed one is tried again.

@@ -50,18 +50,19 @@ struct DiskQueue {
     mutating func add(_ ready: Ready) -> [Outbound] {
         if let state = ready.hardState { hardState = state }
         if let position = ready.truncateAfter { truncate(after: position) }
-        entries += ready.entries
+        entries.appendOrShare(ready.entries)
         byteCount += ready.entries.reduce(0) { $0 + $1.byteCount }
         var free: [Outbound] = []
         if holdsHardState { behindHardState += ready.messages } else { free = ready.messages }
+        guard !ready.messagesAfterEntries.isEmpty else { return free }
         if !entries.isEmpty || truncateAfter != nil {
-            behindNext += ready.messagesAfterEntries
+            behindNext.appendOrShare(ready.messagesAfterEntries)
         } else if inFlight?.work.isOfLog == true {
             behindCurrent += ready.messagesAfterEntries
         } else if holdsHardState {
             behindHardState += ready.messagesAfterEntries
         } else {
-            free += ready.messagesAfterEntries
+            free.appendOrShare(ready.messagesAfterEntries)
         }
         return free
     }
@@ -82,7 +83,7 @@ struct DiskQueue {
     /// Removes the next batch. The messages behind it are sent when it is done.
     mutating func takeEntries() -> (truncateAfter: LogPosition?, entries: [LogEntry]) {
         defer { (truncateAfter, entries, byteCount) = (nil, [], 0) }
-        behindCurrent += behindNext
+        behindCurrent.appendOrShare(behindNext)
         behindNext = []
         return (truncateAfter, entries)
     }
@@ -126,5 +127,12 @@ struct DiskQueue {
         case .seal:
             return (job.work, [])
         }
+    }
+}
+
+extension Array {
+    /// The same as `+=`, but an empty array takes over the storage of `more` instead of allocating.
+    fileprivate mutating func appendOrShare(_ more: [Element]) {
+        if isEmpty { self = more } else if !more.isEmpty { self += more }
     }
 }

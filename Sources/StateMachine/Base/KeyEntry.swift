@@ -61,6 +61,13 @@ final class KeyLife: @unchecked Sendable, ByteEncodable {
         (self.created, self.modified, self.version, self.lease) = (created, modified, version, lease)
     }
 
+    /// The life of an entry that replaces `previous` at a revision.
+    convenience init(after previous: KeyEntry?, at revision: Int64, lease: Int64) {
+        self.init(
+            created: previous?.created ?? revision, modified: revision, version: (previous?.version ?? 0) + 1,
+            lease: lease)
+    }
+
     /// Four varints, in the order above.
     func encode(into writer: inout ByteWriter) {
         for number in [created, modified, version, lease] { writer.appendVarint(UInt64(bitPattern: number)) }

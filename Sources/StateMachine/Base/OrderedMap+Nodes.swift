@@ -22,10 +22,10 @@ extension OrderedMap {
         func copy() -> Branch { Branch(leaves: leaves, separators: separators) }
 
         /// Sets the value of `key` and returns the one it had. May leave one leaf more than fits: the map splits.
-        func put(_ key: [UInt8], _ value: Value, shape: Shape) -> Value? {
+        func put(_ key: [UInt8], shape: Shape, making make: (Value?) -> Value) -> Value? {
             let index = separators.upperBound(of: key)
             own(index)
-            if let previous = leaves[index].put(key, value) { return previous }
+            if let previous = leaves[index].put(key, making: make) { return previous }
             if leaves[index].count > shape.leafCapacity {
                 let upper = leaves[index].split(around: key)
                 separators.insert(upper.keys[0], at: index)
@@ -115,19 +115,19 @@ extension OrderedMap {
         /// The place of `key`.
         func position(of key: [UInt8]) -> Int? {
             let position = keys.lowerBound(of: key)
-            return position < count && keys[position] == key ? position : nil
+            return keys.has(key, at: position) ? position : nil
         }
 
         /// Sets the value of `key` and returns the one it had.
-        func put(_ key: [UInt8], _ value: Value) -> Value? {
+        func put(_ key: [UInt8], making make: (Value?) -> Value) -> Value? {
             let position = keys.lowerBound(of: key)
-            if position < count && keys[position] == key {
+            if keys.has(key, at: position) {
                 let previous = values[position]
-                values[position] = value
+                values[position] = make(previous)
                 return previous
             }
             keys.insert(key, at: position)
-            values.insertSparingly(value, at: position)
+            values.insertSparingly(make(nil), at: position)
             return nil
         }
 

@@ -66,10 +66,13 @@ public struct OrderedMap<Value: Sendable>: Sendable {
     /// Sets the value of `key` and returns the one it had.
     /// - Complexity: O(log n), and a copy of a leaf and a branch if a copy of the map shares them.
     @discardableResult
-    public mutating func put(_ key: [UInt8], _ value: Value) -> Value? {
+    public mutating func put(_ key: [UInt8], _ value: Value) -> Value? { put(key) { _ in value } }
+
+    /// The same, with a value that `make` derives from the previous one.
+    mutating func put(_ key: [UInt8], making make: (Value?) -> Value) -> Value? {
         let branch = separators.upperBound(of: key)
         own(branch)
-        if let previous = branches[branch].put(key, value, shape: shape) { return previous }
+        if let previous = branches[branch].put(key, shape: shape, making: make) { return previous }
         count += 1
         if branches[branch].leaves.count > shape.branchCapacity { split(branch) }
         return nil

@@ -37,6 +37,12 @@ struct SortedKeys: Sendable {
         partition(around: key) { !KeyOrder.precedes(key, $0) }
     }
 
+    /// True if `key` is at `index`, which may be `count`. Reads the stored key only if the heads are equal.
+    func has(_ key: [UInt8], at index: Int) -> Bool {
+        index < count && key.count >= prefix.count && heads[index] == KeyOrder.head(of: key, from: prefix.count)
+            && KeyOrder.areEqual(keys[index], key)
+    }
+
     /// Inserts a key.
     /// - Precondition: `index` is its ``lowerBound(of:)``, and it is not here.
     mutating func insert(_ key: [UInt8], at index: Int) {

@@ -110,6 +110,14 @@ extension Command {
         return writer.bytes
     }
 
+    /// The same for this command, without a copy of its bytes.
+    public func payload(timestamp: UInt64, mayFall: Bool) -> [UInt8] {
+        var writer: ByteWriter = ByteWriter(reserving: 9 + expectedByteCount)
+        LeaderTime(milliseconds: timestamp, mayFall: mayFall).encode(into: &writer)
+        encode(into: &writer)
+        return writer.bytes
+    }
+
     /// The command in the payload of a log entry.
     /// - Throws: when what follows the leader's time is not exactly one command.
     public static func decode(payload: [UInt8]) throws(ByteReader.Failure) -> Command {
@@ -120,7 +128,17 @@ extension Command {
     }
 
     public func encode() -> [UInt8] {
-        var writer = ByteWriter(reserving: 80 + (idempotencyKey?.scope.count ?? 0) + operation.byteCount)
+        var writer: ByteWriter = ByteWriter(reserving: expectedByteCount)
+        encode(into: &writer)
+        return writer.bytes
+    }
+
+    /// Suffices for a single put. The log's window keeps any excess in memory.
+    private var expectedByteCount: Int {
+        (requestID == nil ? 48 : 88) + (idempotencyKey?.scope.count ?? 0) + operation.byteCount
+    }
+
+    private func encode(into writer: inout ByteWriter) {
         writer.append(isPlain ? Command.plainFormat : Command.format)
         if let requestID {
             writer.append(1 as UInt8)
@@ -136,7 +154,6 @@ extension Command {
             idempotencyKey?.encode(into: &writer)
         }
         operation.encode(into: &writer)
-        return writer.bytes
     }
 
     /// - Throws: when `bytes` are not exactly one command.

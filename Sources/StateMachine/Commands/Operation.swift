@@ -21,7 +21,7 @@ public enum Operation: Sendable, Equatable {
     case mcpSession(MCPSessionCommand)
     case token(TokenCommand)
     case lease(LeaseCommand)
-    indirect case etcd(EtcdCommand)
+    case etcd(EtcdCommand)
     indirect case backup(BackupCommand)
     /// Carried out only if the claimed lease is still held. It may end with that: if nothing comes of the operation, it does not.
     indirect case underLease(LeaseClaim, ends: Bool = false, Operation)
@@ -176,7 +176,9 @@ extension Operation: ByteEncodable {
         case .expiring(let expiry, let operation): writer.append(kind: 13, expiry, operation)
         case .deleteAll(let prefix): writer.append(kind: 14, prefix)
         case .contents(let command): writer.append(kind: 16, command)
-        case .etcd(let command): writer.append(kind: 17, Encoding.protobuf.encode(command))
+        case .etcd(let command):
+            writer.append(kind: 17)
+            Encoding.appendLengthPrefixed(command, to: &writer)
         case .backup(let command): writer.append(kind: 18, command)
         case .publishSettings(let settings): writer.append(kind: 19, settings)
         case .deleteSessions(let prefix): writer.append(kind: 20, prefix)

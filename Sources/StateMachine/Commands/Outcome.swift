@@ -127,6 +127,9 @@ extension Outcome {
         case .token(let outcome): writer.append(kind: 13, outcome)
         case .lease(let outcome): writer.append(kind: 14, outcome)
         case .contents(let outcome): writer.append(kind: 17, outcome)
+        case .etcd(let result) where result.byteCount < [[UInt8]].pieceBytes:
+            writer.append(kind: 18)
+            Encoding.appendLengthPrefixed(result, to: &writer)
         case .etcd(let result):
             let pieces: [[UInt8]] = Encoding.protobuf.encodeInPieces(result)
             writer.append(kind: 18)

@@ -28,6 +28,14 @@ public struct Keyspace: Sendable {
         let later: Range<Int> = changes(after: request.revision)
         var response = RangeResponse()
         response.header = .at(revision)
+        if request.keys.isSingle, later.isEmpty {
+            guard let entry = keys.map.get(request.key) else { return response }
+            response.count = 1
+            guard !request.countOnly, request.admits(entry) else { return response }
+            response.kvs = [KeyValue(request.key, entry)]
+            if request.keysOnly { response.kvs[0].value = [] }
+            return response
+        }
         let count: Int = count(in: request.keys, before: later)
         response.count = Int64(count)
         guard !request.countOnly, count > 0 else { return response }
@@ -40,7 +48,7 @@ public struct Keyspace: Sendable {
         }
         if !later.isEmpty {
             forEachEarlier(in: request, before: later, visit)
-        } else if request.isInReverseKeyOrder, !request.keys.isSingle {
+        } else if request.isInReverseKeyOrder {
             keys.map.forEachDescending(before: request.keys.isOpenEnded ? nil : request.rangeEnd, visit)
         } else {
             keys.map.forEach(from: request.key, visit)

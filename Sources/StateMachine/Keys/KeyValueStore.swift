@@ -45,8 +45,16 @@ struct KeyValueStore: Sendable {
         let versioned = Versioned(value: value, revision: position.revision)
         let hash = StateHash.entry(key, value, revision: position.revision)
         var entry = KeyEntry(versioned, hash: hash)
-        if history.revisions.isCounting { count(&entry, of: key, lease: lease, in: &history.revisions) }
-        let previous = map.put(key, entry)
+        let revision: Int64? =
+            history.revisions.isCounting ? history.revisions.revision(forEntryAt: position.revision) : nil
+        let previous: KeyEntry? = map.put(key) { previous in
+            if let revision { entry.begin(KeyLife(after: previous, at: revision, lease: lease)) }
+            return entry
+        }
+        if let revision {
+            history.revisions.append(KeyChange(revision: revision, key: key, before: previous, after: entry))
+            replace(previous?.life, by: entry.life, of: key)
+        }
         self.hash += entry.hash
         if let previous {
             self.hash -= previous.hash
@@ -117,17 +125,6 @@ struct KeyValueStore: Sendable {
 // MARK: For etcd's clients
 
 extension KeyValueStore {
-    /// Gives a new entry its life, and keeps what it replaces.
-    private mutating func count(
-        _ entry: inout KeyEntry, of key: [UInt8], lease: Int64, in revisions: inout KeyRevisions
-    ) {
-        let (previous, revision) = (map.get(key), revisions.revision(forEntryAt: entry.versioned.revision))
-        let (created, version) = (previous?.created ?? revision, (previous?.version ?? 0) + 1)
-        entry.begin(KeyLife(created: created, modified: revision, version: version, lease: lease))
-        revisions.append(KeyChange(revision: revision, key: key, before: previous, after: entry))
-        replace(previous?.life, by: entry.life, of: key)
-    }
-
     private mutating func replace(_ old: KeyLife?, by new: KeyLife?, of key: [UInt8]) {
         if let old, old.lease != 0 { leased.remove(EtcdLease.name(old.lease) + key) }
         if let new, new.lease != 0 { leased.put(EtcdLease.name(new.lease) + key, true) }

@@ -22,14 +22,14 @@ final class GRPCChannel: EtcdChannel {
 
     private let stream: HTTP2Stream
     private let session: HTTP2Session
-    private unowned let server: EtcdServer
+    private let server: EtcdServer
     private var call: EtcdCall?
     /// The beginning of the next request.
     private var input: ArraySlice<UInt8> = []
     private var hasSent = false
 
     static func service(of server: EtcdServer) -> HTTP2Service {
-        HTTP2Service(keeping: Field.names, claims: claims) { [unowned server] event, session in
+        HTTP2Service(keeping: Field.names, claims: claims) { event, session in
             switch event {
             case .request(let stream): GRPCChannel(stream, session, server).begin()
             case .data(let stream, let bytes): of(stream)?.receive(bytes)
@@ -106,7 +106,7 @@ final class GRPCChannel: EtcdChannel {
             byteCount, isStreamed: hasSent, while: { [self] in call?.isOpen == true }, then: granted)
     }
 
-    func send(_ message: [UInt8]) {
+    func send(_ message: consuming [UInt8]) {
         hasSent = true
         session.write(GRPC.frame(message), to: stream, head: GRPCChannel.head)
     }
