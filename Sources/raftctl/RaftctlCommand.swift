@@ -9,6 +9,8 @@ struct RaftctlCommand: ParsableCommand {
         commandName: "raftctl",
         abstract: "Looks after a raftd cluster and its data.",
         discussion: """
+            --endpoints and the other options that all cluster commands share may also come before the command.
+
             Exit status: 0 done, 1 failed, 2 key absent, 3 compare failed, 64 bad usage, 69 no node or no leader, \
             75 a write whose outcome is unknown, 77 the token is not accepted or may not do this.
             """,
@@ -59,7 +61,7 @@ extension RaftctlCommand {
             var command = try parse(words)
             try command.run()
         } catch {
-            end(error)
+            end(error, words: words)
         }
         exit()
     }
@@ -67,7 +69,7 @@ extension RaftctlCommand {
     /// Parses the arguments.
     /// - Throws: also ``NotText`` for invalid UTF-8, which only the value of `put` may contain.
     static func parse(_ words: [[UInt8]]) throws -> any ParsableCommand {
-        let command = try parseAsRoot(words.map(ByteArgument.text))
+        let command = try parseAsRoot(CommandPath.normalized(words.map(ByteArgument.text), root: self))
         let strange = words.filter { !UTF8Text.isValid($0) }
         let value = (command as? PutCommand)?.value?.bytes
         guard strange.isEmpty || strange == [value] else { throw NotText(word: strange[0]) }
@@ -75,8 +77,8 @@ extension RaftctlCommand {
     }
 
     /// Prints an error or the requested help, then ends the process.
-    private static func end(_ error: any Error) -> Never {
-        if let line = usageLine(for: error) {
+    private static func end(_ error: any Error, words: [[UInt8]]) -> Never {
+        if let line = usageLine(for: error, words: words.map(ByteArgument.text)) {
             Console.complain(line)
             exit(withError: ExitCode.validationFailure)
         }
@@ -86,16 +88,24 @@ extension RaftctlCommand {
     }
 
     /// A usage error in one line, with a hint to the help; `nil` for other errors.
-    static func usageLine(for error: any Error) -> String? {
-        if let error = error as? NotText { return "\(error)" }
+    static func usageLine(for error: any Error, words: [String] = []) -> String? {
+        if error is NotText || error is CommandPath.UnknownCommand { return "\(error)" }
         guard exitCode(for: error) == .validationFailure else { return nil }
         let line = ByteArgument.shown(message(for: error)).split(whereSeparator: \.isNewline).joined(separator: " ")
-        let dash =
-            line.firstMatch(of: /Unknown option '-[0-9.]/) != nil
-            ? " (a key or value that begins with - stands behind --)" : ""
         // The last line of the parser's message quotes the command that was misused.
         let quoted = fullMessage(for: error).split(whereSeparator: \.isNewline).last?.split(separator: "'")
         let help = quoted.flatMap { $0.count > 1 ? String($0[1]) : nil } ?? "raftctl --help"
-        return "\(line.hasSuffix(".") ? String(line.dropLast()) : line)\(dash): see \(help)"
+        return
+            "\(line.hasSuffix(".") ? String(line.dropLast()) : line)\(dashHint(for: line, words: words)): see \(help)"
+    }
+
+    /// The advice for an error that a value with a leading dash may have caused; otherwise empty.
+    private static func dashHint(for message: String, words: [String]) -> String {
+        // Options have exactly two dashes, and `-` alone is standard input.
+        let hasDashedValue: Bool = words.prefix { $0 != "--" }.contains { $0.prefixMatch(of: /-([^-]|--)/) != nil }
+        guard hasDashedValue else { return "" }
+        if message.hasPrefix("Missing value") { return " (write a value that begins with - as --option=-value)" }
+        let isAboutArguments: Bool = message.hasPrefix("Unknown option") || message.hasPrefix("Missing expected")
+        return isAboutArguments ? " (put -- before a key or value that begins with -)" : ""
     }
 }

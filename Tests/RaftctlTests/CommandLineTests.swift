@@ -7,32 +7,41 @@ import Testing
 /// What people type, and what they are shown.
 @Suite struct CommandLineTests {
     private func line(_ words: String) -> String? {
+        let words = words.split(separator: " ").map(String.init)
         do {
-            var command = try RaftctlCommand.parseAsRoot(words.split(separator: " ").map(String.init))
+            var command = try RaftctlCommand.parse(words.map { Array($0.utf8) })
             try command.run()
             return nil
         } catch {
-            return RaftctlCommand.usageLine(for: error)
+            return RaftctlCommand.usageLine(for: error, words: words)
         }
     }
 
     @Test(arguments: [
         ("frobnicate", "Unexpected argument 'frobnicate': see raftctl --help"),
         ("get", "Missing expected argument '<key>': see raftctl get --help"),
-        ("get k --timeout 0", "--timeout is a number from 1 to 3600: see raftctl get --help"),
+        ("get k --timeout 0", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
         ("put k v --frobnicate", "Unknown option '--frobnicate': see raftctl put --help"),
         (
             "put temperature -1",
-            "Unknown option '-1' (a key or value that begins with - stands behind --): see raftctl put --help"
+            "Unknown option '-1' (put -- before a key or value that begins with -): see raftctl put --help"
         ),
+        (
+            "get -k",
+            "Missing expected argument '<key>' (put -- before a key or value that begins with -): see raftctl get --help"
+        ),
+        ("stauts", "Unknown command 'stauts'. Did you mean 'raftctl status'? See raftctl --help"),
+        ("--ca c member list", "Unknown command 'member'. Did you mean 'raftctl members'? See raftctl --help"),
+        ("token delete z", "Unknown command 'delete'. Did you mean 'raftctl token revoke'? See raftctl token --help"),
+        ("--timeout 2h get k", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
         (
             "status --endpoints ftp://n1:7001",
             "--endpoints: `ftp://n1:7001` is not host:port, such as 10.0.0.1:7001 or https://10.0.0.1:7001: see raftctl --help"
         ),
         ("token create ci", "say what the token may do: --read, --write or --admin: see raftctl token create --help"),
         (
-            "token create ci --admin --expires 90",
-            "The value '90' is invalid for '--expires <time>': see raftctl token create --help"
+            "token create ci --admin --expires 90y",
+            "The value '90y' is invalid for '--expires <time>': see raftctl token create --help"
         ),
         (
             "token open",
@@ -44,6 +53,21 @@ import Testing
     ])
     func aMisusedCommandIsToldInOneLine(words: String, expected: String) {
         #expect(line(words) == expected)
+    }
+
+    @Test(arguments: [
+        "--endpoints h:1 --timeout=2m --insecure heap get h f", "heap --endpoints=h:1 get h f --timeout 120 --insecure",
+    ])
+    func globalOptionsMayPrecedeTheCommand(words: String) throws {
+        let command = try RaftctlCommand.parse(words.split(separator: " ").map { Array($0.utf8) })
+        let options = try #require(command as? HeapGetCommand).cluster
+        #expect(options.endpoints == "h:1" && options.timeout.seconds == 120 && options.security.insecure)
+    }
+
+    @Test func everySharedOptionIsGlobal() {
+        let listed = ClusterOptions.helpMessage(columns: 1000).matches(of: /\n  (--[a-z-]+)( <)?/)
+        let options = Dictionary(uniqueKeysWithValues: listed.map { (String($0.1), $0.2 != nil) })
+        #expect(options == CommandPath.globalOptions)
     }
 
     /// Two keys would become one.

@@ -75,7 +75,7 @@ import Testing
         #expect(TimeSpan(argument: text)?.seconds == seconds)
     }
 
-    @Test(arguments: ["", "d", "90", "-1d", "+1d", "1.5h", "1w", "1 d", "18446744073709551615d"])
+    @Test(arguments: ["", "d", "1h30", "-1d", "+1d", "1.5h", "1w", "1 d", "18446744073709551615d"])
     func whatIsNoTime(text: String) {
         #expect(TimeSpan(argument: text) == nil)
     }

@@ -17,7 +17,11 @@ public enum ConfigurationFile {
         }
         var values: [FlagName: String] = [:]
         for member in object.members {
-            guard let flag = FlagName(rawValue: member.key), flag != .config else {
+            let isAlias: Bool = member.key == FlagName.dataDirectoryAlias
+            guard !isAlias || object[FlagName.sessionDBPath.rawValue] == nil else {
+                throw refusal(path, "has both data-dir and session-db-path, which are the same setting: remove one")
+            }
+            guard let flag = isAlias ? .sessionDBPath : FlagName(rawValue: member.key), flag != .config else {
                 let name = Printable.text(member.key)
                 throw refusal(
                     path, "has an unknown key \(name): raftd --help lists the flags, write their names without --")

@@ -44,6 +44,20 @@ enum FlagName: String, CaseIterable, Sendable {
     case logFormat = "log-format"
     case config
 
+    /// The alias of `--session-db-path`. It has no variable: earlier releases ignored `RAFTD_DATA_DIR`, so obeying it
+    /// could start an upgraded node on an empty directory.
+    static let dataDirectoryAlias: String = "data-dir"
+
+    static var dataDirectoryNames: NameSpecification {
+        [.customLong(sessionDBPath.rawValue), .customLong(dataDirectoryAlias)]
+    }
+
+    static var dataDirectoryHelp: ArgumentHelp {
+        ArgumentHelp(
+            "The data directory; its variable is \(sessionDBPath.environmentName). (default: \(Options.Default.sessionDBPath))",
+            valueName: "dir")
+    }
+
     /// True if the flag has no value on the command line, and `true` or `false` elsewhere.
     var isSwitch: Bool { self == .joinAsLearner || self == .metadataOnly || self == .insecure }
 
@@ -75,7 +89,7 @@ struct DaemonFlags: SettingsCommand {
             Every flag may also be given in the environment (RAFTD_HTTP_PORT for --http-port) or, under its name, in the JSON \
             object of a --config file. The command line wins over the environment, the environment over the file.
 
-            Sizes are bytes, or end in KiB, MiB or GiB; times are milliseconds.
+            Sizes are bytes, or end in KiB, MiB or GiB; durations are milliseconds, or end in ms, s, m, h or d.
             """,
         version: "raftd \(Version.current)"
     )
@@ -228,7 +242,7 @@ struct SecurityFlags: ParsableArguments {
 }
 
 struct StorageFlags: ParsableArguments {
-    @Option(help: "Where all state lives. (default: \(Options.Default.sessionDBPath))", value: "dir")
+    @Option(name: FlagName.dataDirectoryNames, help: FlagName.dataDirectoryHelp)
     var sessionDBPath: String?
 
     @Option(help: "The largest value; larger ones get 413. (default: 1MiB)", value: "size")

@@ -35,7 +35,7 @@ extension Options {
         let heapSizes = (1 << 20)...UInt64(ChunkCutter.sizes.lowerBound * Manifest.maximumChunks)
         maxHeapSize = try settings.size(.maxHeapSize, in: heapSizes) ?? Default.maxHeapSize
         maxContentsSize = try settings.size(.maxContentsSize, in: 1...UInt64.max)
-        sweepMilliseconds = try settings.number(.sweepInterval, in: 100...604_800_000)
+        sweepMilliseconds = try settings.milliseconds(.sweepInterval, in: 100...604_800_000)
         segmentSize = try settings.size(.segmentSize, in: 128 << 10...1 << 30) ?? Default.segmentSize
         maxAppendSize = Int(
             try settings.size(.maxAppendSize, in: 1...largestValue)
@@ -51,8 +51,8 @@ extension Options {
         clientURLs = try ClientURL.list(settings)
         maxConnections = try settings.number(.maxConnections, in: 1...1_000_000).map { Int($0) }
         raftSettings = try Self.raftSettings(settings)
-        progressMilliseconds = try settings.number(.progressInterval, in: 100...3_600_000) ?? 5_000
-        drainWaitMilliseconds = try settings.number(.drainWait, in: 0...600_000) ?? 0
+        progressMilliseconds = try settings.milliseconds(.progressInterval, in: 100...3_600_000) ?? 5_000
+        drainWaitMilliseconds = try settings.milliseconds(.drainWait, in: 0...600_000) ?? 0
         allowedHosts = try Self.allowList(settings, .allowedHosts)
         allowedOrigins = try Self.allowList(settings, .allowedOrigins)
         security = try SecurityOptions(settings)
@@ -89,9 +89,15 @@ extension Options {
         var raft = RaftSettings()
         // At most an hour.
         let times: ClosedRange<UInt64> = 1...3_600_000
-        if let time = try settings.number(.heartbeatInterval, in: times) { raft.heartbeatIntervalMilliseconds = time }
-        if let time = try settings.number(.electionTimeoutMin, in: times) { raft.electionTimeoutMinMilliseconds = time }
-        if let time = try settings.number(.electionTimeoutMax, in: times) { raft.electionTimeoutMaxMilliseconds = time }
+        if let time = try settings.milliseconds(.heartbeatInterval, in: times) {
+            raft.heartbeatIntervalMilliseconds = time
+        }
+        if let time = try settings.milliseconds(.electionTimeoutMin, in: times) {
+            raft.electionTimeoutMinMilliseconds = time
+        }
+        if let time = try settings.milliseconds(.electionTimeoutMax, in: times) {
+            raft.electionTimeoutMaxMilliseconds = time
+        }
         return raft
     }
 

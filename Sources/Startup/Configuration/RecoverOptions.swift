@@ -46,7 +46,7 @@ struct RecoverFlags: SettingsCommand {
     @Flag(help: "Do it; without this it is only told what would be done.")
     var yes = false
 
-    @Option(help: "Where all state lives. (default: \(Options.Default.sessionDBPath))", value: "dir")
+    @Option(name: FlagName.dataDirectoryNames, help: FlagName.dataDirectoryHelp)
     var sessionDBPath: String?
 
     @Option(help: "This node's name. (default: node1)", value: "id")

@@ -1,4 +1,5 @@
 import Bytes
+import Console
 import HTTP
 import Raft
 import Reactor
@@ -107,6 +108,18 @@ extension Settings {
             throw setting.refusal("is refused: give a whole number from \(range.lowerBound) to \(range.upperBound)")
         }
         return number
+    }
+
+    /// A duration within `range`, in milliseconds. A number without a unit means milliseconds.
+    func milliseconds(_ flag: FlagName, in range: ClosedRange<UInt64>) throws(StartFailure) -> UInt64? {
+        guard let setting = self[flag] else { return nil }
+        guard let milliseconds = DurationText.milliseconds(setting.text, bareUnit: 1) else {
+            throw setting.refusal("is not a duration: give milliseconds, or a whole number with ms, s, m, h or d")
+        }
+        guard range.contains(milliseconds) else {
+            throw setting.refusal("is out of range: give \(range.lowerBound) to \(range.upperBound) milliseconds")
+        }
+        return milliseconds
     }
 
     func port(_ flag: FlagName, lowest: UInt64) throws(StartFailure) -> UInt16? {

@@ -1,4 +1,5 @@
 import Bytes
+import Console
 
 /// An environment variable that looks like a setting of raftd, but is none.
 struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
@@ -48,7 +49,7 @@ struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
     private static func similarFlag(to name: String) -> FlagName? {
         guard !name.hasSuffix("_IP") else { return nil }
         let isShort = name.count < prefix.count + 7 || name.dropLast(2).hasSuffix("_")
-        return FlagName.allCases.map { (flag: $0, distance: distance(name, $0.environmentName)) }
+        return FlagName.allCases.map { (flag: $0, distance: Spelling.distance(name, $0.environmentName)) }
             .filter { $0.distance <= (isShort ? 1 : 2) }.min { $0.distance < $1.distance }?.flag
     }
 
@@ -58,23 +59,5 @@ struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
         let hasPortNumber = zip(words, words.dropFirst()).contains { $0 == "PORT" && $1.allSatisfy(\.isNumber) }
         return hasPortNumber || name.hasSuffix("_SERVICE_HOST") || name.contains("_SERVICE_PORT")
             || name.hasSuffix("_PORT") && surroundings.variable(name)?.contains("://") == true
-    }
-
-    /// The number of insertions, deletions, substitutions and swaps of neighbours that turn one text into the other.
-    private static func distance(_ first: String, _ second: String) -> Int {
-        let (left, right): ([UInt8], [UInt8]) = (Array(first.utf8), Array(second.utf8))
-        var rows: [[Int]] = [Array(0...right.count)]
-        for i in left.indices {
-            var row: [Int] = [i + 1]
-            for j in right.indices {
-                var cost = min(rows[i][j + 1] + 1, row[j] + 1, rows[i][j] + (left[i] == right[j] ? 0 : 1))
-                if i > 0, j > 0, left[i] == right[j - 1], left[i - 1] == right[j] {
-                    cost = min(cost, rows[i - 1][j - 1] + 1)
-                }
-                row.append(cost)
-            }
-            rows.append(row)
-        }
-        return rows[left.count][right.count]
     }
 }

@@ -30,8 +30,8 @@ struct BenchCommand: ClusterCommand {
     @Option(help: ArgumentHelp("Requests in all; without it --duration decides.", valueName: "n"))
     var count: Int?
 
-    @Option(help: ArgumentHelp("Seconds.", valueName: "s"))
-    var duration = 10
+    @Option(help: ArgumentHelp("How long to run: seconds, or such as 2m.", valueName: "time"))
+    var duration: TimeSpan = TimeSpan(seconds: 10)
 
     @Option(help: ArgumentHelp("Distinct keys.", valueName: "n"))
     var keys = 10_000
@@ -51,7 +51,7 @@ struct BenchCommand: ClusterCommand {
         }
         guard (0...10_000_000).contains(rate) else { throw ValidationError("--rate is a number from 0 to 10000000") }
         guard (0...100).contains(reads) else { throw ValidationError("--reads is a number from 0 to 100") }
-        guard (1...86_400).contains(duration) else { throw ValidationError("--duration is 1 to 86400 seconds") }
+        guard (1...86_400).contains(duration.seconds) else { throw ValidationError("--duration is 1 to 86400 seconds") }
         guard count.map({ (1...1_000_000_000).contains($0) }) ?? true else {
             throw ValidationError("--count is 1 to 1000000000")
         }
@@ -76,7 +76,7 @@ struct BenchCommand: ClusterCommand {
         }
         let plan = LoadPlan(
             connections: connections, rate: rate, readPercent: reads, count: count ?? Int.max,
-            durationSeconds: count == nil ? duration : 86_400,
+            durationSeconds: count == nil ? Int(duration.seconds) : 86_400,
             keys: keys, valueSize: valueSize)
         let clients = (0..<connections).map { nodes.client(at: targets[$0 % targets.count]) { $0.maxInFlight = 1 } }
         let generator = LoadGenerator(on: nodes.loop, connections: clients, plan: plan, onProgress: StandardIO.progress)

@@ -19,11 +19,15 @@ struct LockCommand: ClusterCommand {
     @Argument(help: "The lease, such as nightly-backup.")
     var lease: String
 
-    @Option(help: ArgumentHelp("How long it lasts when this process or its machine dies, in seconds.", valueName: "s"))
-    var ttl: Int = 15
+    @Option(
+        help: ArgumentHelp(
+            "How long the lease outlasts this process or its machine: seconds, or such as 2m.", valueName: "time"))
+    var ttl: TimeSpan = TimeSpan(seconds: 15)
 
-    @Option(help: ArgumentHelp("Give up after so many seconds; without it, wait for ever.", valueName: "s"))
-    var wait: Int?
+    @Option(
+        help: ArgumentHelp(
+            "Give up after this time: seconds, or such as 2m. Without it, wait indefinitely.", valueName: "time"))
+    var wait: TimeSpan?
 
     @Option(help: ArgumentHelp("Who holds it, for the others to read. (default: host:pid)", valueName: "name"))
     var owner: String?
@@ -34,15 +38,14 @@ struct LockCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard (5...86_400).contains(ttl) else { throw ValidationError("--ttl is a number from 5 to 86400") }
-        guard wait.map({ $0 >= 0 }) ?? true else { throw ValidationError("--wait is a number from 0") }
+        guard (5...86_400).contains(ttl.seconds) else { throw ValidationError("--ttl must be 5 to 86400 seconds") }
         guard !command.isEmpty else { throw ValidationError("there is no command: give it behind `--`") }
     }
 
     func run(on client: ClusterClient) throws {
-        let held = HeldLease(lease, ttl: ttl, client)
+        let held = HeldLease(lease, ttl: Int(ttl.seconds), client)
         defer { held.release() }
-        try held.acquire(owner: owner ?? LockCommand.thisProcess, wait: wait)
+        try held.acquire(owner: owner ?? LockCommand.thisProcess, wait: wait.map { Int($0.seconds) })
         setenv("RAFTCTL_LEASE", held.claim, 1)
         let status = try GuardedCommand(command, under: held, client.nodes).run()
         guard status == 0 else { throw ExitCode(status) }

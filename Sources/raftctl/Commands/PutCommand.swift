@@ -19,6 +19,9 @@ struct PutCommand: ClusterCommand {
     @Flag(help: "Only if the key is absent.")
     var create = false
 
+    @Option(help: ArgumentHelp("Delete the key after this time: seconds, or such as 2m.", valueName: "time"))
+    var ttl: TimeSpan?
+
     @OptionGroup var write: WriteOptions
     @OptionGroup var cluster: ClusterOptions
 
@@ -30,7 +33,8 @@ struct PutCommand: ClusterCommand {
         let bytes =
             if let value, value.bytes != Array("-".utf8) { value.bytes } else { try StandardIO.readInput() }
         let condition = create ? [HTTPHeader("If-None-Match", "*")] : []
-        let request = HTTPClientRequest(.put, APIPath.key(key), headers: write.headers + condition, body: bytes)
+        let target: String = APIPath.key(key) + (ttl.map { "?ttl=\($0.seconds)" } ?? "")
+        let request = HTTPClientRequest(.put, target, headers: write.headers + condition, body: bytes)
         let response = try client.send(request, effect: .once)
         let document = try response.document()
         switch cluster.output {
@@ -69,28 +73,4 @@ struct IdempotencyOptions: ParsableArguments {
     }
 
     var header: HTTPHeader { IdempotencyHeader.make(idempotencyKey) }
-}
-
-/// An argument that may contain any bytes.
-///
-/// The argument parser only accepts strings. So in an argument that is not valid UTF-8, each byte above ASCII is encoded as NUL, which no
-/// argument can contain, and two hexadecimal digits.
-struct ByteArgument: ExpressibleByArgument {
-    let bytes: [UInt8]
-
-    /// Encodes an argument for the parser.
-    static func text(of word: [UInt8]) -> String {
-        UTF8Text.string(word[...])
-            ?? word.map { $0 < 0x80 ? String(UnicodeScalar($0)) : "\0" + Hex.encode([$0]) }.joined()
-    }
-
-    init(argument: String) {
-        let parts = argument.utf8.split(separator: 0, omittingEmptySubsequences: false)
-        bytes = parts.dropFirst().reduce(into: Array(parts[0])) { bytes, part in
-            bytes += (Hex.decode(String(Substring(part.prefix(2)))) ?? []) + part.dropFirst(2)
-        }
-    }
-
-    /// Replaces encoded bytes by `\xff` and the like, for messages.
-    static func shown(_ text: String) -> String { text.replacing("\0", with: "\\x") }
 }

@@ -19,7 +19,7 @@ extension ClusterCommand {
             for address in addresses { try access.check(address) }
             let nodes = try NodeClients(access)
             defer { nodes.close() }
-            try run(on: ClusterClient(nodes, endpoints: addresses, timeoutSeconds: cluster.timeout))
+            try run(on: ClusterClient(nodes, endpoints: addresses, timeoutSeconds: Int(cluster.timeout.seconds)))
         }
     }
 
@@ -32,7 +32,7 @@ struct ClusterOptions: ParsableArguments {
     @Option(
         name: .customLong("endpoints"),
         help: ArgumentHelp(
-            "Cluster addresses of one or more nodes, separated by commas; the others are found. With https:// in front, or with --ca, by TLS. (default: RAFTCTL_ENDPOINTS, or 127.0.0.1:7001)",
+            "Cluster or client addresses of one or more nodes, separated by commas; the others are discovered. https:// or --ca enables TLS. (default: RAFTCTL_ENDPOINTS, or 127.0.0.1:7001)",
             valueName: "host:port,..."))
     var given: [String] = []
 
@@ -46,13 +46,13 @@ struct ClusterOptions: ParsableArguments {
     @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
     var output = OutputFormat.table
 
-    @Option(help: ArgumentHelp("How long to look for a node that answers, in seconds.", valueName: "s"))
-    var timeout = 10
+    @Option(help: ArgumentHelp("How long to look for a node that responds: seconds, or such as 2m.", valueName: "time"))
+    var timeout: TimeSpan = TimeSpan(seconds: 10)
 
     @OptionGroup var security: SecurityOptions
 
     func validate() throws {
-        guard (1...3600).contains(timeout) else { throw ValidationError("--timeout is a number from 1 to 3600") }
+        guard (1...3600).contains(timeout.seconds) else { throw ValidationError("--timeout must be 1 to 3600 seconds") }
     }
 
     /// The endpoints. Without a scheme they speak TLS if an authority is given.

@@ -49,21 +49,3 @@ struct PathList: ExpressibleByArgument, CustomStringConvertible {
 
     var description: String { paths.joined(separator: ",") }
 }
-
-/// A time in whole seconds, minutes, hours or days, such as `90d`.
-struct TimeSpan: ExpressibleByArgument, CustomStringConvertible {
-    let seconds: UInt64
-    let description: String
-
-    private static let secondsByUnit: [Character: UInt64] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
-
-    init?(argument: String) {
-        guard let unit = argument.last, let length = TimeSpan.secondsByUnit[unit],
-            argument.dropLast().utf8.allSatisfy({ (0x30...0x39).contains($0) }), let count = UInt64(argument.dropLast())
-        else { return nil }
-        let (seconds, isTooLong) = count.multipliedReportingOverflow(by: length)
-        guard !isTooLong else { return nil }
-        self.seconds = seconds
-        description = argument
-    }
-}

@@ -107,7 +107,7 @@ import Testing
     static let combinations: [Refusal] = [
         Refusal(
             "--http-port 1 --heartbeat-interval 0",
-            "--heartbeat-interval 0 is refused: give a whole number from 1 to 3600000"),
+            "--heartbeat-interval 0 is out of range: give 1 to 3600000 milliseconds"),
         Refusal(
             "--http-port 1 --heartbeat-interval 300",
             "--heartbeat-interval 300 is not below --election-timeout-min 300 (the default): "

@@ -36,6 +36,17 @@ import Testing
         #expect(try options("--config c", files: ["c": #"{"http-port": 8001.0}"#]).client?.listenAddress.port == 8001)
     }
 
+    @Test func durationsTakeUnits() throws {
+        let read = try options("--http-port 1 --drain-wait 1m5s --heartbeat-interval 50 --election-timeout-max 2s")
+        #expect(read.drainWaitMilliseconds == 65_000 && read.raftSettings.heartbeatIntervalMilliseconds == 50)
+        #expect(read.raftSettings.electionTimeoutMaxMilliseconds == 2000)
+    }
+
+    @Test func dataDirIsAnAlias() throws {
+        #expect(try options("--http-port 1 --data-dir /d").sessionDBPath == "/d")
+        #expect(try options("--http-port 1 --config c", files: ["c": #"{"data-dir": "/d"}"#]).sessionDBPath == "/d")
+    }
+
     @Test func aSessionNameStaysLiteral() throws {
         let read = try options("", environment: ["RAFTD_SESSION_ID": "s\r"])
         #expect(read.stdioSessionLog == Array("s\r".utf8) && read.warnings.count == 1)
