@@ -2,15 +2,16 @@ import Bytes
 import Testing
 
 @Suite struct KeyComparisonTests {
-    private static let keys: [[UInt8]] = (0...18).flatMap { count in
-        [(0..<count).map { UInt8(200 + $0) }, (0..<count).map { $0 == count - 1 ? 0 : UInt8(200 + $0) }]
+    private static let keys: [[UInt8]] = (200...218).flatMap { (end: UInt8) -> [[UInt8]] in
+        [Array(200..<end), Array(200..<end) + [0]]
     }
 
     @Test func aHeadIsTheNextEightBytesPaddedWithZeros() {
         for key in Self.keys {
             for offset in 0...key.count {
                 let padded = (key[offset...] + [UInt8](repeating: 0, count: 8)).prefix(8)
-                #expect(KeyOrder.head(of: key, from: offset) == padded.reduce(0) { $0 << 8 | UInt64($1) })
+                let expected = padded.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+                #expect(KeyOrder.head(of: key, from: offset) == expected)
             }
         }
     }
