@@ -54,7 +54,7 @@ enum FlagName: String, CaseIterable, Sendable {
 
     static var dataDirectoryHelp: ArgumentHelp {
         ArgumentHelp(
-            "The data directory; its variable is \(sessionDBPath.environmentName). (default: \(Options.Default.sessionDBPath))",
+            "The data directory. Its environment variable is \(sessionDBPath.environmentName). (default: \(Options.Default.sessionDBPath))",
             valueName: "dir")
     }
 
@@ -75,21 +75,23 @@ enum FlagName: String, CaseIterable, Sendable {
 struct DaemonFlags: SettingsCommand {
     static let configuration = CommandConfiguration(
         commandName: "raftd",
-        abstract: "A replicated key-value store: one node of a cluster, or a node of its own.",
+        abstract: "A replicated store for AI agents.",
         usage: """
             raftd [--session-id NAME] [options]
             raftd --http-port PORT [options]
             raftd --cluster-port PORT --node-id ID --peers LIST --http-port PORT [options]
             raftd --cluster-port PORT --node-id ID --join HOST:PORT --http-port PORT [options]
-            raftd recover --force-single --node-id ID [--session-db-path DIR] [--advertise-addr HOST:PORT] [--yes]
+            raftd recover --force-single --node-id ID [--data-dir DIR] [--advertise-addr HOST:PORT] [--yes]
             """,
         discussion: """
-            Without a port it serves one client on stdin and stdout: MCP, a JSON message a line.
+            Runs one node of a cluster, or a standalone node. Without a port, it serves MCP to one client on stdin and \
+            stdout, one JSON message per line.
 
-            Every flag may also be given in the environment (RAFTD_HTTP_PORT for --http-port) or, under its name, in the JSON \
-            object of a --config file. The command line wins over the environment, the environment over the file.
+            Every flag can also be set in the environment (RAFTD_HTTP_PORT for --http-port) or, by name, in the JSON \
+            object of a --config file. The command line overrides the environment, which overrides the file.
 
-            Sizes are bytes, or end in KiB, MiB or GiB; durations are milliseconds, or end in ms, s, m, h or d.
+            Sizes are in bytes, or take the unit KiB, MiB or GiB. Durations are in milliseconds, or take the unit ms, \
+            s, m, h or d.
             """,
         version: "raftd \(Version.current)"
     )
@@ -150,69 +152,72 @@ extension Option<[String]> {
 }
 
 struct ClusterFlags: ParsableArguments {
-    @Option(help: "Port for the other nodes; turns cluster mode on.", value: "port")
+    @Option(help: "The port for traffic between nodes. Enables cluster mode.", value: "port")
     var clusterPort: String?
 
-    @Option(help: "This node's name in logs, peer tables and status. (default: node1)", value: "id")
+    @Option(help: "This node's ID, as it appears in logs, peer lists and status. (default: node1)", value: "id")
     var nodeID: String?
 
     @Option(
         help:
-            "The members of a cluster that forms: id@host:port or host:port, separated by commas. One list may serve all nodes.",
+            "The initial members of a new cluster, as comma-separated id@host:port or host:port. All nodes can use the same list.",
         value: "list")
     var peers: [String] = []
 
     @Option(
-        help: "Any member of the cluster that this node shall join; counts only while its directory is empty.",
+        help: "Join the cluster through this member. Ignored unless the data directory is empty.",
         value: "host:port")
     var join: String?
 
-    @Flag(help: "Join as a non-voting learner, and stay one.")
+    @Flag(help: "Join as a non-voting learner that is not promoted.")
     var joinAsLearner = false
 
     @Option(
-        help: "The cluster address that the others are told. (default: {node-id}:{cluster-port})", value: "host:port")
+        help: "The cluster address advertised to other nodes. (default: {node-id}:{cluster-port})", value: "host:port")
     var advertiseAddr: String?
 
     @Option(help: "The IP address that the cluster port listens on. (default: 0.0.0.0)", value: "ip")
     var clusterHost: String?
 
-    @Flag(help: "A cluster node without a client port.")
+    @Flag(help: "Run a cluster node without a client port.")
     var metadataOnly = false
 }
 
 struct ClientFlags: ParsableArguments {
-    @Option(help: "Port for clients: REST under /v1 and MCP at /mcp; 0 takes a free port.", value: "port")
+    @Option(help: "The port for clients: REST under /v1 and MCP at /mcp. 0 picks a free port.", value: "port")
     var httpPort: String?
 
-    @Option(help: "The same, for clients of the older MCP transport; excludes --http-port.", value: "port")
+    @Option(
+        help: "The client port, for the older MCP transport (SSE). Cannot be combined with --http-port.", value: "port")
     var ssePort: String?
 
     @Option(help: "The IP address that the client port listens on. (default: 127.0.0.1)", value: "ip")
     var httpHost: String?
 
     @Option(
-        help: "The URLs at which clients reach this node, separated by commas. (default: its listening address)",
+        help: "Comma-separated URLs at which clients reach this node. (default: its listening address)",
         value: "list")
     var advertiseClientUrls: [String] = []
 
-    @Option(help: "The most operations in a transaction of etcd's API, up to 30000. (default: 128)", value: "n")
+    @Option(help: "The maximum number of operations in an etcd transaction, up to 30000. (default: 128)", value: "n")
     var maxTxnOps: String?
 
     @Option(
-        help: "Connections served at once; more get 503. (default: the descriptor limit less a reserve)", value: "n")
+        help:
+            "The maximum number of concurrent connections; further ones get 503. (default: the descriptor limit less a reserve)",
+        value: "n")
     var maxConnections: String?
 
     @Option(
-        help: "Host names that browsers may reach this node by, beyond its own, separated by commas; * is any.",
+        help: "Additional host names by which browsers may reach this node, comma-separated. * allows any.",
         value: "list")
     var allowedHosts: [String] = []
 
     @Option(
-        help: "Origins (https://host) whose pages may call this node, separated by commas; * is any.", value: "list")
+        help: "Origins (https://host) whose pages may call this node, comma-separated. * allows any.", value: "list")
     var allowedOrigins: [String] = []
 
-    @Option(help: "The session log of calls on stdio that name none. (default: none)", value: "name")
+    @Option(help: "The session log for calls on stdio that specify none. (default: none)", value: "name")
     var sessionID: String?
 }
 
@@ -220,24 +225,24 @@ struct SecurityFlags: ParsableArguments {
     @Option(
         name: .customLong("cluster-ca"),
         help: ArgumentHelp(
-            "The authority of the nodes' certificates (raftctl cert new). With its key in the file each node makes its own.",
+            "The CA of the node certificates (see raftctl cert new). If the file has the CA's key, each node issues its own certificate.",
             valueName: "file"))
     var clusterCA: String?
 
-    @Option(help: "This node's certificate and key, for an authority without its key.", value: "files")
+    @Option(help: "This node's certificate and key, if --cluster-ca does not have the CA's key.", value: "files")
     var clusterCert: String?
 
     @Option(
-        help: "The certificate and key of the client port; auto takes one of the cluster's authority.",
+        help: "The certificate and key of the client port. auto issues one from the cluster CA.",
         value: "files|auto")
     var httpCert: String?
 
     @Option(
-        help: "The authority of clients' certificates: one has the rights of the token that its common name names.",
+        help: "The CA of client certificates. A certificate has the permissions of the token named by its common name.",
         value: "file")
     var clientCA: String?
 
-    @Flag(help: "Serve public addresses without tokens, and on the cluster port nodes without TLS.")
+    @Flag(help: "Serve public addresses without tokens, and accept nodes without TLS on the cluster port.")
     var insecure = false
 }
 
@@ -245,58 +250,65 @@ struct StorageFlags: ParsableArguments {
     @Option(name: FlagName.dataDirectoryNames, help: FlagName.dataDirectoryHelp)
     var sessionDBPath: String?
 
-    @Option(help: "The largest value; larger ones get 413. (default: 1MiB)", value: "size")
+    @Option(help: "The maximum size of a value; larger ones get 413. (default: 1MiB)", value: "size")
     var maxValueSize: String?
 
-    @Option(help: "The largest write of a conversation. (default: 8MiB, or what a segment holds)", value: "size")
+    @Option(
+        help: "The maximum size of a write to a conversation. (default: 8MiB, or what a segment holds)", value: "size")
     var maxAppendSize: String?
 
-    @Option(help: "The size of a log segment; it holds the largest write. (default: 64MiB)", value: "size")
+    @Option(help: "The size of a log segment. The largest write must fit in one. (default: 64MiB)", value: "size")
     var segmentSize: String?
 
     @Option(
-        help: "The most that the state may grow to; larger gets 507, on every member. (default: a quarter of memory)",
+        help: "The maximum size of the state. Writes beyond it get 507 on every member. (default: a quarter of memory)",
         value: "size")
     var maxStateSize: String?
 
     @Option(
-        help: "The memory for etcd's history, on every member. (default: a quarter of --max-state-size, up to 2GiB)",
+        help:
+            "The memory limit for etcd history, applied on every member. (default: a quarter of --max-state-size, up to 2GiB)",
         value: "size")
     var maxHistorySize: String?
 
-    @Option(help: "The largest contents of one heap, 1MiB to 16GiB; larger gets 413. (default: 1GiB)", value: "size")
+    @Option(
+        help: "The maximum size of a heap's contents, 1MiB to 16GiB; larger ones get 413. (default: 1GiB)",
+        value: "size")
     var maxHeapSize: String?
 
-    @Option(help: "The most that the contents of all heaps may take on this disk. (default: half of it)", value: "size")
+    @Option(
+        help: "The maximum disk space for the contents of all heaps on this node. (default: half of the disk)",
+        value: "size")
     var maxContentsSize: String?
 
     @Option(
-        help: "Contents that no heap has go after one to two times this; sooner if room is short. (default: 600000)",
+        help:
+            "The garbage collection interval. Unreferenced heap contents are deleted after one to two intervals, or sooner if space is low. (default: 600000)",
         value: "ms")
     var sweepInterval: String?
 
-    @Option(help: "Compact the log after so many entries. (default: 100000)", value: "n")
+    @Option(help: "Take a snapshot and compact the log after this many entries. (default: 100000)", value: "n")
     var snapshotEntries: String?
 }
 
 struct TimingFlags: ParsableArguments {
-    @Option(help: "How often a leader is heard at least. (default: 100)", value: "ms")
+    @Option(help: "The maximum time between a leader's heartbeats. (default: 100)", value: "ms")
     var heartbeatInterval: String?
 
-    @Option(help: "Low end of the random election time-out. (default: 300)", value: "ms")
+    @Option(help: "The lower bound of the randomized election timeout. (default: 300)", value: "ms")
     var electionTimeoutMin: String?
 
-    @Option(help: "High end of the random election time-out. (default: 500)", value: "ms")
+    @Option(help: "The upper bound of the randomized election timeout. (default: 500)", value: "ms")
     var electionTimeoutMax: String?
 
     @Option(
         help:
-            "How long a node that is stopped serves on while its /readyz says 503, so that balancers notice. (default: 0)",
+            "How long a stopping node keeps serving while /readyz returns 503, so that load balancers notice. (default: 0)",
         value: "ms")
     var drainWait: String?
 
     @Option(
-        help: "How often idle watches of etcd's API are told of progress, if they ask for it. (default: 5000)",
+        help: "The interval of progress notifications to idle etcd watches that request them. (default: 5000)",
         value: "ms")
     var watchProgressInterval: String?
 }
@@ -305,10 +317,10 @@ struct LoggingFlags: ParsableArguments {
     @Option(help: "trace, debug, info, notice, warning, error or critical. (default: info)", value: "level")
     var logLevel: String?
 
-    @Option(help: "text or json; logs go to stderr. (default: text)", value: "format")
+    @Option(help: "text or json. Logs go to stderr. (default: text)", value: "format")
     var logFormat: String?
 
-    @Option(help: "A JSON file with flags, by name.", value: "file")
+    @Option(help: "A JSON configuration file whose keys are flag names.", value: "file")
     var config: String?
 
     @Flag(help: "Validate the settings and certificate files, then exit. Changes nothing; the node may be running.")

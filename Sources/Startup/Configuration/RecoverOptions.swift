@@ -30,32 +30,34 @@ struct RecoverFlags: SettingsCommand {
 
     static let configuration = CommandConfiguration(
         commandName: "raftd recover",
-        abstract: "Makes a cluster of one out of what this node has, when the majority is lost for good.",
-        usage: "raftd recover --force-single --node-id ID [--session-db-path DIR] [--advertise-addr HOST:PORT] [--yes]",
+        abstract: "Creates a single-node cluster from this node's data after the majority is permanently lost.",
+        usage: "raftd recover --force-single --node-id ID [--data-dir DIR] [--advertise-addr HOST:PORT] [--yes]",
         discussion: """
-            Stop every node first. Without --yes nothing is changed: it tells the last term and index of the directory. Ask every \
-            directory that is left, and take the one with the highest term, then the highest index. All that is in its log counts as \
-            committed from then on; what only the lost members had is gone. The cluster and the instance get new ids, so that old members \
-            cannot rejoin: give them empty directories and --join. The old directory is kept.
+            Stop every node first. Without --yes, this only reports the last term and index in the data directory. Run \
+            it on every remaining directory, and choose the one with the highest term, then the highest index.
+
+            Recovery treats every entry in that log as committed. Writes that only the lost members had are lost. The \
+            cluster and the instance get new IDs, so old members cannot rejoin: start them with empty data directories \
+            and --join. The old directory is kept.
             """
     )
 
-    @Flag(help: "Say that the majority is lost for good.")
+    @Flag(help: "Confirm that the majority is permanently lost.")
     var forceSingle = false
 
-    @Flag(help: "Do it; without this it is only told what would be done.")
+    @Flag(help: "Perform the recovery. Without this flag, only report what would change.")
     var yes = false
 
     @Option(name: FlagName.dataDirectoryNames, help: FlagName.dataDirectoryHelp)
     var sessionDBPath: String?
 
-    @Option(help: "This node's name. (default: node1)", value: "id")
+    @Option(help: "This node's ID. (default: node1)", value: "id")
     var nodeID: String?
 
-    @Option(help: "The cluster address that others are told. (default: as it was)", value: "host:port")
+    @Option(help: "The cluster address advertised to other nodes. (default: as it was)", value: "host:port")
     var advertiseAddr: String?
 
-    @Option(help: "A JSON file with flags, by name.", value: "file")
+    @Option(help: "A JSON configuration file whose keys are flag names.", value: "file")
     var config: String?
 
     var given: [FlagName: String?] {
