@@ -7,12 +7,13 @@ import StateMachine
 struct RaftctlCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "raftctl",
-        abstract: "Looks after a raftd cluster and its data.",
+        abstract: "The command-line client of raftd, a replicated store for AI agents.",
         discussion: """
-            --endpoints and the other options that all cluster commands share may also come before the command.
+            --endpoints and the other options shared by all cluster commands can also come before the command. \
+            Durations are in seconds, or take the unit ms, s, m, h or d.
 
-            Exit status: 0 done, 1 failed, 2 key absent, 3 compare failed, 64 bad usage, 69 no node or no leader, \
-            75 a write whose outcome is unknown, 77 the token is not accepted or may not do this.
+            Exit status: 0 success, 1 failure, 2 key not found, 3 comparison failed, 64 usage error, 69 no reachable \
+            node or no leader, 75 outcome of a write unknown, 77 token invalid or permission denied.
             """,
         version: "raftctl \(Version.current)",
         groupedSubcommands: [

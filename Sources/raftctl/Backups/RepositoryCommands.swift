@@ -12,7 +12,7 @@ struct ListBackupsCommand: ParsableCommand {
     @OptionGroup var repository: RepositoryOptions
     @OptionGroup var selection: SelectionOptions
 
-    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
     var output: OutputFormat = .table
 
     func run() throws {
@@ -62,20 +62,22 @@ struct ListBackupsCommand: ParsableCommand {
 /// `raftctl prune`: applies a retention to a repository.
 struct PruneCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "prune", abstract: "Removes old backups from a repository, and the chunks that only they need.",
+        commandName: "prune",
+        abstract: "Removes old backups from a repository, and the chunks that only they reference.",
         discussion:
-            "Each cluster's newest complete backup is always kept. It is safe to run beside backups and other prunes.")
+            "Each cluster's newest complete backup is always kept. Safe to run concurrently with backups and other prunes."
+    )
 
     @OptionGroup var repository: RepositoryOptions
     @OptionGroup var retention: RetentionOptions
 
-    @Option(help: ArgumentHelp("Only remove backups of the cluster whose id begins with this.", valueName: "id"))
+    @Option(help: ArgumentHelp("Only remove backups of the cluster whose ID has this prefix.", valueName: "id"))
     var cluster: String?
 
-    @Flag(help: "Report what would be removed, and change nothing.")
+    @Flag(help: "Report what would be removed, without changing anything.")
     var dryRun: Bool = false
 
-    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
     var output: OutputFormat = .table
 
     func run() throws {

@@ -6,7 +6,7 @@ import Bytes
 struct RepositoryOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "A backup repository: a folder, or an rclone remote such as s3:bucket/raftd. (default: RAFTCTL_REPO)",
+            "A backup repository: a directory, or an rclone remote such as s3:bucket/raftd. (default: RAFTCTL_REPO)",
             valueName: "location"))
     var repo: String?
 
@@ -38,10 +38,10 @@ struct RepositoryOptions: ParsableArguments {
 
 /// `--cluster`, `--backup` and `--before`.
 struct SelectionOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Only backups of the cluster whose id begins with this.", valueName: "id"))
+    @Option(help: ArgumentHelp("Only backups of the cluster whose ID has this prefix.", valueName: "id"))
     var cluster: String?
 
-    @Option(help: ArgumentHelp("Only the backup whose id begins with this.", valueName: "id"))
+    @Option(help: ArgumentHelp("Only the backup whose ID has this prefix.", valueName: "id"))
     var backup: String?
 
     @Option(

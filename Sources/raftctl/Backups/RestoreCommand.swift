@@ -11,15 +11,16 @@ import Storage
 /// `raftctl restore`: creates the data directory of a new cluster's first node from a backup.
 struct RestoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Creates the directory of a new cluster's first node from a backup.",
+        commandName: "restore", abstract: "Creates the data directory of a new cluster's first node from a backup.",
         usage: "raftctl restore <file> <dir> [<options>]\nraftctl restore --repo <location> <dir> [<options>]",
         discussion: """
-            From a repository it takes the newest backup that the options select. Do this on one machine only, and start raftd there on \
-            DIR with the same --node-id and --advertise-addr. The other nodes join it with --join, each on an empty directory: a backup that \
-            is restored on each of them makes as many clusters. Nodes of the old cluster cannot take part.
+            From a repository, restores the newest backup that matches the options. Restore on one machine only, and \
+            start raftd there on DIR with the same --node-id and --advertise-addr. Start the other nodes with --join \
+            and empty data directories: restoring on each node would create separate clusters. Nodes of the old \
+            cluster cannot rejoin.
 
-            The file may also be a snapshot of etcd 3.4 to 3.6, or the file member/snap/db of a stopped member. Its keys, revisions, \
-            leases and history are imported.
+            The file can also be a snapshot of etcd 3.4 to 3.6, or the file member/snap/db of a stopped member. Its \
+            keys, revisions, leases and history are imported.
             """)
 
     /// Keeps revisions far below 2^53, which JavaScript clients need.
@@ -27,11 +28,11 @@ struct RestoreCommand: ParsableCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "The backup file (`-` is standard input) unless it comes from a repository, then the --session-db-path of the new node. That must not hold data of this node id.",
+            "The backup file (`-` for standard input; omit it for a repository), then the new node's --data-dir, which must not contain data for this node ID.",
             valueName: "path"))
     var paths: [String]
 
-    @Option(help: ArgumentHelp("The folder that `raftctl backup --contents` has filled.", valueName: "dir"))
+    @Option(help: ArgumentHelp("The directory written by `raftctl backup --contents`.", valueName: "dir"))
     var contents: String?
 
     @OptionGroup var repository: RepositoryOptions
@@ -45,23 +46,23 @@ struct RestoreCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Continue this far above the backup's revision. It must exceed the number of writes since the backup, or watchers can miss changes. By default a billion, but none for a file of etcd.",
+            "Continue this far above the backup's revision. It must exceed the number of writes since the backup, or watchers can miss changes. By default 1,000,000,000, but none for an etcd file.",
             valueName: "n"))
     var bumpRevision: UInt64?
 
-    @Option(help: "The new node's id.")
+    @Option(help: "The new node's ID.")
     var nodeID = "node1"
 
     @Option(
         help: ArgumentHelp(
-            "The new node's cluster address, as others will reach it; by default the node id and --cluster-port.",
+            "The new node's advertised cluster address; by default the node ID and --cluster-port.",
             valueName: "host:port"))
     var advertiseAddr: String?
 
-    @Option(help: ArgumentHelp("The new node's cluster port, if --advertise-addr is left out.", valueName: "port"))
+    @Option(help: ArgumentHelp("The new node's cluster port, if --advertise-addr is omitted.", valueName: "port"))
     var clusterPort: UInt16?
 
-    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
     var output = OutputFormat.table
 
     @OptionGroup(title: "Importing a file of etcd") var importing: ImportOptions

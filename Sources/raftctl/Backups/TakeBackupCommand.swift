@@ -9,22 +9,22 @@ import StateMachine
 /// `raftctl backup`: saves the cluster's data to a file or a repository.
 struct TakeBackupCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Saves all data as of one moment to a file or a repository.",
+        commandName: "backup", abstract: "Saves a consistent backup of all data to a file or a repository.",
         discussion: """
             The cluster keeps serving. The backup includes the contents of heaps, and every checksum is verified while it is taken. \
             With --keep-last or --keep-days, this cluster's backups in the repository are pruned afterwards. See docs/BACKUP.md.
             """)
 
-    @Argument(help: "The file; it must not exist. `-` is standard output. Omit it to use a repository.")
+    @Argument(help: "The output file, which must not exist; `-` for standard output. Omit it to use a repository.")
     var file: String?
 
     @Option(
         help: ArgumentHelp(
-            "Store the contents of heaps in this folder instead of FILE, one file per chunk. Backups can share it.",
+            "Store heap contents in this directory instead of FILE, one file per chunk. Backups can share the directory.",
             valueName: "dir"))
     var contents: String?
 
-    @Flag(help: "Leave the contents of heaps out of FILE.")
+    @Flag(help: "Omit heap contents from FILE.")
     var withoutContents: Bool = false
 
     @OptionGroup var repository: RepositoryOptions
@@ -32,11 +32,11 @@ struct TakeBackupCommand: ClusterCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Back up only if no scheduled backup has succeeded within this time, such as 1h, and none is running. The cluster warns after twice this time.",
+            "Back up only if no scheduled backup is running or has succeeded within this interval, such as 1h. The cluster warns after two intervals without one.",
             valueName: "time"))
     var every: TimeSpan?
 
-    @Flag(help: "Take no backup, and stop the cluster from expecting scheduled ones.")
+    @Flag(help: "Clear the cluster's backup schedule instead of taking a backup.")
     var unschedule: Bool = false
 
     @OptionGroup var cluster: ClusterOptions

@@ -8,24 +8,24 @@ import StateMachine
 /// `raftctl verify`: reads backups completely and checks every digest.
 struct VerifyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify", abstract: "Reads a backup file or a repository completely, and checks every digest.",
+        commandName: "verify", abstract: "Reads an entire backup file or repository, and verifies every digest.",
         discussion:
-            "Exit status 1 if anything is missing or corrupt. It needs memory for the keys and session logs, as a node does."
+            "Exit status 1 if anything is missing or corrupt. Like a node, it needs enough memory for all keys and session logs."
     )
 
     @Argument(
         help:
-            "A file from raftctl backup or etcdctl snapshot save; `-` is standard input. Omit it to verify a repository."
+            "A file from raftctl backup or etcdctl snapshot save; `-` for standard input. Omit it to verify a repository."
     )
     var file: String?
 
-    @Option(help: ArgumentHelp("The folder that `raftctl backup --contents` has filled.", valueName: "dir"))
+    @Option(help: ArgumentHelp("The directory written by `raftctl backup --contents`.", valueName: "dir"))
     var contents: String?
 
     @OptionGroup var repository: RepositoryOptions
     @OptionGroup var selection: SelectionOptions
 
-    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
     var output: OutputFormat = .table
 
     func validate() throws {

@@ -9,40 +9,40 @@ import Transport
 struct BenchCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "bench",
-        abstract: "Loads the cluster and checks that every acknowledged put is on every node.",
+        abstract: "Generates load, then verifies that every node has every acknowledged put.",
         discussion: """
-            With --rate the load is open-loop: requests are due at fixed times, and a latency counts from the moment a request was \
-            due, also when it had to wait for a free connection. Without it every connection sends its next request as soon as the \
-            last is answered. Exit status 1 when an acknowledged write is missing on a node.
+            With --rate, the load is open-loop: requests are scheduled at fixed times, and latency is measured from \
+            the scheduled time, including any wait for a free connection. Without it, each connection sends its next \
+            request as soon as it has the previous response. Exit status 1 if a node is missing an acknowledged write.
             """)
 
     @OptionGroup var cluster: ClusterOptions
 
-    @Option(help: "Connections, one request at a time on each.")
+    @Option(help: "The number of connections, each with one request in flight.")
     var connections = 64
 
-    @Option(help: ArgumentHelp("Requests a second over all connections; 0 is as fast as they can.", valueName: "n"))
+    @Option(help: ArgumentHelp("Requests per second across all connections; 0 is unlimited.", valueName: "n"))
     var rate = 0
 
-    @Option(help: ArgumentHelp("How many requests of a hundred are reads, linearizable ones.", valueName: "percent"))
+    @Option(help: ArgumentHelp("The percentage of requests that are linearizable reads.", valueName: "percent"))
     var reads = 0
 
-    @Option(help: ArgumentHelp("Requests in all; without it --duration decides.", valueName: "n"))
+    @Option(help: ArgumentHelp("The total number of requests. Without it, --duration applies.", valueName: "n"))
     var count: Int?
 
-    @Option(help: ArgumentHelp("How long to run: seconds, or such as 2m.", valueName: "time"))
+    @Option(help: ArgumentHelp("How long to run, in seconds or with a unit, such as 2m.", valueName: "time"))
     var duration: TimeSpan = TimeSpan(seconds: 10)
 
-    @Option(help: ArgumentHelp("Distinct keys.", valueName: "n"))
+    @Option(help: ArgumentHelp("The number of distinct keys.", valueName: "n"))
     var keys = 10_000
 
-    @Option(help: ArgumentHelp("Bytes of each value; 24 at least.", valueName: "n"))
+    @Option(help: ArgumentHelp("The size of each value in bytes, at least 24.", valueName: "n"))
     var valueSize = 256
 
-    @Option(help: ArgumentHelp("Which nodes get the load.", valueName: "all|leader|followers"))
+    @Option(help: ArgumentHelp("The nodes that receive the load.", valueName: "all|leader|followers"))
     var to = LoadTarget.all
 
-    @Flag(help: "Leave out the final check of every node.")
+    @Flag(help: "Skip the final verification of every node.")
     var skipCheck = false
 
     func validate() throws {

@@ -6,8 +6,8 @@ import HTTP
 /// `raftctl del`: deletes a key.
 struct DeleteCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "del", abstract: "Deletes a key; an absent one is no failure.",
-        discussion: "Exit status 3 when --if-revision does not hold, 75 when it may or may not have happened.",
+        commandName: "del", abstract: "Deletes a key. Succeeds if the key does not exist.",
+        discussion: "Exit status 3 if --if-revision does not match, 75 if the outcome is unknown.",
         aliases: ["delete"])
 
     @Argument(help: "The key.")

@@ -5,8 +5,8 @@ import Console
 /// `raftctl events`: what has happened lately to the cluster and its members.
 struct EventsCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "events", abstract: "Shows what has happened lately, on all members that answer.",
-        discussion: "Each node remembers its last fifty events until it ends. With json one object a line.")
+        commandName: "events", abstract: "Shows recent events from all reachable members.",
+        discussion: "Each node keeps its last 50 events until it stops. JSON output has one object per line.")
 
     @OptionGroup var cluster: ClusterOptions
 

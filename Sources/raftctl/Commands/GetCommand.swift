@@ -6,12 +6,13 @@ import HTTP
 /// `raftctl get`: prints a value, unchanged.
 struct GetCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "get", abstract: "Prints the value of a key.", discussion: "Exit status 2 when the key is absent.")
+        commandName: "get", abstract: "Prints the value of a key.",
+        discussion: "Exit status 2 if the key does not exist.")
 
     @Argument(help: "The key.")
     var key: String
 
-    @Flag(help: "Read what the node asked has, which may be old.")
+    @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions

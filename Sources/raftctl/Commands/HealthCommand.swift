@@ -5,8 +5,8 @@ import Console
 /// `raftctl health`: one line for monitoring, with the exit status of its plug-ins.
 struct HealthCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "health", abstract: "Says in one line whether the cluster is well, for monitoring.",
-        discussion: "Exit status 0 healthy, 1 degraded, 2 critical, 3 when no node answers.")
+        commandName: "health", abstract: "Prints the cluster's health status in one line, for monitoring.",
+        discussion: "Exit status 0 if healthy, 1 if degraded, 2 if critical, 3 if no node responds.")
 
     @OptionGroup var cluster: ClusterOptions
 

@@ -7,18 +7,18 @@ import TLS
 /// `raftctl heap get`: reads the contents of a heap, a range at a time, so that any node can go on for another.
 struct HeapGetCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "get", abstract: "Reads the contents of a heap, and checks them against their digest.",
-        discussion: "Exit status 2 when the heap has none, 3 when it is written meanwhile.")
+        commandName: "get", abstract: "Downloads the contents of a heap, and verifies their digest.",
+        discussion: "Exit status 2 if the heap has no contents, 3 if it is overwritten during the download.")
 
     private static let rangeBytes = 4 << 20
 
     @Argument(help: "The heap.")
     var heap: String
 
-    @Argument(help: "The file; it must not exist. `-` is standard output.")
+    @Argument(help: "The output file, which must not exist; `-` for standard output.")
     var file = "-"
 
-    @Flag(help: "Read what the node asked has, which may be old.")
+    @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions

@@ -12,13 +12,14 @@ struct HeapGroupCommand: ParsableCommand {
 
 struct HeapListCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Shows the heaps that have contents.", discussion: "With json one object a line."
+        commandName: "list", abstract: "Lists the heaps that have contents.",
+        discussion: "JSON output has one object per line."
     )
 
-    @Argument(help: "What the names begin with; nothing for all.")
+    @Argument(help: "The name prefix. Omit it to list all.")
     var prefix = ""
 
-    @Flag(help: "Read what the node asked has, which may be old.")
+    @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions
@@ -40,7 +41,8 @@ struct HeapListCommand: ClusterCommand {
 struct HeapDeleteCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Deletes the contents and the tags of a heap.",
-        discussion: "Entries of session logs that name it stay. Exit status 3 when --if-revision does not hold.")
+        discussion:
+            "Session log entries that refer to the heap are kept. Exit status 3 if --if-revision does not match.")
 
     @Argument(help: "The heap.")
     var heap: String

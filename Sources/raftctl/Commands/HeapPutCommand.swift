@@ -8,10 +8,11 @@ import Transport
 /// `raftctl heap put`: streams a file into a heap.
 struct HeapPutCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "put", abstract: "Writes a file as the contents of a heap.",
+        commandName: "put", abstract: "Uploads a file as the contents of a heap.",
         discussion: """
-            If a node fails, the file is sent to the next one; a pipe cannot be. A file that changes meanwhile is not stored. Exit \
-            status 3 when --if-revision or --create does not hold, 75 when it may or may not have happened.
+            If a node fails, the upload is retried on the next one, unless the input is a pipe. A file that changes \
+            during the upload is not stored. Exit status 3 if the condition of --if-revision or --create fails, 75 if \
+            the outcome is unknown.
             """)
 
     /// The time without progress after which a node counts as failed. It gives up on the others earlier.
@@ -20,13 +21,13 @@ struct HeapPutCommand: ClusterCommand {
     @Argument(help: "The heap.")
     var heap: String
 
-    @Argument(help: "The file; `-` is standard input.")
+    @Argument(help: "The input file; `-` for standard input.")
     var file = "-"
 
-    @Option(help: ArgumentHelp("The media type that readers are told, such as image/png.", valueName: "type"))
+    @Option(help: ArgumentHelp("The media type returned to readers, such as image/png.", valueName: "type"))
     var type: String?
 
-    @Flag(help: "Only if the heap has no contents.")
+    @Flag(help: "Write only if the heap has no contents.")
     var create = false
 
     @OptionGroup var write: WriteOptions

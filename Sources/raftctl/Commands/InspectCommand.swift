@@ -9,26 +9,27 @@ import StateMachine
 /// `raftctl inspect`: shows the contents of a data directory, offline.
 struct InspectCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "inspect", abstract: "Shows what is in a data directory, without a running node.",
+        commandName: "inspect", abstract: "Shows the contents of a data directory, without a running node.",
         discussion: """
-            DIR is a node's directory (…/cluster-ID), or --session-db-path if only one node is there. Stop the node first, or the end \
-            of the log may look torn. A damaged directory is shown as far as it verifies. Exit status 1 when something does not.
+            DIR is a node's directory (…/cluster-ID), or its --data-dir if that contains only one node. Stop the node \
+            first, or the end of the log may appear torn. A corrupt directory is shown as far as it can be verified. \
+            Exit status 1 if verification fails.
 
-            For a file of etcd it shows the applied index. The member with the highest one is the one to import.
+            For an etcd file, it shows the applied index. Import the member with the highest one.
             """)
 
     @Argument(help: "The directory.", transform: StandardIO.resolved)
     var dir: String
 
-    @Option(help: ArgumentHelp("Also show these entries of the log.", valueName: "from..to"))
+    @Option(help: ArgumentHelp("Also show this range of log entries.", valueName: "from..to"))
     var entries: EntryRange?
 
     @Option(
         help: ArgumentHelp(
-            "Also show the keys that begin with this and their values; \"\" for all.", valueName: "prefix"))
+            "Also show the keys with this prefix, and their values; \"\" for all.", valueName: "prefix"))
     var data: String?
 
-    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
     var output = OutputFormat.table
 
     func run() throws {

@@ -7,17 +7,17 @@ struct JoinCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "join", abstract: "Adds a running node to the cluster.",
         discussion: """
-            The node must run with an empty directory and answer at the address. It joins as a learner and becomes a voter when it \
-            has caught up. The usual way is to start the node with --join instead.
+            The node must be running with an empty data directory, and be reachable at the address. It joins as a \
+            learner, and is promoted to voter once it has caught up. Usually you start the node with --join instead.
             """)
 
-    @Argument(help: "The node's id.")
+    @Argument(help: "The node's ID.")
     var nodeID: String
 
-    @Argument(help: ArgumentHelp("Its cluster address, as the other members reach it.", valueName: "host:port"))
+    @Argument(help: ArgumentHelp("The node's advertised cluster address.", valueName: "host:port"))
     var address: String
 
-    @Flag(help: "Stay a learner: get everything, vote on nothing.")
+    @Flag(help: "Keep the node a learner, which replicates all data but does not vote.")
     var asLearner = false
 
     @OptionGroup var cluster: ClusterOptions

@@ -6,15 +6,15 @@ import HTTP
 /// `raftctl leases`: who holds what.
 struct LeasesCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "leases", abstract: "Shows the leases that are held, and by whom.",
+        commandName: "leases", abstract: "Lists the active leases and their owners.",
         discussion: """
-            Leases whose names begin with kv/ belong to keys that end by themselves. With json one object a line.
+            Leases with the prefix kv/ belong to keys with a TTL. JSON output has one object per line.
             """)
 
-    @Argument(help: "What the names begin with; nothing for all.")
+    @Argument(help: "The name prefix. Omit it to list all.")
     var prefix = ""
 
-    @Flag(help: "Read what the node asked has, which may be old.")
+    @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions
@@ -35,15 +35,16 @@ struct LeasesCommand: ClusterCommand {
 /// `raftctl release`: ends a lease whose owner will not.
 struct ReleaseCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "release", abstract: "Ends a lease before its time.",
+        commandName: "release", abstract: "Releases a lease before it expires.",
         discussion: """
-            Its owner can write nothing more under it. Nothing happens if somebody else holds the lease by now: the token tells.
+            Further writes under the lease are rejected. If the lease has a new owner, the fencing token does not \
+            match and nothing changes.
             """)
 
     @Argument(help: "The lease.")
     var lease: String
 
-    @Argument(help: "Its token, as `raftctl leases` shows it.")
+    @Argument(help: "The lease's fencing token, as shown by `raftctl leases`.")
     var token: UInt64
 
     @OptionGroup var idempotency: IdempotencyOptions

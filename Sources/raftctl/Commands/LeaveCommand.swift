@@ -5,13 +5,13 @@ import HTTP
 /// `raftctl leave`: removes a member.
 struct LeaveCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "leave", abstract: "Removes a member from the cluster, running or not.",
+        commandName: "leave", abstract: "Removes a member from the cluster, whether or not it is running.",
         discussion: """
-            Refused when it is the last voter, or when those that remain and can be reached are no majority. Its directory is of no \
-            use to the cluster afterwards.
+            Fails if the member is the last voter, or if the remaining reachable voters would not form a majority. The \
+            cluster cannot use its data directory afterwards.
             """)
 
-    @Argument(help: "The member's id, or its cluster address.")
+    @Argument(help: "The member's ID or cluster address.")
     var member: String
 
     @OptionGroup var removal: RemovalOptions
@@ -31,7 +31,10 @@ struct LeaveCommand: ClusterCommand {
 
 /// The options of commands that take a disk out.
 struct RemovalOptions: ParsableArguments {
-    @Flag(help: "Also if no majority of the others has the contents of all heaps. What only this disk has is lost.")
+    @Flag(
+        help:
+            "Proceed even if some heap contents are not on a majority of the other members. Contents that only this disk has are lost."
+    )
     var loseCopies = false
 
     func request(_ path: String, for member: String) -> HTTPClientRequest {

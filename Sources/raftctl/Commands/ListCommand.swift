@@ -6,23 +6,24 @@ import HTTP
 /// `raftctl list`: prints keys and their values, in order.
 struct ListCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Shows the keys that begin with a prefix, in order.",
+        commandName: "list", abstract: "Lists the keys with a prefix, in order.",
         discussion:
-            "Fetched page by page: each page is of one moment, all together are not. With json one object a line.")
+            "Keys are fetched in pages. Each page is a consistent snapshot, but the whole listing is not. JSON output has one object per line."
+    )
 
-    @Argument(help: "What the keys begin with; nothing for all.")
+    @Argument(help: "The key prefix. Omit it for all keys.")
     var prefix = ""
 
-    @Option(help: ArgumentHelp("At most so many keys.", valueName: "n"))
+    @Option(help: ArgumentHelp("The maximum number of keys.", valueName: "n"))
     var limit: Int?
 
-    @Option(help: ArgumentHelp("Only keys behind this one.", valueName: "key"))
+    @Option(help: ArgumentHelp("List only keys after this one.", valueName: "key"))
     var startAfter: String?
 
-    @Flag(help: "Only the keys, one a line.")
+    @Flag(help: "Print only the keys, one per line.")
     var keysOnly = false
 
-    @Flag(help: "Read what the node asked has, which may be old.")
+    @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions

@@ -6,14 +6,19 @@ import HTTP
 /// `raftctl lock`: runs a command that only one may run at a time.
 struct LockCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "lock", abstract: "Runs a command while it holds a lease.",
+        commandName: "lock", abstract: "Runs a command while holding a lease.",
         usage: "raftctl lock <lease> [<options>] -- <command> ...",
         discussion: """
-            Waits until nobody else holds the lease, renews it while the command runs, and ends it then. Exit status: the command's; 3 if \
-            the lease is not free in time, 75 if it was lost or could not be renewed. Then, and when this process is told to end or is \
-            killed, all that the command has started gets SIGTERM, and SIGKILL before the lease ends, ten seconds later at the latest. What a \
-            command leaves running when it ends by itself is named. The command finds the lease in RAFTCTL_LEASE as NAME;TOKEN: a write with \
-            that in the header If-Lease is refused once the lease is lost.
+            Waits to acquire the lease, renews it while the command runs, and then releases it. The command gets the \
+            lease in RAFTCTL_LEASE as NAME;TOKEN. A write with that value in the If-Lease header is rejected once the \
+            lease is lost.
+
+            If the lease is lost or cannot be renewed, or if raftctl is terminated or killed, the command and all \
+            processes that it started get SIGTERM. SIGKILL follows within 10 seconds, before the lease expires. \
+            Processes that the command leaves running when it exits are reported.
+
+            Exit status: that of the command; 3 if the lease was not acquired in time; 75 if it was lost or could not \
+            be renewed.
             """)
 
     @Argument(help: "The lease, such as nightly-backup.")
@@ -21,18 +26,20 @@ struct LockCommand: ClusterCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How long the lease outlasts this process or its machine: seconds, or such as 2m.", valueName: "time"))
+            "How long the lease outlives a failure of this process or its machine, in seconds or with a unit, such as 2m.",
+            valueName: "time"))
     var ttl: TimeSpan = TimeSpan(seconds: 15)
 
     @Option(
         help: ArgumentHelp(
-            "Give up after this time: seconds, or such as 2m. Without it, wait indefinitely.", valueName: "time"))
+            "How long to wait for the lease, in seconds or with a unit, such as 2m. Without it, wait indefinitely.",
+            valueName: "time"))
     var wait: TimeSpan?
 
-    @Option(help: ArgumentHelp("Who holds it, for the others to read. (default: host:pid)", valueName: "name"))
+    @Option(help: ArgumentHelp("The owner name shown to other clients. (default: host:pid)", valueName: "name"))
     var owner: String?
 
-    @Argument(parsing: .postTerminator, help: "The command and its arguments, behind `--`.")
+    @Argument(parsing: .postTerminator, help: "The command and its arguments, after `--`.")
     var command: [String]
 
     @OptionGroup var cluster: ClusterOptions

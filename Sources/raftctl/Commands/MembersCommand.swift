@@ -6,8 +6,8 @@ import HTTP
 /// `raftctl members`: shows the cluster configuration of the leader.
 struct MembersCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "members", abstract: "Shows who is a member of the cluster, and as what.",
-        discussion: "Exit status 69 when no node answers.")
+        commandName: "members", abstract: "Lists the members of the cluster and their roles.",
+        discussion: "Exit status 69 if no node responds.")
 
     @OptionGroup var cluster: ClusterOptions
 

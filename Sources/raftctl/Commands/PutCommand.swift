@@ -6,20 +6,21 @@ import HTTP
 /// `raftctl put`: writes a value.
 struct PutCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "put", abstract: "Writes a value.",
+        commandName: "put", abstract: "Sets the value of a key.",
         discussion:
-            "Exit status 3 when --if-revision or --create does not hold, 75 when it may or may not have happened.")
+            "Exit status 3 if the condition of --if-revision or --create fails, 75 if the outcome is unknown.")
 
     @Argument(help: "The key.")
     var key: String
 
-    @Argument(help: "The value; without it, or for `-`, standard input.")
+    @Argument(help: "The value. Read from standard input if omitted or `-`.")
     var value: ByteArgument?
 
-    @Flag(help: "Only if the key is absent.")
+    @Flag(help: "Write only if the key does not exist.")
     var create = false
 
-    @Option(help: ArgumentHelp("Delete the key after this time: seconds, or such as 2m.", valueName: "time"))
+    @Option(
+        help: ArgumentHelp("Expire the key after this time, in seconds or with a unit, such as 2m.", valueName: "time"))
     var ttl: TimeSpan?
 
     @OptionGroup var write: WriteOptions
@@ -48,7 +49,7 @@ struct PutCommand: ClusterCommand {
 
 /// The options of commands that write a key or a heap.
 struct WriteOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Only if it is at this revision.", valueName: "n"))
+    @Option(help: ArgumentHelp("Proceed only if this is the current revision (compare-and-swap).", valueName: "n"))
     var ifRevision: UInt64?
 
     @OptionGroup var idempotency: IdempotencyOptions
@@ -62,7 +63,7 @@ struct WriteOptions: ParsableArguments {
 struct IdempotencyOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The name of this write, so that a repetition within ten minutes does nothing; a fresh one if left out.",
+            "The idempotency key. A retry with the same key within 10 minutes has no effect. Generated if omitted.",
             valueName: "key"))
     var idempotencyKey: String?
 

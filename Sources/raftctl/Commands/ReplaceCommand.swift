@@ -5,13 +5,14 @@ import HTTP
 /// `raftctl replace`: removes a node whose disk was lost, so that it can join again with a new one.
 struct ReplaceCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "replace", abstract: "Takes out a member's lost disk and keeps its place for an empty one.",
+        commandName: "replace", abstract: "Prepares a member that has lost its disk to rejoin with an empty one.",
         discussion: """
-            Start the node as ever, with an empty directory, before or after: it takes the place, at its old address or at the one that \
-            --advertise-addr says, and gets its vote back when it has caught up. Refused while the old disk answers.
+            Before or after this command, start the node as usual with an empty data directory. It rejoins at its old \
+            address or at its --advertise-addr, and becomes a voter again once it has caught up. Fails while the node \
+            with the old disk is reachable.
             """)
 
-    @Argument(help: "The member's id.")
+    @Argument(help: "The member's ID.")
     var member: String
 
     @OptionGroup var removal: RemovalOptions

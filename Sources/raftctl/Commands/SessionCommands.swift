@@ -6,16 +6,16 @@ import HTTP
 /// `raftctl sessions`: the session logs of agents.
 struct SessionsCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "sessions", abstract: "Shows the session logs whose names begin with a prefix.",
-        discussion: "With json one object a line.")
+        commandName: "sessions", abstract: "Lists the session logs with a name prefix.",
+        discussion: "JSON output has one object per line.")
 
-    @Argument(help: "What the names begin with; nothing for all.")
+    @Argument(help: "The name prefix. Omit it to list all.")
     var prefix = ""
 
     @Flag(help: "List the most recently changed first.")
     var recent: Bool = false
 
-    @Flag(help: "Read what the node asked has, which may be old.")
+    @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions
@@ -43,16 +43,16 @@ struct SessionsCommand: ClusterCommand {
 /// `raftctl log`: the entries of a session log.
 struct LogCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "log", abstract: "Shows the entries of a session log, the newest first.",
-        discussion: "With json one object a line, with the whole code. Exit status 2 when there is no such log.")
+        commandName: "log", abstract: "Shows the entries of a session log, newest first.",
+        discussion: "JSON output has one object per line, with the full code. Exit status 2 if the log does not exist.")
 
     @Argument(help: "The session.")
     var session: String
 
-    @Option(help: ArgumentHelp("At most so many entries.", valueName: "n"))
+    @Option(help: ArgumentHelp("The maximum number of entries.", valueName: "n"))
     var limit = 50
 
-    @Flag(help: "Read what the node asked has, which may be old.")
+    @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions
@@ -81,15 +81,15 @@ struct LogCommand: ClusterCommand {
 /// `raftctl fork`: copies a session log to a new name.
 struct ForkCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "fork", abstract: "Copies a session log to a new name, wholly or through one entry.")
+        commandName: "fork", abstract: "Copies a session log to a new name, in full or up to an entry.")
 
     @Argument(help: "The session.")
     var session: String
 
-    @Argument(help: "The name of the copy, which must be free.")
+    @Argument(help: "The name of the copy, which must not exist.")
     var target: String
 
-    @Option(help: ArgumentHelp("The last entry to copy; the newest one if left out.", valueName: "index"))
+    @Option(help: ArgumentHelp("The last entry to copy; by default the newest.", valueName: "index"))
     var through: UInt64?
 
     @OptionGroup var idempotency: IdempotencyOptions

@@ -13,7 +13,7 @@ struct SessionGroupCommand: ParsableCommand {
 struct SessionShowCommand: ClusterCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "show", abstract: "Shows the revision, TTL and state of a session log.",
-        discussion: "`raftctl log` shows its entries. Exit status 2 if there is no such log.")
+        discussion: "`raftctl log` shows its entries. Exit status 2 if the log does not exist.")
 
     @Argument(help: "The session.")
     var session: String
@@ -41,14 +41,16 @@ struct SessionWriteCommand: ClusterCommand {
         commandName: "write",
         abstract: "Truncates a session log, appends messages, and updates its state and TTL, atomically.",
         discussion: """
-            Reads a document such as {"append":[{"data":{"role":"user","content":"hi"}}],"set":{"title":"Trip"},"ttl":3600}. \
-            It may also have "truncate", "unset" and "keys". Exit status 3 if --if-revision does not hold, 75 if the outcome is unknown.
+            Reads a document such as \
+            {"append":[{"data":{"role":"user","content":"hi"}}],"set":{"title":"Trip"},"ttl":3600}. It can also have \
+            "truncate", "unset" and "keys". Exit status 3 if --if-revision does not match, 75 if the outcome is \
+            unknown.
             """)
 
-    @Argument(help: "The session; it is created if it is absent.")
+    @Argument(help: "The session, which is created if it does not exist.")
     var session: String
 
-    @Argument(help: "A file with the document; without it, or for `-`, standard input.")
+    @Argument(help: "A file with the document. Read from standard input if omitted or `-`.")
     var file: String?
 
     @OptionGroup var write: WriteOptions
@@ -68,13 +70,13 @@ struct SessionWriteCommand: ClusterCommand {
 
 struct SessionDeleteCommand: ClusterCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-        commandName: "delete", abstract: "Deletes a session log, or all with a prefix; an absent one is no failure.",
+        commandName: "delete", abstract: "Deletes a session log, or all logs with a prefix. Succeeds if none exists.",
         discussion: """
-            A prefix is deleted in batches of up to 1,000 logs. Exit status 3 if --if-revision does not hold, 75 if the \
-            outcome is unknown.
+            A prefix is deleted in batches of up to 1,000 logs. Exit status 3 if --if-revision does not match, 75 if \
+            the outcome is unknown.
             """, aliases: ["del"])
 
-    @Argument(help: "The session, or with --prefix the beginning of the names.")
+    @Argument(help: "The session, or with --prefix a name prefix.")
     var session: String
 
     @Flag(help: "Delete all logs whose names begin with the argument.")

@@ -6,8 +6,8 @@ import HTTP
 /// `raftctl status`: says whether the cluster is well, what to do if it is not, and shows each member.
 struct StatusCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Says whether the cluster is well, and shows its members.",
-        discussion: "Exit status 1 when something is wrong, 69 when nobody leads or no node answers.")
+        commandName: "status", abstract: "Shows the cluster's health status and members.",
+        discussion: "Exit status 1 if there is a problem, 69 if there is no leader or no node responds.")
 
     @OptionGroup var cluster: ClusterOptions
 

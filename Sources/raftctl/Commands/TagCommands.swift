@@ -6,16 +6,16 @@ import HTTP
 /// `raftctl heaps`: heap snapshots by their tags.
 struct HeapsCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "heaps", abstract: "Shows the heaps that have all of some tags.",
-        discussion: "With json one object a line.")
+        commandName: "heaps", abstract: "Lists the heaps that have all of the given tags.",
+        discussion: "JSON output has one object per line.")
 
-    @Argument(help: "What the names begin with; nothing for all.")
+    @Argument(help: "The name prefix. Omit it to list all.")
     var prefix = ""
 
-    @Option(help: ArgumentHelp("Only heaps with this tag; may be given several times.", valueName: "key=value"))
+    @Option(help: ArgumentHelp("List only heaps with this tag. Can be repeated.", valueName: "key=value"))
     var tag: [String] = []
 
-    @Flag(help: "Read what the node asked has, which may be old.")
+    @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions
@@ -38,12 +38,12 @@ struct HeapsCommand: ClusterCommand {
 /// `raftctl tag`: the tags of a heap, changed first if tags are given.
 struct TagCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "tag", abstract: "Shows the tags of a heap, and sets or takes away some of them.")
+        commandName: "tag", abstract: "Shows, sets or removes the tags of a heap.")
 
     @Argument(help: "The heap.")
     var heap: String
 
-    @Argument(help: ArgumentHelp("Tags to set; `KEY=` takes one away. Others stay.", valueName: "key=value"))
+    @Argument(help: ArgumentHelp("Tags to set; `KEY=` removes a tag. Other tags are kept.", valueName: "key=value"))
     var tags: [String] = []
 
     @OptionGroup var idempotency: IdempotencyOptions

@@ -6,14 +6,14 @@ import HTTP
 /// `raftctl txn`: executes several operations atomically.
 struct TransactionCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "txn", abstract: "Does several operations at once, if comparisons hold.",
+        commandName: "txn", abstract: "Runs a transaction: evaluates comparisons, then applies operations atomically.",
         discussion: """
-            Reads {"compare":[…],"then":[…],"else":[…]}. A comparison is {"key":K} with "value", "revision" or "exists"; an operation \
-            {"put":{"key":K,"value":V}}, {"delete":{"key":K}} or {"get":{"key":K}}. Exit status 3 when a comparison does not hold \
-            and `else` was done instead, 75 when it may or may not have happened.
+            Reads {"compare":[…],"then":[…],"else":[…]}. A comparison is {"key":K} with "value", "revision" or \
+            "exists". An operation is {"put":{"key":K,"value":V}}, {"delete":{"key":K}} or {"get":{"key":K}}. Exit \
+            status 3 if a comparison failed and `else` ran instead, 75 if the outcome is unknown.
             """)
 
-    @Argument(help: "A file with the transaction; without it, or for `-`, standard input.")
+    @Argument(help: "A file with the transaction. Read from standard input if omitted or `-`.")
     var file: String?
 
     @OptionGroup var idempotency: IdempotencyOptions

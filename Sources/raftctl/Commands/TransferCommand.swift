@@ -5,9 +5,10 @@ import HTTP
 /// `raftctl transfer`: transfers leadership.
 struct TransferCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "transfer", abstract: "Moves leadership to another voter, without an election time-out.")
+        commandName: "transfer",
+        abstract: "Transfers leadership to another voter, without waiting for an election timeout.")
 
-    @Argument(help: "The id of the voter that is to lead.")
+    @Argument(help: "The ID of the voter that becomes the leader.")
     var nodeID: String
 
     @OptionGroup var cluster: ClusterOptions

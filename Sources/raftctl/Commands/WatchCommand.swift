@@ -7,22 +7,24 @@ import Reactor
 /// `raftctl watch`: prints changes as they happen. If a node fails, it resumes at another without a gap.
 struct WatchCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "watch", abstract: "Shows changes of keys as they happen, until it is interrupted.",
+        commandName: "watch", abstract: "Streams changes to keys until interrupted.",
         discussion: """
-            When a node is lost it goes on at the next one, every change once and in order. With json one object a line. Exit \
-            status 1 when the changes asked for are older than what the cluster keeps.
+            If a node fails, the watch resumes on the next one. Every change is delivered once and in order. JSON \
+            output has one object per line. Exit status 1 if the requested changes are older than the retained \
+            history.
             """)
 
-    @Argument(help: "What the keys begin with; nothing for all.")
+    @Argument(help: "The key prefix. Omit it for all keys.")
     var prefix = ""
 
-    @Option(help: ArgumentHelp("From this revision on; without it from now.", valueName: "n"))
+    @Option(help: ArgumentHelp("Start at this revision. Without it, show only new changes.", valueName: "n"))
     var fromRevision: UInt64?
 
-    @Option(help: ArgumentHelp("Go on behind this change, whose id an earlier watch has shown.", valueName: "id"))
+    @Option(
+        help: ArgumentHelp("Resume after the change with this ID, as printed by an earlier watch.", valueName: "id"))
     var after: String?
 
-    @Option(help: ArgumentHelp("End after so many changes.", valueName: "n"))
+    @Option(help: ArgumentHelp("Exit after this many changes.", valueName: "n"))
     var count: Int?
 
     @OptionGroup var cluster: ClusterOptions

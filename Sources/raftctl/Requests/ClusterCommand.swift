@@ -32,7 +32,7 @@ struct ClusterOptions: ParsableArguments {
     @Option(
         name: .customLong("endpoints"),
         help: ArgumentHelp(
-            "Cluster or client addresses of one or more nodes, separated by commas; the others are discovered. https:// or --ca enables TLS. (default: RAFTCTL_ENDPOINTS, or 127.0.0.1:7001)",
+            "Comma-separated cluster or client addresses of one or more nodes; the others are discovered. https:// or --ca enables TLS. (default: RAFTCTL_ENDPOINTS, or 127.0.0.1:7001)",
             valueName: "host:port,..."))
     var given: [String] = []
 
@@ -43,10 +43,12 @@ struct ClusterOptions: ParsableArguments {
             : given.joined(separator: ",")
     }
 
-    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
     var output = OutputFormat.table
 
-    @Option(help: ArgumentHelp("How long to look for a node that responds: seconds, or such as 2m.", valueName: "time"))
+    @Option(
+        help: ArgumentHelp("How long to try to reach a node, in seconds or with a unit, such as 2m.", valueName: "time")
+    )
     var timeout: TimeSpan = TimeSpan(seconds: 10)
 
     @OptionGroup var security: SecurityOptions

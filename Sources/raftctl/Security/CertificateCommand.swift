@@ -7,7 +7,7 @@ import TLS
 /// `raftctl cert`: makes and shows certificates. It needs no cluster.
 struct CertificateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cert", abstract: "Makes and shows certificates, without a cluster.",
+        commandName: "cert", abstract: "Creates and shows certificates. Needs no cluster.",
         subcommands: [NewAuthorityCommand.self, IssueCertificateCommand.self, ShowCertificateCommand.self])
 
     /// Seconds since 1970.
@@ -17,13 +17,14 @@ struct CertificateCommand: ParsableCommand {
 /// `raftctl cert new`: makes the authority of a cluster.
 struct NewAuthorityCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "new", abstract: "Makes the authority of a cluster: a certificate and its key in one file.",
+        commandName: "new",
+        abstract: "Creates a cluster's certificate authority (CA): a certificate and its key in one file.",
         discussion: """
-            Give the file to every node with --cluster-ca; each makes its own certificate with it. Whoever has the key in it can pose \
-            as a node.
+            Pass the file to every node with --cluster-ca; each node issues its own certificate from it. Anyone who \
+            has the key can impersonate a node.
             """)
 
-    @Argument(help: "The file, such as cluster.pem; it must not exist.")
+    @Argument(help: "The output file, such as cluster.pem. It must not exist.")
     var file: String
 
     func run() throws {
@@ -43,10 +44,10 @@ struct NewAuthorityCommand: ParsableCommand {
 /// `raftctl cert issue`: makes a certificate for a node or a server.
 struct IssueCertificateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "issue", abstract: "Makes a certificate and its key, for --cluster-cert, --http-cert or a proxy.",
-        discussion: "Nodes that have the authority's key in --cluster-ca need none: they make their own.")
+        commandName: "issue", abstract: "Issues a certificate and its key, for --cluster-cert, --http-cert or a proxy.",
+        discussion: "Not needed for nodes that have the CA's key in --cluster-ca: they issue their own.")
 
-    @Option(help: ArgumentHelp("The authority's certificate and key.", valueName: "file"))
+    @Option(help: ArgumentHelp("The CA's certificate and key.", valueName: "file"))
     var ca: String
 
     @Option(help: ArgumentHelp("The --node-id of the node, or the name of the server.", valueName: "node"))
@@ -54,13 +55,13 @@ struct IssueCertificateCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Host names and IP addresses at which it is reached, separated by commas.", valueName: "list"))
+            "Comma-separated host names and IP addresses for which the certificate is valid.", valueName: "list"))
     var names: [String] = []
 
-    @Option(help: ArgumentHelp("How long it is valid.", valueName: "n"))
+    @Option(help: ArgumentHelp("The validity period in days.", valueName: "n"))
     var days = 365
 
-    @Argument(help: "The file for certificate and key; it must not exist.")
+    @Argument(help: "The output file for the certificate and key. It must not exist.")
     var out: String
 
     func validate() throws {
@@ -86,12 +87,13 @@ struct IssueCertificateCommand: ParsableCommand {
 /// `raftctl cert show`: shows what certificates say.
 struct ShowCertificateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Shows the certificates in a file: whose, by whom, for which names, how long.")
+        commandName: "show",
+        abstract: "Shows the subject, issuer, host names and validity of the certificates in a file.")
 
-    @Argument(help: "A file with certificates, PEM.")
+    @Argument(help: "A PEM file with certificates.")
     var file: String
 
-    @Option(help: ArgumentHelp("How to print.", valueName: "table|json"))
+    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
     var output = OutputFormat.table
 
     func run() throws {

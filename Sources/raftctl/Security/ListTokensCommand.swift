@@ -6,7 +6,7 @@ import HTTP
 /// `raftctl token list`: shows all tokens, without their secrets.
 struct ListTokensCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Shows what each token may do, and when it ends.")
+        commandName: "list", abstract: "Lists the tokens with their permissions and expiry times.")
 
     @OptionGroup var cluster: ClusterOptions
 

@@ -5,17 +5,17 @@ import TLS
 struct SecurityOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Whose certificates to trust: a file such as cluster.pem. By default RAFTCTL_CA, else the system's authorities.",
+            "The CA file to trust, such as cluster.pem. By default RAFTCTL_CA, or else the system's CAs.",
             valueName: "file"))
     var ca: String?
 
     @Option(
         help: ArgumentHelp(
-            "The file with the token. By default RAFTCTL_TOKEN_FILE, RAFTCTL_TOKEN, or ~/.config/raftctl/token.",
+            "The file that contains the token. By default RAFTCTL_TOKEN_FILE, RAFTCTL_TOKEN, or ~/.config/raftctl/token.",
             valueName: "file"))
     var tokenFile: String?
 
-    @Flag(help: "Send the token also where there is no TLS.")
+    @Flag(help: "Send the token even without TLS.")
     var insecure = false
 
     /// The file of `--ca`.

@@ -3,13 +3,15 @@ import Bytes
 
 /// The options that say what a token may do.
 struct TokenRights: ParsableArguments, CustomStringConvertible {
-    @Option(name: .customLong("read"), help: ArgumentHelp("What it may read.", valueName: "list"))
+    @Option(name: .customLong("read"), help: ArgumentHelp("The paths that the token may read.", valueName: "list"))
     private var readable: [PathList] = []
 
-    @Option(name: .customLong("write"), help: ArgumentHelp("What it may read and write.", valueName: "list"))
+    @Option(
+        name: .customLong("write"),
+        help: ArgumentHelp("The paths that the token may read and write.", valueName: "list"))
     private var writable: [PathList] = []
 
-    @Flag(help: "It may do everything; backups, members and tokens take this.")
+    @Flag(help: "Grant all permissions. Required to manage backups, members and tokens.")
     var admin = false
 
     private var read: PathList { PathList(paths: readable.flatMap(\.paths)) }

@@ -7,10 +7,10 @@ import TLS
 /// `raftctl token`: says which clients may do what.
 struct TokensCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Says who may do what.",
+        commandName: "token", abstract: "Manages access tokens.",
         discussion: """
-            The first token closes the cluster: from then on every node refuses requests without one. What these may do nevertheless \
-            is the token `anonymous`, which has no secret.
+            Creating the first token enables authentication: every node then rejects requests without a token. To \
+            allow some unauthenticated requests, grant permissions to the token `anonymous`, which has no secret.
             """,
         subcommands: [
             CreateTokenCommand.self, ListTokensCommand.self, RotateTokenCommand.self, RevokeTokenCommand.self,
@@ -26,18 +26,22 @@ struct TokensCommand: ParsableCommand {
 /// `raftctl token create`: makes a token, and prints it.
 struct CreateTokenCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "create", abstract: "Makes a token and prints it, this once.",
+        commandName: "create", abstract: "Creates a token and prints its secret, which is shown only once.",
         discussion: """
-            LIST has paths of the REST API without /v1/, separated by commas: kv/app/*, sessions/alpha, heaps/*, metrics. A * at the \
-            end stands for whatever follows, and alone for all keys, sessions and heaps. Writing includes reading.
+            LIST is a comma-separated list of REST API paths without /v1/, such as kv/app/*, sessions/alpha, heaps/*, \
+            metrics. A trailing * matches any suffix, and * alone matches all keys, sessions, heaps and leases. Write \
+            permission includes read permission.
             """)
 
-    @Argument(help: "What the token is called, such as its client.")
+    @Argument(help: "The token's name, such as that of its client.")
     var name: String
 
     @OptionGroup var rights: TokenRights
 
-    @Option(help: ArgumentHelp("When it ends by itself, such as 90d or 12h; never if left out.", valueName: "time"))
+    @Option(
+        help: ArgumentHelp(
+            "The time until the token expires, such as 90d or 12h. Without it, the token never expires.",
+            valueName: "time"))
     var expires: TimeSpan?
 
     @OptionGroup var cluster: ClusterOptions
@@ -60,13 +64,13 @@ struct CreateTokenCommand: ClusterCommand {
 /// `raftctl token rotate`: gives a token a new secret.
 struct RotateTokenCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rotate", abstract: "Makes a new secret for a token and prints it, this once.",
-        discussion: "The old one works for a while longer, so that its clients can be changed one after the other.")
+        commandName: "rotate", abstract: "Creates a new secret for a token and prints it. It is shown only once.",
+        discussion: "The old secret stays valid for a grace period, so that clients can be updated one at a time.")
 
-    @Argument(help: "What the token is called.")
+    @Argument(help: "The token's name.")
     var name: String
 
-    @Option(help: ArgumentHelp("How long the old secret works, such as 10m; 1h if left out.", valueName: "time"))
+    @Option(help: ArgumentHelp("How long the old secret stays valid, such as 10m; 1h by default.", valueName: "time"))
     var overlap: TimeSpan?
 
     @OptionGroup var cluster: ClusterOptions
@@ -87,10 +91,10 @@ struct RotateTokenCommand: ClusterCommand {
 /// `raftctl token revoke`: deletes a token.
 struct RevokeTokenCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "revoke", abstract: "Deletes a token: nobody gets in with it any more.",
-        discussion: "Without tokens the cluster stays closed. See `raftctl token open`.")
+        commandName: "revoke", abstract: "Revokes a token, so that requests with it are rejected.",
+        discussion: "Authentication stays enabled after the last token is revoked. See `raftctl token open`.")
 
-    @Argument(help: "What the token is called.")
+    @Argument(help: "The token's name.")
     var name: String
 
     @OptionGroup var cluster: ClusterOptions
@@ -108,9 +112,9 @@ struct RevokeTokenCommand: ClusterCommand {
 /// `raftctl token open`: deletes all tokens, and lets everybody in again.
 struct OpenClusterCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "open", abstract: "Deletes all tokens and lets everybody in again.")
+        commandName: "open", abstract: "Deletes all tokens and disables authentication.")
 
-    @Flag(help: "Do it.")
+    @Flag(help: "Confirm the deletion.")
     var yes = false
 
     @OptionGroup var cluster: ClusterOptions

@@ -15,7 +15,7 @@ struct ImportOptions: ParsableArguments {
             valueName: "on|off"))
     var authentication: Authentication?
 
-    @Option(help: ArgumentHelp("The most history to keep; 256MiB by default.", valueName: "size"))
+    @Option(help: ArgumentHelp("The maximum size of the history to import; 256MiB by default.", valueName: "size"))
     var maxHistorySize: SizeArgument?
 
     @Option(help: ArgumentHelp("The nodes' --max-value-size; 1MiB by default.", valueName: "size"))
@@ -26,7 +26,7 @@ struct ImportOptions: ParsableArguments {
             "The nodes' --max-state-size; a quarter of the available memory by default.", valueName: "size"))
     var maxStateSize: SizeArgument?
 
-    @Flag(help: "Check that the file can be imported, and write nothing.")
+    @Flag(help: "Check that the file can be imported, without writing anything.")
     var dryRun: Bool = false
 
     var isGiven: Bool {
