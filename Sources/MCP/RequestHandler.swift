@@ -94,10 +94,11 @@ public struct RequestHandler: Sendable {
     ]
 
     private static let instructions = """
-        Keeps session logs (which code ran, from which heap snapshot to which) and the snapshots' contents and tags on several machines at \
-        once. What was acknowledged is not lost. To resume work: get_latest_session_entry tells the snapshot to go on from; run \
-        the next step on it, then record it with append_session_entry. Where several agents share tasks, acquire_lease gives a task to one of them at a \
-        time. Give idempotency_key with every write that you might repeat.
+        A replicated store for AI agents: session logs (which code ran, from which heap snapshot to which) and the \
+        snapshots' contents and tags. Acknowledged writes are durable. To resume work, get the snapshot from \
+        get_latest_session_entry, run the next step on it, then record it with append_session_entry. When agents share \
+        tasks, acquire_lease assigns each task to one agent at a time. Pass idempotency_key with every write that you \
+        might retry.
         """
 
     /// A list that never changes and has only one page, so that no cursor is valid.

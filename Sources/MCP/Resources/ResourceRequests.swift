@@ -66,7 +66,7 @@ struct ResourceRequests {
             [
                 "uriTemplate": "heap:///{heap}", "name": "heap", "mimeType": "application/json",
                 "description":
-                    "The tags of a heap snapshot, and its contents: themselves up to 1 MiB, else where they are.",
+                    "The tags of a heap snapshot, and its contents (above 1 MiB, their location).",
             ],
         ]
         let result = ResultText.object(context.revision, server, caching: ResultText.unchangingMilliseconds) { json in

@@ -45,7 +45,7 @@ struct Tool: Sendable {
         self.perform = perform
     }
 
-    private static let onceOnly = "What must not happen twice needs an `idempotency_key` from its first call on."
+    private static let onceOnly = "To retry safely, pass the same `idempotency_key` from the first call on."
 
     /// As an item of `tools/list`.
     func definition(_ revision: ProtocolRevision) -> JSONValue {

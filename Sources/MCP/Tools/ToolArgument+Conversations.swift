@@ -17,12 +17,12 @@ extension ToolArgument {
                 "id": Schema.name("An optional id of your choice."),
                 "data": ["anyOf": [["type": "object"], Schema.text], "description": "The message."],
             ], required: ["data"]))
-    static let truncate: ToolArgument = optional("truncate", "integer", "First drop the entries from this index on.")
+    static let truncate: ToolArgument = optional("truncate", "integer", "First delete entries from this index on.")
     static let set: ToolArgument = optional("set", "object", "Names and JSON values to merge into the log's state.")
     static let unset: ToolArgument = optional("unset", "array", "Names to remove from the state.", items: Schema.text)
     static let sessionTTL: ToolArgument = optional(
         "ttl_seconds", "number",
-        "The log expires this long after its last write. 0 removes the TTL; without it, the TTL stays.")
+        "The log expires this long after its last write. 0 removes the TTL; omit it to keep the TTL.")
     static let deletedSession: ToolArgument = optional("session", "string", "The session log to delete.")
     static let deletedPrefix: ToolArgument = optional(
         "prefix", "string", "Instead of `session`: a non-empty prefix of the names to delete.")

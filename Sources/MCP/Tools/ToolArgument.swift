@@ -20,10 +20,10 @@ struct ToolArgument: Sendable {
         [
             "type": "integer", "minimum": .integer(Int64(PageLimit.range.lowerBound)),
             "maximum": .integer(Int64(PageLimit.range.upperBound)),
-            "default": .integer(Int64(PageLimit.standard)), "description": "The most items of a page.",
+            "default": .integer(Int64(PageLimit.standard)), "description": "The maximum page size.",
         ])
     static let cursor = ToolArgument(
-        "cursor", ["type": "string", "description": "The next_cursor of the page before."])
+        "cursor", ["type": "string", "description": "The previous page's next_cursor."])
     static let key = ToolArgument(
         "key",
         [
@@ -35,13 +35,13 @@ struct ToolArgument: Sendable {
         "expected_revision",
         Schema.optional([
             "type": "integer", "minimum": 0,
-            "description": "The revision that it must have; 0: it must not exist.",
+            "description": "The required current revision; 0: it must not exist.",
         ]))
     static let session = ToolArgument(
         "session",
-        Schema.name("The session log; without it the one of this MCP session, or of the X-MCP-Session-Id header."))
+        Schema.name("The session log. Defaults to that of this MCP session or the X-MCP-Session-Id header."))
     static let prefix = ToolArgument(
-        "prefix", ["type": "string", "description": "Only names that begin like this."])
+        "prefix", ["type": "string", "description": "Only names with this prefix."])
     static let fields = ToolArgument(
         "fields",
         [
@@ -52,32 +52,32 @@ struct ToolArgument: Sendable {
                         "type": "string", "enum": .array(SessionFields.Field.allCases.map { .string($0.rawValue) }),
                     ],
                 ], Schema.text,
-            ], "description": "The fields to show; all without it. As text, with commas between them.",
+            ], "description": "The fields to return, as an array or comma-separated. Default: all.",
         ])
     static let order = ToolArgument(
         "order",
         [
             "type": "string", "enum": .array(SessionOrder.allCases.map { .string($0.rawValue) }), "default": "asc",
-            "description": "`asc`: the oldest entry first. `desc`: the newest first.",
+            "description": "`asc`: oldest first. `desc`: newest first.",
         ])
     static let inputHeap = ToolArgument(
         "input_heap", Schema.optional(Schema.name("The heap snapshot that the code ran on; null for a fresh heap.")))
     static let outputHeap = ToolArgument(
-        "output_heap", Schema.name("The heap snapshot that the code left."), isRequired: true)
+        "output_heap", Schema.name("The resulting heap snapshot."), isRequired: true)
     static let outputFS = ToolArgument(
-        "output_fs", Schema.optional(Schema.name("The file system snapshot that the code left, if any.")))
+        "output_fs", Schema.optional(Schema.name("The resulting file system snapshot, if any.")))
     static let code = ToolArgument("code", ["type": "string", "description": "The code that ran."], isRequired: true)
     static let meta = ToolArgument(
         "meta",
         Schema.optional([
             "type": "object",
-            "description": "What else is worth keeping of the step, such as its status, its output or its cost.",
+            "description": "Metadata about the step, such as its status, output or cost.",
         ]))
     static let expectedIndex = ToolArgument(
         "expected_index",
         Schema.optional([
             "type": "integer", "minimum": 0,
-            "description": "The index that the entry must get: one more than that of the latest entry that you know.",
+            "description": "The index that the entry must get: that of the latest entry you know, plus one.",
         ]))
     static let expectedHead = ToolArgument(
         "expected_head",
@@ -88,66 +88,66 @@ struct ToolArgument: Sendable {
         "through",
         Schema.optional([
             "type": "integer", "minimum": 0,
-            "description": "The index of the last entry to copy; without it all are copied.",
+            "description": "The index of the last entry to copy. Default: all entries.",
         ]))
     static let before = ToolArgument(
         "before",
-        ["type": "integer", "minimum": 0, "description": "The index of the first entry that stays."], isRequired: true)
+        ["type": "integer", "minimum": 0, "description": "The index of the first entry to keep."], isRequired: true)
     static let namedSession = ToolArgument("session", Schema.name("The session log."), isRequired: true)
     static let to = ToolArgument("to", Schema.name("The name of the copy; it must not exist."), isRequired: true)
     static let heap = ToolArgument("heap", Schema.name("The heap snapshot."), isRequired: true)
     static let text = ToolArgument(
         "text", Schema.optional(["type": "string", "description": "The contents, if they are text."]))
     static let base64 = ToolArgument(
-        "base64", Schema.optional(["type": "string", "description": "Other contents, in Base64."]))
+        "base64", Schema.optional(["type": "string", "description": "Binary contents in Base64."]))
     static let mimeType = ToolArgument(
-        "mime_type", Schema.optional(["type": "string", "description": "Their media type, such as `image/png`."]))
+        "mime_type", Schema.optional(["type": "string", "description": "The media type, such as `image/png`."]))
     static let offset = ToolArgument(
         "offset", ["type": "integer", "minimum": 0, "default": 0, "description": "The first byte to read."])
     static let length = ToolArgument(
         "length",
         [
             "type": "integer", "minimum": 1, "maximum": .unsigned(ContentsTools.maximumLength),
-            "default": .unsigned(ContentsTools.usualLength), "description": "The most bytes to read.",
+            "default": .unsigned(ContentsTools.usualLength), "description": "Maximum bytes to read.",
         ])
     static let keys = ToolArgument(
-        "keys", ["type": "string", "description": "A comma-separated list of tag keys; all tags without it."])
+        "keys", ["type": "string", "description": "Comma-separated tag keys. Default: all tags."])
     static let newTags = ToolArgument(
         "tags",
-        Schema.optional(["type": "object", "description": "Tags for the output heap, to find it by: names and texts."]))
+        Schema.optional(["type": "object", "description": "Searchable tags for the output heap, with string values."]))
     static let leaseName = ToolArgument(
         "name", Schema.name("What the lease is for, such as `task-7`."), isRequired: true)
     static let leaseToken = ToolArgument(
         "token", ["type": "integer", "minimum": 0, "description": "The token that acquire_lease returned."],
         isRequired: true)
-    static let owner = ToolArgument("owner", Schema.name("Who you are, for the others to read."), isRequired: true)
+    static let owner = ToolArgument("owner", Schema.name("Your name, shown to other clients."), isRequired: true)
     static let ttl = ToolArgument(
         "ttl",
         [
             "type": "number", "minimum": .unsigned(Lease.seconds.lowerBound),
             "maximum": .unsigned(Lease.seconds.upperBound),
-            "description": "The seconds after which the lease ends unless it is renewed.",
+            "description": "Seconds until the lease expires unless it is renewed.",
         ], isRequired: true)
     static let leaseValue = ToolArgument(
-        "value", Schema.optional(["type": "string", "description": "Anything that the others should know."]))
+        "value", Schema.optional(["type": "string", "description": "A value shown to other clients."]))
     static let ifLease = ToolArgument(
         "if_lease",
         Schema.optional([
             "type": "string",
-            "description": "A lease that you hold, as `NAME;TOKEN`: nothing is done if you have lost it.",
+            "description": "A lease you hold, as `NAME;TOKEN`. The write fails if you have lost it.",
         ]))
     static let endLease = ToolArgument(
         "end_lease",
         Schema.optional([
             "type": "boolean",
-            "description": "True to release the lease of `if_lease` in the same stroke, when your work is done.",
+            "description": "True to release `if_lease` atomically with this write, when your work is done.",
         ]))
     static let idempotencyKey = ToolArgument(
         "idempotency_key",
         [
             "type": "string", "minLength": 1, "maxLength": 255,
             "description":
-                "Any text of your choice: a call that is repeated with the same key within a minute has the first one's outcome.",
+                "Any unique text. A retry with the same key returns the first outcome for 10 minutes (at least 1 under load).",
         ])
 
     static func tags(_ description: String) -> ToolArgument {

@@ -20,14 +20,15 @@ extension Tool {
                 "list_session_snapshots", "Read a session log", .none, [.session, .order, .fields, .limit, .cursor],
                 returns: Schema.page("entries", of: Schema.entry, hint: true), SessionTools.entries,
                 """
-                Lists the entries of a session log: which code ran, from which heap snapshot (`input_heap`) to which (`output_heap`), \
-                or messages (`data`). The oldest come first; for the newest, give `order` as `desc`. Use `fields` to leave out what you do not need, such as \
-                long code. Pass `next_cursor` back as `cursor` for the next page.
+                Lists the entries of a session log: which code ran, from which heap snapshot (`input_heap`) to which \
+                (`output_heap`), or messages (`data`). Oldest first; set `order` to `desc` for newest first. Use \
+                `fields` to omit what you do not need, such as long code. Pass `next_cursor` back as `cursor` for the \
+                next page.
                 """),
             Tool(
                 "get_latest_session_entry", "Read the latest entry", .none, [.session, .fields], returns: Schema.entry,
                 SessionTools.latest,
-                "Returns the newest entry of a session log: its `output_heap` is the snapshot to go on from."),
+                "Returns the newest entry of a session log. Resume from the snapshot in its `output_heap`."),
             Tool(
                 "append_session_entry", "Append to a session log", .appends,
                 [.session, .inputHeap, .outputHeap, .outputFS, .code, .meta, .newTags, .expectedHead, .expectedIndex],
@@ -36,10 +37,10 @@ extension Tool {
                     required: ["index", "revision"]),
                 SessionTools.append,
                 """
-                Records a step that already ran; it runs nothing. Returns the index of the new entry, and `created` if the session \
-                began with it. To go on only if nobody else has, give the index that the entry must get as `expected_index`, or the \
-                `output_heap` of the latest entry you know as `expected_head` (null for an empty session). If you are not told \
-                whether it happened, call again with the same `idempotency_key`.
+                Records a step that already ran; it runs nothing. Returns the new entry's index, and `created` if it \
+                started the session. To append only if nobody else has, pass the index that the entry must get as \
+                `expected_index`, or the `output_heap` of the latest entry you know as `expected_head` (null for an \
+                empty session). If the outcome is unknown, retry with the same `idempotency_key`.
                 """),
             Tool(
                 "fork_session", "Fork a session log", .creates, [.from, .to, .through],
@@ -48,14 +49,15 @@ extension Tool {
                     required: ["outcome"]),
                 SessionTools.fork,
                 """
-                Copies the session `from` to a new session `to`, which then goes its own way: all entries, or those up to and including \
-                `through`, to try something else from that step on. Changes nothing if `to` exists (`target_exists`), `from` has no \
-                entries (`source_empty`), or no such entry (`entry_missing`).
+                Copies the session `from` to a new, independent session `to`: all entries, or those up to and \
+                including `through`, to try an alternative from that step. Changes nothing if `to` exists \
+                (`target_exists`), `from` has no entries (`source_empty`), or the entry does not exist \
+                (`entry_missing`).
                 """),
             Tool(
                 "trim_session", "Drop old entries", .replaces, [.namedSession, .before],
                 returns: Schema.object(["removed": Schema.count], required: ["removed"]), SessionTools.trim,
-                "Drops the entries of a session log before an index, for good. The others keep their indexes."),
+                "Permanently deletes a session log's entries before an index. The rest keep their indexes."),
             Tool(
                 "get_session", "Read the state of a session log", .none, [.session], returns: Schema.session,
                 ConversationTools.get,
@@ -70,8 +72,9 @@ extension Tool {
                     ], required: ["revision", "epoch", "next_index", "created", "changed_at"]),
                 ConversationTools.write,
                 """
-                Atomically truncates a session log, appends JSON messages, and updates its state and TTL. Creates the log if it is \
-                absent. To write only if nobody else has, give the revision that you have read as `expected_revision`.
+                Atomically truncates a session log, appends JSON messages, and updates its state and TTL. Creates the \
+                log if needed. To write only if nobody else has, pass the revision that you read as \
+                `expected_revision`.
                 """),
             Tool(
                 "delete_sessions", "Delete session logs", .replaces,
@@ -98,13 +101,13 @@ extension Tool {
                     ["revision": Schema.count, "created": ["type": "boolean"]], required: ["revision", "created"]),
                 KeyTools.put,
                 """
-                Sets the value of a key, for everybody. If others may write it, too, give the revision that you have read as \
-                `expected_revision`.
+                Sets the value of a key, shared by all clients. For compare-and-swap, pass the revision that you read \
+                as `expected_revision`.
                 """),
             Tool(
                 "delete_key", "Delete a key", .replaces, [.key, .expectedRevision],
                 returns: Schema.object(["deleted": ["type": "boolean"]], required: ["deleted"]), KeyTools.delete,
-                "Deletes a key. `deleted` is false if it was not there."),
+                "Deletes a key. `deleted` is false if it was absent."),
 
             // Leases
             Tool(
@@ -112,57 +115,57 @@ extension Tool {
                 returns: Schema.object(
                     ["owner": Schema.text, "value": Schema.text, "token": Schema.count, "ttl": ["type": "number"]],
                     required: ["owner", "value", "token", "ttl"]),
-                LeaseTools.get, "Returns who holds a lease, and what it says to the others."),
+                LeaseTools.get, "Returns the owner, value, token and TTL of a lease."),
             Tool(
                 "acquire_lease", "Acquire a lease", .creates, [.leaseName, .owner, .ttl, .leaseValue],
                 returns: Schema.grant, LeaseTools.acquire,
                 """
-                Claims something for you alone, such as a task: fails if somebody else holds the lease. Renew it in less than `ttl` \
-                seconds, else it ends and others may have it. Give `if_lease` with what you write meanwhile.
+                Claims something exclusively, such as a task. Fails if another owner holds the lease. Renew it within \
+                `ttl` seconds, or it expires and others can acquire it. Pass `if_lease` with your writes.
                 """),
             Tool(
                 "renew_lease", "Renew a lease", .extends, [.leaseName, .leaseToken], returns: Schema.grant,
                 LeaseTools.renew,
-                "Lets a lease that you hold last its `ttl` anew. If it fails, you have lost it: stop the work."),
+                "Restarts the `ttl` of a lease you hold. If this fails, you have lost the lease: stop work."),
             Tool(
                 "release_lease", "Release a lease", .replaces, [.leaseName, .leaseToken], returns: Schema.done,
-                LeaseTools.release, "Ends a lease that you hold, so that others need not wait for its end."),
+                LeaseTools.release, "Releases a lease you hold, so others need not wait for its expiry."),
 
             // Tags of heap snapshots
             Tool(
                 "get_heap_tags", "Read the tags of a heap", .none, [.heap],
                 returns: Schema.object(["tags": Schema.tags], required: ["tags"]), HeapTools.tags,
-                "Returns the tags of a heap snapshot; none for a heap that was never tagged."),
+                "Returns the tags of a heap snapshot; empty if it was never tagged."),
             Tool(
                 "set_heap_tags", "Replace the tags of a heap", .replaces,
-                [.heap, .tags("The tags that the heap shall have: names and texts.")],
+                [.heap, .tags("The heap's new tags, with string values.")],
                 returns: Schema.done, HeapTools.replace,
-                "Gives a heap exactly these tags: all others it had are gone. To change some, use merge_heap_tags."),
+                "Replaces all tags of a heap with these. To change only some, use merge_heap_tags."),
             Tool(
                 "merge_heap_tags", "Change some tags of a heap", .replaces,
                 [
                     .heap,
-                    .tags("Tags to set: names and texts; null takes one away."),
+                    .tags("Tags to set, with string values; null removes one."),
                 ], returns: Schema.object(["tags": Schema.tags], required: ["tags"]), HeapTools.merge,
                 """
-                Sets the given tags of a heap and keeps all others; a tag that is null is taken away. Safe beside others who merge \
-                at the same time. Returns all tags that the heap has then.
+                Sets the given tags of a heap and keeps all others; a null value removes a tag. Safe with concurrent \
+                merges. Returns all of the heap's resulting tags.
                 """),
             Tool(
                 "delete_heap_tags", "Delete tags of a heap", .replaces, [.heap, .keys], returns: Schema.done,
-                HeapTools.delete, "Takes the tags named in `keys` from a heap, or all of them without `keys`."),
+                HeapTools.delete, "Removes the tags named in `keys` from a heap, or all tags without `keys`."),
             Tool(
                 "query_heaps_by_tags", "Find heaps by their tags", .none,
                 [
-                    .tags("The tags that a heap must all have: names and texts."), .limit, .cursor,
+                    .tags("Tags that must all match, with string values."), .limit, .cursor,
                 ],
                 returns: Schema.page(
                     "results",
                     of: Schema.object(["heap": Schema.text, "tags": Schema.tags], required: ["heap", "tags"])),
                 HeapTools.query,
                 """
-                Finds the heaps that have all of the given tags with exactly these values. A page may be short, or empty, although \
-                `next_cursor` is there: pass it back as `cursor` until it is not.
+                Finds the heaps that have all of the given tags with exactly these values. A page may be short or \
+                empty before the end: pass `next_cursor` back as `cursor` until it is absent.
                 """),
 
             // Contents of heaps
@@ -173,7 +176,7 @@ extension Tool {
                     ["revision": Schema.count, "size": Schema.count, "digest": Schema.text],
                     required: ["revision", "size", "digest"]),
                 ContentsTools.write,
-                "Stores `text` or `base64`, up to 1 MiB, as the contents of a heap, in place of what it had. Its tags stay."
+                "Stores `text` or `base64`, up to 1 MiB, as the contents of a heap, replacing any others. Tags are kept."
             ),
             Tool(
                 "read_heap", "Read the contents of a heap", .none, [.heap, .offset, .length],
@@ -185,8 +188,8 @@ extension Tool {
                     ], required: ["size", "type", "revision"]),
                 ContentsTools.read,
                 """
-                Returns bytes of a heap as `text`, or else as `base64`, and the `size` of all. Pass `next_offset` back as `offset` for more; \
-                if `revision` differs then, the heap was written meanwhile.
+                Returns bytes of a heap as `text`, or else as `base64`, and its total `size`. Pass `next_offset` back \
+                as `offset` for more; if `revision` changes, the heap was rewritten between reads.
                 """),
         ]
     }
