@@ -37,19 +37,21 @@ struct OpenAPIHeader {
 
     static let idempotencyKey = OpenAPIHeader(
         "Idempotency-Key", ["type": "string", "minLength": 1, "maxLength": 255, "pattern": "^[!#-~]+$"],
-        "A repeated request with the same key has the first one's outcome: for ten minutes, on a busy cluster for one at least."
+        "A retry with the same key returns the first outcome for 10 minutes (at least 1 minute under load)."
     )
     static let ifLease = OpenAPIHeader(
-        "If-Lease", lease, "A lease as NAME;TOKEN: nothing is done if it has ended. Not with End-Lease.")
+        "If-Lease", lease,
+        "A lease as NAME;TOKEN. The write fails if it is no longer held. Cannot be combined with End-Lease.")
     static let endLease = OpenAPIHeader(
-        "End-Lease", lease, "A lease as NAME;TOKEN, which ends with the write: nothing is done if it has ended before.")
+        "End-Lease", lease,
+        "A lease as NAME;TOKEN, released atomically with the write. The write fails if it is no longer held.")
     static let ifMatch = OpenAPIHeader(
-        "If-Match", tag, "The ETag that it must have, else nothing is done; `*` for any.")
+        "If-Match", tag, "The required current ETag (compare-and-swap); `*` matches any.")
     static let ifAbsent = OpenAPIHeader(
-        "If-None-Match", ["const": "*"], "Only if it does not exist. Not with If-Match.")
+        "If-None-Match", ["const": "*"], "Write only if the resource does not exist. Cannot be combined with If-Match.")
     static let ifChanged = OpenAPIHeader(
         "If-None-Match", tag,
-        "The ETag that the client knows: if it is still the same, the answer is 304 without a value.")
+        "The client's cached ETag. If it still matches, the response is 304 without a body.")
 
     static let range = OpenAPIHeader(
         "Range", ["type": "string"], "One range, such as `bytes=0-1023`; anything else is ignored.")
@@ -90,7 +92,7 @@ enum OpenAPI {
         "info": [
             "title": "raftd", "version": .string(Version.current),
             "description":
-                "Keys, session logs, heaps with their tags, and leases, replicated. Any node takes any request.",
+                "A replicated store for AI agents: keys, session logs, heaps with tags, and leases. Any node accepts any request.",
             "license": ["name": "Apache 2.0", "identifier": "Apache-2.0"],
         ],
         "paths": .object(paths), "components": ["schemas": OpenAPISchemas.all, "responses": OpenAPIResponses.all],
@@ -126,19 +128,20 @@ enum OpenAPI {
 
     private static func responses(to operation: OpenAPIOperation) -> JSONObject {
         var responses = JSONObject()
-        responses[operation.status] = success("Done.", operation)
-        if operation.created { responses["201"] = success("Done: it is new.", operation) }
+        responses[operation.status] = success("Success.", operation)
+        if operation.created { responses["201"] = success("Created.", operation) }
         if case .contents = operation.answer {
-            responses["206"] = success("The range.", operation)
-            responses["416"] = OpenAPIResponses.json("The heap has no byte in that range.", "Error")
+            responses["206"] = success("The requested range.", operation)
+            responses["416"] = OpenAPIResponses.json("The range is outside the heap's contents.", "Error")
         }
         if operation.isTagged, operation.body == nil {
-            responses["304"] = ["description": "It still has the ETag of If-None-Match."]
+            responses["304"] = ["description": "Not modified: the ETag matches If-None-Match."]
         }
         responses["412"] = OpenAPIResponses.json(
-            "Nothing was changed: the condition does not hold, or the lease has ended.", operation.condition ?? "Error")
+            "The condition failed, or the lease is no longer held. Nothing was changed.", operation.condition ?? "Error"
+        )
         if let conflict = operation.conflict {
-            responses["409"] = OpenAPIResponses.json("Nothing was changed: somebody else has it.", conflict)
+            responses["409"] = OpenAPIResponses.json("Another owner holds it. Nothing was changed.", conflict)
         }
         for (status, _) in OpenAPIResponses.errors {
             responses[status] = ["$ref": .string("#/components/responses/\(status)")]

@@ -159,7 +159,7 @@ enum OpenAPISchemas {
                     "owner": reference("Name"), "ttl": seconds, "value": nullable("string"),
                     "wait": [
                         "type": ["number", "null"], "minimum": 0, "maximum": .unsigned(LeaseWait.maximumSeconds),
-                        "description": "The seconds to wait for it while another holds it.",
+                        "description": "Seconds to wait for the lease while another owner holds it.",
                     ],
                 ], required: ["owner", "ttl"]),
             "Renew": object(["token": index]),
@@ -190,7 +190,10 @@ enum OpenAPISchemas {
                             "progress", "error",
                         ]
                     ],
-                    "id": ["type": "string", "description": "Send the last one as Last-Event-ID to go on after it."],
+                    "id": [
+                        "type": "string",
+                        "description": "Send the last ID as Last-Event-ID to resume after that event.",
+                    ],
                     "data": ["type": "string", "description": "A JSON object."],
                 ], required: ["event", "data"]),
             "Tags": tags(text),
@@ -311,15 +314,18 @@ enum OpenAPIResponses {
 
     /// The status codes of error responses, and what they mean.
     static let errors = [
-        ("400", "Something in the request is wrong; the error names it. Nothing was changed."),
-        ("401", "The cluster has tokens, and the request has none that holds."),
-        ("403", "The token, or the web page, may not do this."),
-        ("404", "It does not exist if the header Raftd-Absent names it; otherwise the path is unknown."),
+        ("400", "The request is invalid; the error has the details. Nothing was changed."),
+        ("401", "Authentication is enabled, and the request has no valid token."),
+        ("403", "The token or the web origin lacks permission."),
+        ("404", "The resource does not exist if the Raftd-Absent header names it; otherwise the path is unknown."),
         ("413", "The request is larger than --max-value-size or --max-append-size allows."),
-        ("415", "The body is not said to be JSON."),
-        ("422", "The key was used for another request, or the heap would have too many tags. Nothing was changed."),
-        ("503", "No leader, or too much under way. Nothing was changed; try again."),
-        ("504", "The write may or may not have happened: repeat it with the same Idempotency-Key, or read."),
-        ("507", "No room: on the disks of a majority, or in the state. Nothing was changed."),
+        ("415", "The Content-Type is not JSON."),
+        (
+            "422",
+            "The idempotency key was used for a different request, or the heap would have too many tags. Nothing was changed."
+        ),
+        ("503", "There is no leader, or too many requests are in flight. Nothing was changed; retry."),
+        ("504", "The outcome of the write is unknown. Retry with the same Idempotency-Key, or read to check."),
+        ("507", "A majority of the disks, or the state, is full. Nothing was changed."),
     ]
 }

@@ -253,7 +253,7 @@ public struct QueryParameter: Sendable {
     static let fields = QueryParameter(
         name: "fields",
         schema: [
-            "type": "string", "description": "A comma-separated list of members to show.",
+            "type": "string", "description": "A comma-separated list of fields to return.",
             "pattern": .string("^(\(fieldNames))(,(\(fieldNames)))*$"),
         ])
     static let delimiter = QueryParameter(

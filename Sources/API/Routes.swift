@@ -23,12 +23,13 @@ extension Routes {
             Route(
                 read, "/v1/kv/{key...}", .permitted, .ask(KeyValue.get), parameters: [.consistency],
                 OpenAPIOperation(
-                    id: "getKey", summary: "The value of a key.", answer: .bytes, headers: [.ifChanged], isTagged: true)
+                    id: "getKey", summary: "Returns the value of a key.", answer: .bytes, headers: [.ifChanged],
+                    isTagged: true)
             ),
             Route(
                 [.put], "/v1/kv/{key...}", .permitted, .ask(KeyValue.put), body: .value, parameters: [.ttl, .lease],
                 OpenAPIOperation(
-                    id: "putKey", summary: "Sets the value of a key, for good or until a time or a lease ends.",
+                    id: "putKey", summary: "Sets the value of a key, optionally with a TTL or a lease.",
                     body: .bytes,
                     answer: "Written", created: true, condition: "Error", conflict: "Error",
                     headers: [.ifMatch, .ifAbsent],
@@ -41,22 +42,23 @@ extension Routes {
             Route(
                 read, "/v1/kv", .permitted, .ask(KeyValue.list),
                 parameters: [.prefix, .delimiter, .values, .startAfter, .limit, .consistency],
-                OpenAPIOperation(id: "listKeys", summary: "The keys with a prefix and their values.", answer: "Keys")),
+                OpenAPIOperation(
+                    id: "listKeys", summary: "Lists the keys with a prefix, and their values.", answer: "Keys")),
             Route(
                 [.delete], "/v1/kv", .permitted, .ask(KeyValue.deleteAll), parameters: [.wantedPrefix],
                 OpenAPIOperation(
-                    id: "deleteKeys", summary: "Deletes the keys with a prefix, up to 10,000 at once.",
+                    id: "deleteKeys", summary: "Deletes the keys with a prefix, up to 10,000 per request.",
                     answer: "DeletedKeys")),
             Route(
                 [.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease],
                 OpenAPIOperation(
-                    id: "transact", summary: "Compares keys, then does one of two lists of operations, all or nothing.",
+                    id: "transact", summary: "Compares keys, then atomically applies one of two lists of operations.",
                     body: "Transaction", answer: "Transacted", condition: "Error", conflict: "Error")),
             Route(
                 read, "/v1/watch", .permitted, .handler(.watch),
                 parameters: [.prefix, .sessions, .heaps, .fromRevision],
                 OpenAPIOperation(
-                    id: "watch", summary: "Changes of keys, session logs and heaps, in one order, as they happen.",
+                    id: "watch", summary: "Streams changes to keys, session logs and heaps, in a single order.",
                     answer: .events)),
 
             // etcd's JSON gateway, whose calls stand in EtcdMethods.swift of Node
@@ -70,13 +72,14 @@ extension Routes {
                 read, "/v1/sessions", .permitted, .ask(Sessions.list),
                 parameters: [.prefix, .detail, .state, .listOrder, .startAfter, .limit, .consistency],
                 OpenAPIOperation(
-                    id: "listSessions", summary: "The names of all session logs, in byte order or by last change.",
+                    id: "listSessions",
+                    summary: "Lists the names of all session logs, in byte order or by last change.",
                     answer: "Sessions")),
             Route(
                 read, "/v1/sessions/{name}", .permitted, .ask(Sessions.summary), parameters: [.consistency],
                 OpenAPIOperation(
                     id: "getSession",
-                    summary: "The indexes, revision, state and TTL of a session log, and where it was forked from.",
+                    summary: "Returns the indexes, revision, state, TTL and fork origin of a session log.",
                     answer: "Session", isTagged: true)),
             Route(
                 [.post], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.write), body: .conversation,
@@ -89,48 +92,49 @@ extension Routes {
             Route(
                 [.delete], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.delete),
                 OpenAPIOperation(
-                    id: "deleteSession", summary: "Drops a session log.", answer: "Deleted",
+                    id: "deleteSession", summary: "Deletes a session log.", answer: "Deleted",
                     condition: "RevisionMismatch", headers: [.ifMatch])),
             Route(
                 [.delete], "/v1/sessions", .permitted, .ask(SessionWrites.deleteAll), parameters: [.sessionPrefix],
                 OpenAPIOperation(
-                    id: "deleteSessions", summary: "Deletes the session logs with a prefix, up to 1,000 at once.",
+                    id: "deleteSessions", summary: "Deletes the session logs with a prefix, up to 1,000 per request.",
                     answer: "DeletedKeys", condition: "Error")),
             Route(
                 read, "/v1/sessions/{name}/entries", .permitted, .ask(Sessions.entries),
                 parameters: [.startAfterIndex, .order, .contains, .limit, .fields, .state, .consistency],
                 OpenAPIOperation(
-                    id: "listEntries", summary: "The entries of a session log, in their order or the newest first.",
+                    id: "listEntries", summary: "Lists the entries of a session log, oldest or newest first.",
                     answer: "Entries")),
             Route(
                 [.post], "/v1/sessions/{name}/entries", .permitted, .ask(SessionWrites.append),
                 OpenAPIOperation(
-                    id: "appendEntry", summary: "Appends an entry, which gets the next index and the time.",
+                    id: "appendEntry", summary: "Appends an entry, and assigns it the next index and a timestamp.",
                     body: "Append",
                     answer: "Appended", status: "201", condition: "Mismatch", conflict: "Error")),
             Route(
                 [.delete], "/v1/sessions/{name}/entries", .permitted, .ask(SessionWrites.trim), parameters: [.before],
-                OpenAPIOperation(id: "trimSession", summary: "Drops the entries before an index.", answer: "Trimmed")),
+                OpenAPIOperation(id: "trimSession", summary: "Deletes the entries before an index.", answer: "Trimmed")),
             Route(
                 read, "/v1/sessions/{name}/entries/latest", .permitted, .ask(Sessions.latest),
                 parameters: [.fields, .consistency],
-                OpenAPIOperation(id: "latestEntry", summary: "The newest entry of a session log.", answer: "Entry")),
+                OpenAPIOperation(
+                    id: "latestEntry", summary: "Returns the newest entry of a session log.", answer: "Entry")),
             Route(
                 [.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork),
                 OpenAPIOperation(
-                    id: "forkSession", summary: "Copies a session log to a new name, wholly or through one entry.",
+                    id: "forkSession", summary: "Copies a session log to a new name, in full or up to an entry.",
                     body: "Fork", answer: "Forked")),
 
             // Contents of heaps
             Route(
                 read, "/v1/heaps/{name}", .permitted, .handler(.download), parameters: [.consistency],
                 OpenAPIOperation(
-                    id: "getHeap", summary: "The contents of a heap, or a range of them.", answer: .contents,
+                    id: "getHeap", summary: "Returns the contents of a heap, or a byte range.", answer: .contents,
                     headers: [.range, .ifMatch, .ifChanged], isTagged: true)),
             Route(
                 [.put], "/v1/heaps/{name}", .permitted, .handler(.upload), body: .contents,
                 OpenAPIOperation(
-                    id: "putHeap", summary: "Gives a heap these contents, once a majority has them on disk.",
+                    id: "putHeap", summary: "Stores the contents of a heap. Succeeds once a majority has them on disk.",
                     body: .bytes,
                     answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], isTagged: true)),
             Route(
@@ -141,7 +145,7 @@ extension Routes {
             Route(
                 [.post], "/v1/heaps/{name}/compose", .permitted, .ask(ContentsWrites.compose),
                 OpenAPIOperation(
-                    id: "composeHeap", summary: "Copies or joins the contents of heaps without moving a byte.",
+                    id: "composeHeap", summary: "Copies or concatenates the contents of heaps without moving data.",
                     body: "Compose", answer: "Stored", created: true, headers: [.ifMatch, .ifAbsent], isTagged: true)),
             Route(read, "/v1/chunks/{name}", .administrator, .ask(ChunkReads.get)),
 
@@ -151,51 +155,51 @@ extension Routes {
                 parameters: [.tag, .contents, .prefix, .startAfter, .limit, .consistency],
                 OpenAPIOperation(
                     id: "queryHeaps",
-                    summary: "The heaps that have all of these tags. A page may be short, or empty, before the end.",
+                    summary: "Lists the heaps that have all of the given tags. Any page may be short or empty.",
                     answer: "Heaps")),
             Route(
                 read, "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.tags), parameters: [.consistency],
-                OpenAPIOperation(id: "getTags", summary: "The tags of a heap.", answer: "Tagged")),
+                OpenAPIOperation(id: "getTags", summary: "Returns the tags of a heap.", answer: "Tagged")),
             Route(
                 [.put], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.replaceTags),
                 OpenAPIOperation(
-                    id: "setTags", summary: "Gives a heap these tags and no others.", body: "Tags", answer: "Tagged")),
+                    id: "setTags", summary: "Replaces all tags of a heap.", body: "Tags", answer: "Tagged")),
             Route(
                 [.patch], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.mergeTags),
                 OpenAPIOperation(
-                    id: "mergeTags", summary: "Sets some tags, takes away those that are null, and keeps all others.",
+                    id: "mergeTags", summary: "Sets the given tags, removes those that are null, and keeps all others.",
                     body: "TagChanges", answer: "Tagged")),
             Route(
                 [.delete], "/v1/heaps/{name}/tags", .permitted, .ask(Heaps.clearTags),
-                OpenAPIOperation(id: "deleteTags", summary: "Takes all tags away.", answer: "Deleted")),
+                OpenAPIOperation(id: "deleteTags", summary: "Removes all tags of a heap.", answer: "Deleted")),
 
             // Leases
             Route(
                 read, "/v1/leases", .permitted, .ask(Leases.list),
                 parameters: [.prefix, .startAfter, .limit, .consistency],
-                OpenAPIOperation(id: "listLeases", summary: "The leases that are held, by name.", answer: "Leases")),
+                OpenAPIOperation(id: "listLeases", summary: "Lists the active leases by name.", answer: "Leases")),
             Route(
                 [.post], "/v1/leases", .permitted, .ask(Leases.renewAll),
                 OpenAPIOperation(
                     id: "renewLeases",
-                    summary: "Lets many leases last their times anew, and names those that have ended.",
+                    summary: "Renews several leases, and lists those that are no longer held.",
                     body: "RenewAll", answer: "Lost", isWrite: false)),
             Route(
                 read, "/v1/leases/{name}", .permitted, .ask(Leases.get), parameters: [.after, .wait, .consistency],
-                OpenAPIOperation(id: "getLease", summary: "The lease of this name, and who holds it.", answer: "Lease")),
+                OpenAPIOperation(id: "getLease", summary: "Returns a lease and its owner.", answer: "Lease")),
             Route(
                 [.put], "/v1/leases/{name}", .permitted, .ask(Leases.acquire),
                 OpenAPIOperation(
-                    id: "acquireLease", summary: "Grants a lease that nobody holds.", body: "Acquire",
+                    id: "acquireLease", summary: "Acquires a lease if it is not held.", body: "Acquire",
                     answer: "Granted",
                     conflict: "LeaseHeld")),
             Route(
                 [.delete], "/v1/leases/{name}", .permitted, .ask(Leases.release), parameters: [.token],
-                OpenAPIOperation(id: "releaseLease", summary: "Ends a lease before its time.", answer: "Deleted")),
+                OpenAPIOperation(id: "releaseLease", summary: "Releases a lease before it expires.", answer: "Deleted")),
             Route(
                 [.post], "/v1/leases/{name}/renew", .permitted, .ask(Leases.renew),
                 OpenAPIOperation(
-                    id: "renewLease", summary: "Lets a lease last its time anew.", body: "Renew", answer: "Granted",
+                    id: "renewLease", summary: "Renews a lease, restarting its TTL.", body: "Renew", answer: "Granted",
                     condition: "Error", isWrite: false)),
 
             // Access tokens
@@ -217,7 +221,8 @@ extension Routes {
             Route(
                 read, "/v1/cluster", .metrics, .handler(.cluster), on: .both,
                 OpenAPIOperation(
-                    id: "getCluster", summary: "What is wrong with the cluster and what to do, and its members.",
+                    id: "getCluster",
+                    summary: "Returns the cluster's health status, problems with their fixes, and members.",
                     answer: "Cluster")),
             Route(read, "/raft/report", .node, .tell(MemberReport.response), on: .cluster),
             // HAProxy asks with OPTIONS whether a server lives, unless it is told otherwise.
