@@ -106,9 +106,9 @@ public final class EtcdServer {
             ("\($0.offset)", $0.element)
         }
         document.add(
-            "raftd_etcd_calls_total", "counter", "Calls of etcd's API by their status code of gRPC.", by: "code", codes)
-        document.add("raftd_etcd_watches", "gauge", "Watches of etcd's API.", UInt64(hub.count))
-        document.add("raftd_etcd_revision", "gauge", "The revision that etcd's clients see.", UInt64(standing.revision))
+            "raftd_etcd_calls_total", "counter", "etcd API calls by gRPC status code.", by: "code", codes)
+        document.add("raftd_etcd_watches", "gauge", "Open etcd watches.", UInt64(hub.count))
+        document.add("raftd_etcd_revision", "gauge", "Current revision of the etcd API.", UInt64(standing.revision))
     }
 
     /// Registers a call that outlasts its turn, and checks its deadlines from now on. A rejection ends it.

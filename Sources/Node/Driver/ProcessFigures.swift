@@ -12,21 +12,21 @@ enum ProcessFigures {
             let nanoseconds = seconds * 1_000_000_000 + microseconds * 1000
             document.add("process_cpu_seconds_total", "counter", "User and system CPU time.", seconds: nanoseconds)
             document.add(
-                "process_resident_memory_peak_bytes", "gauge", "The most memory that was in use.",
+                "process_resident_memory_peak_bytes", "gauge", "Peak resident memory.",
                 UInt64(usage.ru_maxrss) * 1024)
         }
         document.add(
-            "process_start_time_seconds", "gauge", "Start of the process, in Unix time.",
+            "process_start_time_seconds", "gauge", "Unix time at which the process started.",
             seconds: startedAt * 1_000_000)
         if let bytes = residentBytes {
-            document.add("process_resident_memory_bytes", "gauge", "Memory in use.", bytes)
+            document.add("process_resident_memory_bytes", "gauge", "Resident memory.", bytes)
         }
         if let count = openDescriptors {
             document.add("process_open_fds", "gauge", "Open file descriptors.", count)
         }
         var limit = rlimit()
         if getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 {
-            document.add("process_max_fds", "gauge", "The most descriptors that may be open.", UInt64(limit.rlim_cur))
+            document.add("process_max_fds", "gauge", "Maximum number of open file descriptors.", UInt64(limit.rlim_cur))
         }
     }
 

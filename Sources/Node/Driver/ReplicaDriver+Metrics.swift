@@ -9,22 +9,26 @@ import StateMachine
 extension ReplicaDriver {
     func addMetrics(to document: inout MetricsDocument) {
         let node = nodeState(clientAddress: nil)
-        document.add("raftd_build_info", "gauge", "1, with the release.", 1, labels: "version=\"\(Version.current)\"")
+        document.add(
+            "raftd_build_info", "gauge", "Always 1; the label has the version.", 1,
+            labels: "version=\"\(Version.current)\"")
         document.add("raftd_check_ok", "1 while this check of /readyz passes.", by: "check", node.passedChecks)
         addConsensus(node.status, to: &document)
         addStorage(node.figures, to: &document)
         addContents(node.status.heapContents, to: &document)
         addState(node.status, to: &document)
         addBackups(node.status.backups, now: node.figures.now, to: &document)
-        document.add("raftd_http_request_seconds", "Time from a question to the replica to its answer.", requests.all)
-        document.add("raftd_loop_turn_cpu_seconds", "CPU time of each turn of the event loop.", turns.histogram)
+        document.add(
+            "raftd_http_request_seconds", "Request latency, from submission to the replica until its response.",
+            requests.all)
+        document.add("raftd_loop_turn_cpu_seconds", "CPU time of each event loop iteration.", turns.histogram)
         ProcessFigures.add(to: &document, startedAt: startedAt)
     }
 
     private func addConsensus(_ status: ReplicaStatus, to document: inout MetricsDocument) {
         let statistics = replica.statistics
         let learners = status.configuration.members.count(where: \.isLearner)
-        document.add("raftd_raft_is_leader", "1 while this node leads.", status.role == .leader)
+        document.add("raftd_raft_is_leader", "1 while this node is the leader.", status.role == .leader)
         document.add("raftd_raft_has_leader", "1 while this node knows a leader.", status.leaderID != nil)
         document.add("raftd_raft_term", "Current term.", status.term)
         document.add("raftd_raft_commit_index", "Highest log index known to be committed.", status.commitIndex)
@@ -34,53 +38,61 @@ extension ReplicaDriver {
             "raftd_raft_members", "Members of the cluster.", by: "kind",
             [("voter", UInt64(status.configuration.members.count - learners)), ("learner", UInt64(learners))])
         document.add(
-            "raftd_raft_fault_tolerance", "Voters that may still be lost, as the leader sees it; 0 on all others.",
+            "raftd_raft_fault_tolerance",
+            "Further voter failures that the cluster tolerates, as seen by the leader; 0 on other nodes.",
             status.role == .leader ? status.faultTolerance : 0)
-        document.add("raftd_raft_leader_changes_total", "Leaders seen since the start.", statistics.leaderChanges)
-        document.add("raftd_raft_elections_total", "Elections stood for since the start.", statistics.electionsStarted)
-        document.add("raftd_raft_forwarded_writes_total", "Writes passed on to a leader.", statistics.forwardedWrites)
+        document.add("raftd_raft_leader_changes_total", "Leader changes seen since startup.", statistics.leaderChanges)
         document.add(
-            "raftd_raft_retried_writes_total", "Forwarded writes that were tried again.", statistics.retriedWrites)
+            "raftd_raft_elections_total", "Elections started by this node since startup.", statistics.electionsStarted)
+        document.add("raftd_raft_forwarded_writes_total", "Writes forwarded to a leader.", statistics.forwardedWrites)
+        document.add(
+            "raftd_raft_retried_writes_total", "Forwarded writes that were retried.", statistics.retriedWrites)
         guard status.role == .leader else { return }
         document.add(
-            "raftd_peer_reachable", "1 while the leader hears this member; only the leader has it.", by: "peer",
+            "raftd_peer_reachable", "1 while this member is reachable from the leader. Reported only by the leader.",
+            by: "peer",
             status.peers.map { ($0.name, $0.isSilent == false ? 1 : 0) })
         document.add(
-            "raftd_peer_lag_entries", "Entries that this member has not confirmed; only the leader has it.", by: "peer",
+            "raftd_peer_lag_entries", "Entries that this member has not acknowledged. Reported only by the leader.",
+            by: "peer",
             status.peers.map { ($0.name, $0.lag ?? 0) })
     }
 
     private func addStorage(_ figures: NodeFigures, to document: inout MetricsDocument) {
-        document.add("raftd_log_sync_seconds", "Duration of log and raft_meta syncs.", disk.syncs.all)
+        document.add("raftd_log_sync_seconds", "Latency of fsync for the log and raft_meta.", disk.syncs.all)
         document.add("raftd_log_batches_total", "Batches written to the log.", replica.statistics.batches)
         document.add("raftd_log_entries_total", "Entries written to the log.", replica.statistics.batchedEntries)
         document.add("raftd_log_size_bytes", "Size of the log on disk.", replica.log.bytesOnDisk)
         document.add("raftd_log_files", "Segment files of the log.", replica.log.segmentCount)
         document.add("raftd_disk_free_bytes", "Free space on the disk of the data directory.", figures.freeBytes)
-        document.add("raftd_disk_free_inodes", "Free inodes on that disk.", disk.space.inodes)
+        document.add("raftd_disk_free_inodes", "Free inodes on the disk of the data directory.", disk.space.inodes)
         document.add(
-            "raftd_disk_inodes", "Inodes of that disk; 0 if their number is not fixed.", disk.space.inodeCapacity)
-        document.add("raftd_disk_stalls_total", "Jobs that met a disk without space and were tried again.", disk.stalls)
+            "raftd_disk_inodes", "Total inodes on the disk of the data directory; 0 if the number is not fixed.",
+            disk.space.inodeCapacity)
+        document.add("raftd_disk_stalls_total", "Disk operations retried because the disk was full.", disk.stalls)
         document.add("raftd_snapshot_index", "Last index of the newest snapshot.", replica.snapshotPosition.index)
         document.add(
-            "raftd_snapshot_pieces_sent_total", "Pieces of snapshots read for followers.", disk.snapshots.piecesRead)
+            "raftd_snapshot_pieces_sent_total", "Snapshot chunks read for followers.", disk.snapshots.piecesRead)
         document.add(
-            "raftd_snapshots_total", "Snapshots written of the own state, and installed from a leader.", by: "action",
+            "raftd_snapshots_total", "Snapshots written locally or installed from a leader.", by: "action",
             [("written", disk.snapshots.written), ("installed", disk.snapshots.loaded)])
     }
 
     private func addContents(_ status: ContentsStatus, to document: inout MetricsDocument) {
         document.add("raftd_contents_heaps", "Heaps that have contents.", replica.stateMachine.contents.heaps.count)
-        document.add("raftd_contents_size_bytes", "What the contents of heaps take on this disk.", status.size)
+        document.add("raftd_contents_size_bytes", "Disk space used by heap contents on this node.", status.size)
         document.add("raftd_contents_limit_bytes", "This node's --max-contents-size.", status.limit)
-        document.add("raftd_contents_missing_bytes", "Contents that this node lacks.", status.missing)
-        document.add("raftd_contents_garbage_bytes", "Contents that no heap has, until they are swept.", status.garbage)
+        document.add("raftd_contents_missing_bytes", "Size of the heap contents missing on this node.", status.missing)
         document.add(
-            "raftd_contents_lost_heaps", "Heaps whose contents are on no member that answers.", status.lostHeaps)
+            "raftd_contents_garbage_bytes", "Size of the unreferenced heap contents awaiting garbage collection.",
+            status.garbage)
         document.add(
-            "raftd_contents_damaged_total", "Files of contents that were found rotten or gone.", status.damaged)
+            "raftd_contents_lost_heaps", "Heaps whose contents are on no reachable member.", status.lostHeaps)
         document.add(
-            "raftd_contents_upload_pause_seconds_total", "counter", "Pauses with which uploads gave way to the log.",
+            "raftd_contents_damaged_total", "Heap content files found corrupt or missing.", status.damaged)
+        document.add(
+            "raftd_contents_upload_pause_seconds_total", "counter",
+            "Time for which uploads paused to give priority to log writes.",
             seconds: disk.contention.paused)
     }
 
@@ -88,8 +100,10 @@ extension ReplicaDriver {
         document.add(
             "raftd_backup_last_time_seconds", "Unix time at which the last complete backup began; 0 without one.",
             (backups.last?.startedAt ?? 0) / 1000)
-        document.add("raftd_backup_last_revision", "Revision of that backup.", backups.last?.revision ?? 0)
-        document.add("raftd_backup_last_size_bytes", "Size of its snapshot and contents.", backups.last?.size ?? 0)
+        document.add("raftd_backup_last_revision", "Revision of the last complete backup.", backups.last?.revision ?? 0)
+        document.add(
+            "raftd_backup_last_size_bytes", "Size of the last complete backup's snapshot and heap contents.",
+            backups.last?.size ?? 0)
         document.add(
             "raftd_backup_interval_seconds", "Interval of scheduled backups; 0 without a schedule.",
             (backups.schedule?.interval ?? 0) / 1000)
@@ -97,15 +111,17 @@ extension ReplicaDriver {
             "raftd_backup_overdue", "1 after two intervals without a scheduled backup.",
             backups.trouble(now: now) != nil)
         document.add(
-            "raftd_backup_running", "Backups that hold chunks against garbage collection.", backups.holds.count)
+            "raftd_backup_running", "Running backups, which protect chunks from garbage collection.",
+            backups.holds.count)
     }
 
     private func addState(_ status: ReplicaStatus, to document: inout MetricsDocument) {
-        document.add("raftd_state_size_bytes", "What --max-state-size limits.", status.contentBytes)
+        document.add(
+            "raftd_state_size_bytes", "Size of the state, as limited by --max-state-size.", status.contentBytes)
         document.add("raftd_state_limit_bytes", "The smallest --max-state-size of the members.", status.contentLimit)
         let state = replica.stateMachine
         document.add(
-            "raftd_state_objects", "What is in the state.", by: "kind",
+            "raftd_state_objects", "Objects in the state by kind.", by: "kind",
             [
                 ("key", UInt64(state.count)), ("session", UInt64(state.sessionLogCount)),
                 ("heap", UInt64(state.taggedHeapCount)), ("lease", UInt64(state.leaseCount)),
@@ -116,7 +132,8 @@ extension ReplicaDriver {
             "raftd_history_oldest_revision", "The oldest revision at which an etcd watch can start.",
             max(1, state.keyspace.oldestStart))
         document.add("raftd_history_changes", "Changes in etcd's history.", history.changeCount)
-        document.add("raftd_history_size_bytes", "What --max-history-size limits.", history.byteCount)
+        document.add(
+            "raftd_history_size_bytes", "Size of etcd's history, as limited by --max-history-size.", history.byteCount)
         document.add(
             "raftd_history_limit_bytes", "The smallest --max-history-size of the members; 0 until one is published.",
             state.historyLimit == .max ? 0 : state.historyLimit)
@@ -124,10 +141,10 @@ extension ReplicaDriver {
             "raftd_state_differs", "1 while the states of members are known to differ.",
             replica.comparisonStatus.isMismatch)
         document.add(
-            "raftd_state_compared_index", "Index at which the states of the members were compared last.",
+            "raftd_state_compared_index", "Log index at which the members' states were last compared.",
             replica.comparisonStatus.index)
         document.add(
-            "raftd_state_wrong", "1 if this node's own state is known to be wrong: it serves no reads.",
+            "raftd_state_wrong", "1 if this node's state is known to be corrupt, in which case it serves no reads.",
             replica.corruptionReason != nil)
     }
 }

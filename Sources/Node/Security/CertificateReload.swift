@@ -56,7 +56,7 @@ final class CertificateReload {
         guard !expiries.isEmpty else { return }
         document.add(
             "raftd_certificate_expiry_timestamp_seconds", "gauge",
-            "When the certificate of a port expires, or the authority behind it, in Unix time.",
+            "Unix time at which a port's certificate or its CA expires.",
             by: "port", expiries)
     }
 

@@ -19,12 +19,13 @@ extension APIServer {
         let counters = port.counters
         let classes = counters.responsesByClass.enumerated().map { ("\($0.offset + 1)xx", UInt64($0.element)) }
         document.add(
-            "raftd_http_responses_total", "counter", "Answers on the client port by class.", by: "class", classes)
+            "raftd_http_responses_total", "counter", "Responses on the client port by status class.", by: "class",
+            classes)
         document.add("raftd_http_connections", "gauge", "Open client connections.", UInt64(port.openConnections))
         document.add(
-            "raftd_http_connections_refused_total", "counter", "Client connections beyond the limit.",
+            "raftd_http_connections_refused_total", "counter", "Client connections rejected at the connection limit.",
             UInt64(counters.connectionsRefused))
-        document.add("raftd_http_streams", "gauge", "Open streams of changes, of REST and MCP.", UInt64(streams.count))
-        document.add("raftd_http_watches", "gauge", "Those of them that are watches.", UInt64(streams.watchCount))
+        document.add("raftd_http_streams", "gauge", "Open REST and MCP change streams.", UInt64(streams.count))
+        document.add("raftd_http_watches", "gauge", "Open change streams that are watches.", UInt64(streams.watchCount))
     }
 }
