@@ -98,29 +98,29 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, peer: node3}
             exp_annotations:
-              summary: 'node3 is silent: the leader of raftd does not hear it'
+              summary: 'node3 is unreachable from the leader of raftd'
               cure: 'Start it; if its disk is lost: raftctl replace node3'
       - eval_time: 15m
         alertname: RaftdNextLossStopsWrites
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd}
             exp_annotations:
-              summary: 'A member of raftd is silent. Writes go on; one more loss stops them'
+              summary: 'A member of raftd is unreachable. Writes continue; one more failure stops them'
               cure: 'Start it; if its disk is lost: raftctl replace NODE'
       - eval_time: 15m
         alertname: RaftdNotScraped
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: node3}
             exp_annotations:
-              summary: 'Prometheus gets no metrics from node3 of raftd'
-              cure: 'Start it; if it runs, the page "Targets" of Prometheus tells why it gets none'
+              summary: 'Prometheus cannot scrape node3 of raftd'
+              cure: 'Start the node; if it is running, see the scrape error on the "Targets" page of Prometheus'
       - {eval_time: 21m, alertname: RaftdNoLeader, exp_alerts: []}
       - eval_time: 22m
         alertname: RaftdNoLeader
         exp_alerts: &no_leader
           - exp_labels: {severity: critical, job: raftd}
             exp_annotations:
-              summary: 'No node of raftd that answers knows a leader: no writes and no fresh reads'
+              summary: 'No node of raftd that responds has a leader: writes and linearizable reads fail'
               cure: >-
                 Start the silent members, or mend the network to them; if a majority of the disks is lost for good:
                 docs/OPERATIONS.md, "When the majority is lost for good"
@@ -145,7 +145,7 @@ tests:
         exp_alerts: &states_differ
           - exp_labels: {severity: critical, job: raftd-b}
             exp_annotations:
-              summary: 'The states of the members of raftd-b differ, and no majority tells who is right'
+              summary: 'The states of the members of raftd-b have diverged, and no majority agrees on one'
               cure: 'Compare backups of each member: docs/OPERATIONS.md, "A node whose state differs"'
       - {eval_time: 90m, alertname: RaftdStatesDiffer, exp_alerts: *states_differ}
       - {eval_time: 14m, alertname: RaftdCheckFails, exp_alerts: []}
@@ -154,7 +154,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd-a, instance: node2, check: replica-hash}
             exp_annotations:
-              summary: 'The check "replica-hash" of node2 fails: its /readyz tells why'
+              summary: 'The check "replica-hash" of node2 is failing: see its /readyz for the reason'
               cure: 'Stop it, move its directory away, run raftctl replace node2, and start it again'
 
   - name: a full disk, and a slow one
@@ -182,11 +182,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: node1, check: compaction}
             exp_annotations:
-              summary: 'The check "compaction" of node1 fails: its /readyz tells why'
+              summary: 'The check "compaction" of node1 is failing: see its /readyz for the reason'
               cure: 'Free some space there: the log grows until a snapshot can be written'
           - exp_labels: {severity: warning, job: raftd, instance: node1, check: disk}
             exp_annotations:
-              summary: 'The check "disk" of node1 fails: its /readyz tells why'
+              summary: 'The check "disk" of node1 is failing: see its /readyz for the reason'
               cure: 'Free some space there; it goes on by itself'
       - {eval_time: 5m, alertname: RaftdDiskFills, exp_alerts: []}
       - eval_time: 6m
@@ -210,7 +210,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: node2}
             exp_annotations:
-              summary: 'The disk of node2 is slow: one sync in a hundred takes 175ms or more'
+              summary: 'The disk of node2 is slow: p99 fsync latency is 175ms'
               cure: 'Look at what else uses that disk, or move the data to another; if the node leads: raftctl transfer NODE'
 
   # The state of the first cluster grows by 1 % a minute from 50 %. From minute 50 on most writes are refused with 507. In the second cluster
@@ -233,7 +233,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd-a}
             exp_annotations:
-              summary: 'The state of raftd-a takes 96% of --max-state-size'
+              summary: 'The state of raftd-a uses 96% of --max-state-size'
               cure: 'Delete what is not needed, or raise --max-state-size on every member'
       - {eval_time: 54m, alertname: RaftdStateFull, exp_alerts: []}
       - eval_time: 55m
@@ -241,7 +241,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd-a}
             exp_annotations:
-              summary: 'The state of raftd-a is full: writes that add to it are refused'
+              summary: 'The state of raftd-a is full: writes that grow it are rejected'
               cure: 'Delete what is not needed, or raise --max-state-size on every member'
       - {eval_time: 17m, alertname: RaftdRequestsFail, exp_alerts: []}
       - eval_time: 90m
@@ -250,7 +250,7 @@ tests:
           - exp_labels: {severity: critical, job: raftd-b}
             exp_annotations:
               summary: '10% of the requests to raftd-b fail'
-              cure: 'Ask any node for /v1/cluster: it tells what is wrong and what to do'
+              cure: 'Query /v1/cluster on any node for the problem and its fix'
 
   # node2 is behind from minute 10 on; a new leader, known from 17 on, says the same. node4 is silent, which has its own alert.
   - name: a member that does not keep up
@@ -285,10 +285,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: node1}
             exp_annotations:
-              summary: 'node1 has seen 30 new leaders within an hour'
+              summary: 'node1 has seen 30 leader changes in the last hour'
               cure: >-
-                Look for a slow disk or link; if it has to stay so, raise --election-timeout-min and -max above
-                the time of a sync
+                Check for a slow disk or network; if it cannot be fixed, raise --election-timeout-min and -max above
+                the fsync latency
       - {eval_time: 1d, alertname: RaftdCertificateExpires, exp_alerts: []}
       - eval_time: 24h1m
         alertname: RaftdCertificateExpires
@@ -296,7 +296,7 @@ tests:
           - exp_labels: {severity: warning, job: raftd, instance: node1, port: client}
             exp_annotations:
               summary: 'The certificate of the client port of node1 expires in 13d 23h 59m 0s'
-              cure: 'Replace its file, which is read again by itself'
+              cure: 'Replace the certificate file; it is reloaded automatically'
 
   # All begins at 10m. Until then most of the folder is garbage.
   - name: contents of heaps
@@ -315,31 +315,31 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd}
             exp_annotations:
-              summary: 'Contents of 2 heaps of raftd are on no member that answers'
-              cure: 'Start the silent members; else copy the files of a backup into contents/ of any member, write the heaps again, or delete them'
+              summary: 'Contents of 2 heaps of raftd are on no reachable member'
+              cure: 'Restart the unreachable members; otherwise copy the files of a backup into contents/ of any member, rewrite the heaps, or delete them'
       - {eval_time: 24m, alertname: RaftdContentsMissing, exp_alerts: []}
       - eval_time: 25m
         alertname: RaftdContentsMissing
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: node1}
             exp_annotations:
-              summary: 'node1 lacks 1GiB of heap contents'
-              cure: 'Wait, and take no other member away; raftctl status tells if it has no room'
+              summary: 'node1 is missing 1GiB of heap contents'
+              cure: 'Wait, and do not stop or remove another member; raftctl status reports whether it is out of space'
       - {eval_time: 24m, alertname: RaftdContentsNearLimit, exp_alerts: []}
       - eval_time: 25m
         alertname: RaftdContentsNearLimit
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: node1}
             exp_annotations:
-              summary: 'Heap contents take 90% of --max-contents-size on node1'
-              cure: 'Delete heaps, give it space, or raise its --max-contents-size'
+              summary: 'Heap contents use 90% of --max-contents-size on node1'
+              cure: 'Delete heaps, add disk space, or raise its --max-contents-size'
       - {eval_time: 9m, alertname: RaftdContentsDamaged, exp_alerts: []}
       - eval_time: 10m
         alertname: RaftdContentsDamaged
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: node1}
             exp_annotations:
-              summary: 'node1 has found files of heap contents damaged or gone'
+              summary: 'node1 has found corrupt or missing heap content files'
               cure: 'Check the disk; the files are fetched from another member'
 
   # Overdue from 10m until a backup succeeds at 30m. node2 takes over at 13m, and node3 has never learned of the schedule.

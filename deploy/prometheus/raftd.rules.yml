@@ -26,7 +26,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'No node of {{ $labels.job }} that answers knows a leader: no writes and no fresh reads'
+          summary: 'No node of {{ $labels.job }} that responds has a leader: writes and linearizable reads fail'
           cure: >-
             Start the silent members, or mend the network to them; if a majority of the disks is lost for good:
             docs/OPERATIONS.md, "When the majority is lost for good"
@@ -40,7 +40,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'The states of the members of {{ $labels.job }} differ, and no majority tells who is right'
+          summary: 'The states of the members of {{ $labels.job }} have diverged, and no majority agrees on one'
           cure: 'Compare backups of each member: docs/OPERATIONS.md, "A node whose state differs"'
 
       - alert: RaftdStateFull
@@ -48,7 +48,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'The state of {{ $labels.job }} is full: writes that add to it are refused'
+          summary: 'The state of {{ $labels.job }} is full: writes that grow it are rejected'
           cure: 'Delete what is not needed, or raise --max-state-size on every member'
 
       # A client that hangs up is no failure: the answer that it would have got counts. The least rate leaves out load balancers that ask a
@@ -63,7 +63,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail'
-          cure: 'Ask any node for /v1/cluster: it tells what is wrong and what to do'
+          cure: 'Query /v1/cluster on any node for the problem and its fix'
 
       # With one or two voters the next loss always stops writes, and nothing is broken.
       - alert: RaftdNextLossStopsWrites
@@ -76,7 +76,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A member of {{ $labels.job }} is silent. Writes go on; one more loss stops them'
+          summary: 'A member of {{ $labels.job }} is unreachable. Writes continue; one more failure stops them'
           cure: 'Start it; if its disk is lost: raftctl replace NODE'
 
       - alert: RaftdMemberSilent
@@ -84,7 +84,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.peer }} is silent: the leader of {{ $labels.job }} does not hear it'
+          summary: '{{ $labels.peer }} is unreachable from the leader of {{ $labels.job }}'
           cure: 'Start it; if its disk is lost: raftctl replace {{ $labels.peer }}'
 
       - alert: RaftdNotScraped
@@ -92,15 +92,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Prometheus gets no metrics from {{ $labels.instance }} of {{ $labels.job }}'
-          cure: 'Start it; if it runs, the page "Targets" of Prometheus tells why it gets none'
+          summary: 'Prometheus cannot scrape {{ $labels.instance }} of {{ $labels.job }}'
+          cure: 'Start the node; if it is running, see the scrape error on the "Targets" page of Prometheus'
 
       - alert: RaftdCheckFails
         expr: raftd_check_ok{check=~"disk|compaction|replica-hash"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The check "{{ $labels.check }}" of {{ $labels.instance }} fails: its /readyz tells why'
+          summary: 'The check "{{ $labels.check }}" of {{ $labels.instance }} is failing: see its /readyz for the reason'
           cure: >-
             {{ if eq $labels.check "disk" -}}
             Free some space there; it goes on by itself
@@ -132,7 +132,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'The disk of {{ $labels.instance }} is slow: one sync in a hundred takes {{ $value | humanizeDuration }} or more'
+          summary: 'The disk of {{ $labels.instance }} is slow: p99 fsync latency is {{ $value | humanizeDuration }}'
           cure: 'Look at what else uses that disk, or move the data to another; if the node leads: raftctl transfer NODE'
 
       - alert: RaftdStateNearLimit
@@ -140,7 +140,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'The state of {{ $labels.job }} takes {{ $value | humanizePercentage }} of --max-state-size'
+          summary: 'The state of {{ $labels.job }} uses {{ $value | humanizePercentage }} of --max-state-size'
           cure: 'Delete what is not needed, or raise --max-state-size on every member'
 
       # A silent member is ever further behind, and has its own alert.
@@ -160,47 +160,47 @@ groups:
         expr: increase(raftd_raft_leader_changes_total[1h]) > 15
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has seen {{ $value | printf "%.0f" }} new leaders within an hour'
+          summary: '{{ $labels.instance }} has seen {{ $value | printf "%.0f" }} leader changes in the last hour'
           cure: >-
-            Look for a slow disk or link; if it has to stay so, raise --election-timeout-min and -max above
-            the time of a sync
+            Check for a slow disk or network; if it cannot be fixed, raise --election-timeout-min and -max above
+            the fsync latency
 
       - alert: RaftdCertificateExpires
         expr: raftd_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: 'The certificate of the {{ $labels.port }} port of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
-          cure: 'Replace its file, which is read again by itself'
+          cure: 'Replace the certificate file; it is reloaded automatically'
 
       - alert: RaftdContentsLost
         expr: max by (job) (raftd_contents_lost_heaps) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Contents of {{ $value }} heaps of {{ $labels.job }} are on no member that answers'
-          cure: 'Start the silent members; else copy the files of a backup into contents/ of any member, write the heaps again, or delete them'
+          summary: 'Contents of {{ $value }} heaps of {{ $labels.job }} are on no reachable member'
+          cure: 'Restart the unreachable members; otherwise copy the files of a backup into contents/ of any member, rewrite the heaps, or delete them'
 
       - alert: RaftdContentsMissing
         expr: raftd_contents_missing_bytes > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} lacks {{ $value | humanize1024 }}B of heap contents'
-          cure: 'Wait, and take no other member away; raftctl status tells if it has no room'
+          summary: '{{ $labels.instance }} is missing {{ $value | humanize1024 }}B of heap contents'
+          cure: 'Wait, and do not stop or remove another member; raftctl status reports whether it is out of space'
 
       - alert: RaftdContentsNearLimit
         expr: (raftd_contents_size_bytes - raftd_contents_garbage_bytes) / raftd_contents_limit_bytes > 0.8
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'Heap contents take {{ $value | humanizePercentage }} of --max-contents-size on {{ $labels.instance }}'
-          cure: 'Delete heaps, give it space, or raise its --max-contents-size'
+          summary: 'Heap contents use {{ $value | humanizePercentage }} of --max-contents-size on {{ $labels.instance }}'
+          cure: 'Delete heaps, add disk space, or raise its --max-contents-size'
 
       - alert: RaftdContentsDamaged
         expr: increase(raftd_contents_damaged_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has found files of heap contents damaged or gone'
+          summary: '{{ $labels.instance }} has found corrupt or missing heap content files'
           cure: 'Check the disk; the files are fetched from another member'
 
       # Only the leader counts: a lagging follower may not know of the last backup, or of the schedule. Without a schedule it is 0.
