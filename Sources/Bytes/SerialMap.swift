@@ -5,7 +5,9 @@
 public struct SerialMap<Value> {
     /// Open addressing with linear probing.
     /// - Invariant: the count is a power of two, and at most half of the slots are used.
-    @usableFromInline var slots: [(key: UInt64, value: Value)?] = Array(repeating: nil, count: 8)
+    @usableFromInline var keys: [UInt64?] = Array(repeating: nil, count: 8)
+    /// Apart from the keys, so that a search copies no value.
+    @usableFromInline var values: [Value?] = Array(repeating: nil, count: 8)
     @usableFromInline var used: Int = 0
 
     @inlinable public init() {}
@@ -14,53 +16,60 @@ public struct SerialMap<Value> {
     @inlinable public var isEmpty: Bool { used == 0 }
 
     @inlinable
-    public subscript(key: UInt64) -> Value? { slots[place(of: key)]?.value }
+    public subscript(key: UInt64) -> Value? { values[slot(of: key)] }
 
-    /// Sets the value of a key.
     @inlinable
-    public mutating func set(_ value: Value, forKey key: UInt64) {
-        if 2 * (used + 1) > slots.count { grow() }
-        let place: Int = place(of: key)
-        if slots[place] == nil { used += 1 }
-        slots[place] = (key, value)
+    public mutating func set(_ value: consuming Value, forKey key: UInt64) {
+        if 2 * (used + 1) > keys.count { grow() }
+        let slot: Int = slot(of: key)
+        if keys[slot] == nil { used += 1 }
+        keys[slot] = key
+        values[slot] = value
     }
 
     @inlinable
     public mutating func removeValue(forKey key: UInt64) -> Value? {
-        var hole: Int = place(of: key)
-        guard let removed = slots[hole].take() else { return nil }
+        var hole: Int = slot(of: key)
+        guard keys[hole].take() != nil else { return nil }
+        let removed: Value? = values[hole].take()
         used -= 1
         // Moves later entries back, so that no search stops at the hole before it reaches them.
-        let mask: Int = slots.count - 1
+        let mask: Int = keys.count - 1
         var next: Int = (hole + 1) & mask
-        while let other = slots[next]?.key {
+        while let other = keys[next] {
             if (next - home(of: other)) & mask >= (next - hole) & mask {
-                slots.swapAt(hole, next)
+                keys.swapAt(hole, next)
+                values.swapAt(hole, next)
                 hole = next
             }
             next = (next + 1) & mask
         }
-        return removed.value
+        return removed
     }
 
     /// The slot at which the search for a key starts: Fibonacci hashing (Knuth, TAOCP 6.4).
     @inlinable
     func home(of key: UInt64) -> Int {
-        Int(truncatingIfNeeded: (key &* 0x9E37_79B9_7F4A_7C15) &>> UInt64(64 - slots.count.trailingZeroBitCount))
+        Int(truncatingIfNeeded: (key &* 0x9E37_79B9_7F4A_7C15) &>> UInt64(64 - keys.count.trailingZeroBitCount))
     }
 
     /// The slot that has the key, or the empty one where it belongs.
     @inlinable
-    func place(of key: UInt64) -> Int {
-        var place: Int = home(of: key)
-        while let other = slots[place]?.key, other != key { place = (place + 1) & (slots.count - 1) }
-        return place
+    func slot(of key: UInt64) -> Int {
+        var slot: Int = home(of: key)
+        while let other = keys[slot], other != key { slot = (slot + 1) & (keys.count - 1) }
+        return slot
     }
 
     @inlinable
     mutating func grow() {
-        let old: [(key: UInt64, value: Value)?] = slots
-        slots = Array(repeating: nil, count: 2 * old.count)
-        for case let entry? in old { slots[place(of: entry.key)] = entry }
+        let old: SerialMap = self
+        keys = Array(repeating: nil, count: 2 * old.keys.count)
+        values = Array(repeating: nil, count: keys.count)
+        for case (let key?, let value) in zip(old.keys, old.values) {
+            let slot: Int = slot(of: key)
+            keys[slot] = key
+            values[slot] = value
+        }
     }
 }

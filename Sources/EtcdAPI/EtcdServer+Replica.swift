@@ -42,7 +42,9 @@ extension EtcdServer {
         _ result: EtcdResult, for call: EtcdCall, then step: @escaping (EtcdResult) throws(EtcdError) -> Void
     ) throws(EtcdError) {
         guard replica.etcdRevision < result.revision else { return try step(result.checked()) }
-        replica.readBarrier { _ in call.attempt { () throws(EtcdError) in try step(result.checked()) } }
+        replica.ask(.readBarrier, by: .nobody) { _ in
+            call.attempt { () throws(EtcdError) in try step(result.checked()) }
+        }
     }
 
     /// Continues once this node has applied every write that was acknowledged anywhere.

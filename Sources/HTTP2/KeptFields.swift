@@ -1,10 +1,12 @@
-import Glibc
+import CNGHTTP2
 
 /// Collects the request fields that the owner of a connection needs, one head at a time.
 ///
 /// Consecutive requests usually repeat their values, and then share one array of them.
 struct KeptFields {
     private let names: [[UInt8]]
+    /// The lengths of the names, which rule out most fields without a look at the names.
+    private let lengths: [Int]
     /// In the order of `names`. Those that the current head has not set are left from earlier heads.
     private var values: [[UInt8]?]
     /// A bit for each value that the current head has set.
@@ -13,6 +15,7 @@ struct KeptFields {
     init(names: [[UInt8]]) {
         precondition(names.count <= UInt64.bitWidth, "\(names.count) kept fields exceed the limit of 64")
         self.names = names
+        lengths = names.map(\.count)
         values = Array(repeating: nil, count: names.count)
     }
 
@@ -20,7 +23,9 @@ struct KeptFields {
 
     /// Keeps the value if the name is one of those wanted.
     mutating func add(name: UnsafeBufferPointer<UInt8>, value: UnsafeBufferPointer<UInt8>) {
-        guard let place = names.firstIndex(where: name.equals) else { return }
+        guard let place = lengths.indices.first(where: { lengths[$0] == name.count && name.equals(names[$0]) }) else {
+            return
+        }
         let kept: UnsafeBufferPointer<UInt8> = UnsafeBufferPointer(
             rebasing: value.prefix(HTTP2Connection.maximumFieldBytes))
         if values[place].map(kept.equals) != true { values[place] = Array(kept) }

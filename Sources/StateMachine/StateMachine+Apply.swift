@@ -51,8 +51,8 @@ extension StateMachine {
         do {
             var reader = ByteReader(entry.payload)
             time = try LeaderTime(reading: &reader)
-            // discarded: a command that cannot be decoded differs too
             assert(
+                // discarded: a command that cannot be decoded differs too
                 decoded == nil || decoded == (try? Command.decode(payload: entry.payload)),
                 "\(entry.position) has another command")
             let command: Command = if let decoded { decoded } else { try Command(readingToEndOf: &reader) }

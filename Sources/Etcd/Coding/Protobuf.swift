@@ -158,6 +158,7 @@ public struct ProtobufReader: FieldVisitor {
         return true
     }
 
+    @inline(__always)
     private mutating func countField() throws(MalformedMessage) {
         fieldCount += 1
         if fieldCount > maximumFields { throw MalformedMessage(.tooManyFields(limit: maximumFields)) }
@@ -185,7 +186,14 @@ public struct ProtobufReader: FieldVisitor {
     }
 
     /// Unlike those of the log, it need not have its shortest form.
+    @inline(__always)
     mutating func readVarint() throws(MalformedMessage) -> UInt64 {
+        guard position < end, case let byte = bytes[position], byte < 0x80 else { return try readLongVarint() }
+        position += 1
+        return UInt64(byte)
+    }
+
+    private mutating func readLongVarint() throws(MalformedMessage) -> UInt64 {
         var (value, shift): (UInt64, UInt64) = (0, 0)
         while position < end, shift < 64 {
             let byte = bytes[position]

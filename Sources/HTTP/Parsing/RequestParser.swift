@@ -68,6 +68,10 @@ public struct RequestParser {
             return try next(input, from: &offset)
         case .fixedBody(let remaining):
             let count = min(remaining, input.count - offset)
+            // Grows in large steps, but only in proportion to what has arrived.
+            if let received = partial?.body.count, received + count > partial?.body.capacity ?? 0, skim == nil {
+                partial?.body.reserveCapacity(min(received + remaining, 4 * (received + count)))
+            }
             partial?.body.append(input, in: offset..<offset + count)
             offset += count
             state = .fixedBody(remaining: remaining - count)

@@ -74,5 +74,14 @@ struct KeyedOffsets: Sendable {
         return start..<max(start, bounds.end.map(sorted.lowerBound) ?? sorted.count)
     }
 
-    private func order(of indexes: [Int]) -> [Int] { indexes.sorted { KeyOrder.precedes(unsorted[$0], unsorted[$1]) } }
+    /// Compares heads first, as ``SortedKeys`` does, so that few comparisons read the keys.
+    private func order(of indexes: [Int]) -> [Int] {
+        guard let first = unsorted.first else { return [] }
+        let shared: Int = indexes.reduce(first.count) { min($0, KeyOrder.sharedPrefixCount(first, unsorted[$1])) }
+        var heads: [(head: UInt64, index: Int)] = indexes.map { (KeyOrder.head(of: unsorted[$0], from: shared), $0) }
+        heads.sort {
+            $0.head == $1.head ? KeyOrder.precedes(unsorted[$0.index], unsorted[$1.index]) : $0.head < $1.head
+        }
+        return heads.map(\.index)
+    }
 }
