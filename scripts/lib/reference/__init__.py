@@ -1,0 +1,1 @@
+"""The generator of docs/reference. Each page is a template in `pages`, filled in from the code."""
