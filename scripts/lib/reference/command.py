@@ -1,14 +1,14 @@
-"""Gathers the sources of the pages, and writes or checks them."""
+"""Writes or checks the pages."""
 
 import difflib
 import sys
-from collections.abc import Callable
 from pathlib import Path
 
 from testbed.programs import REPOSITORY
 from testbed.running import Arguments
 
 from .failure import SourceMismatch
+from .parts import parts, read
 from .swift import SwiftSources
 from .template import render
 
@@ -41,14 +41,9 @@ def main(usage: str) -> int:
 
 def generate(names: list[str]) -> dict[str, str]:
     swift = SwiftSources(read(REPOSITORY / "Sources", "**/*.swift"))
-    parts: dict[str, Callable[[], str]] = {}
+    generated = parts(swift)
     templates = read(TEMPLATES, "*.md")
-    return {name: render(name, templates[name], swift, parts) for name in names}
-
-
-def read(folder: Path, pattern: str) -> dict[str, str]:
-    """The texts of files, by their paths in `folder`."""
-    return {str(file.relative_to(folder)): file.read_text(encoding="utf-8") for file in sorted(folder.glob(pattern))}
+    return {name: render(name, templates[name], swift, generated) for name in names}
 
 
 def check(pages: dict[str, str], folder: Path) -> int:

@@ -1,5 +1,16 @@
-"""The one error of the generator."""
+"""The generator's error, and the check that keeps its own descriptions in step with the code."""
+
+from collections.abc import Iterable
 
 
 class SourceMismatch(Exception):
     """The code no longer has what the generator expects. The message says what to edit."""
+
+
+def require_described(kind: str, found: Iterable[str], described: Iterable[str], file: str) -> None:
+    """Raises SourceMismatch unless `file` describes exactly the names that were found in the code."""
+    wanted, present = set(found), set(described)
+    problems = [f"describe the {kind} `{name}`" for name in sorted(wanted - present)]
+    problems += [f"remove the {kind} `{name}`, which is no longer needed" for name in sorted(present - wanted)]
+    if problems:
+        raise SourceMismatch(f"in scripts/lib/reference/{file}, {'; '.join(problems)}")

@@ -1,7 +1,7 @@
 """Turns a template's reference to a Swift constant into text with a unit.
 
-    size: Key.maximumCount               an expression over named constants
-    count: OpenCalls ~ .streams: (#,     the expression that OpenCalls.swift has in place of the #
+size: Key.maximumCount               an expression over named constants
+count: OpenCalls ~ .streams: (#,     the expression that OpenCalls.swift has in place of the #
 """
 
 from collections.abc import Callable

@@ -27,11 +27,14 @@ class SwiftSources:
 
     def __init__(self, files: dict[str, str]):
         """`files` maps paths to texts."""
-        self.files = {path: re.sub(r"(?m)^ *//.*\n", "", text) for path, text in sorted(files.items())}
+        self.files = {path: re.sub(r"\n *//.*", "", f"\n{text}") for path, text in sorted(files.items())}
+        self._owners: dict[str, list[str]] = {}
+        for path, text in self.files.items():
+            owner = path.rpartition("/")[2].removesuffix(".swift").partition("+")[0]
+            self._owners.setdefault(owner, []).append(text)
 
     def text(self, owner: str) -> str:
-        name = re.compile(rf"/{re.escape(owner)}(\+\w+)?\.swift$")
-        return "\n".join(text for path, text in self.files.items() if name.search(path))
+        return "\n".join(self._owners.get(owner, []))
 
     def value(self, expression: str, owner: str = "") -> Value:
         """Evaluates integer arithmetic on literals and on constants `Type.name`. A bare name belongs to `owner`."""

@@ -1,8 +1,8 @@
 """Fills in a page's template.
 
-    {{contents}}            the table of contents
-    {{NAME}}                a generated part
-    {{UNIT: REFERENCE}}     a limit: see limits.py
+{{contents}}            the table of contents
+{{NAME}}                a generated part
+{{UNIT: REFERENCE}}     a limit: see limits.py
 """
 
 import re
