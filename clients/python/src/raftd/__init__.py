@@ -12,6 +12,7 @@ from ._errors import (
     InvalidRequest,
     LeaseHeld,
     LeaseLost,
+    LocalClusterError,
     NotFound,
     RaftdError,
     SessionChanged,
@@ -37,6 +38,7 @@ from ._heaps import TaggedHeap
 from ._keys import KeyValue
 from ._lease import Claim, Lease
 from ._leases import Holder
+from ._local.cluster import AsyncLocalCluster, LocalCluster, local
 from ._session_views import SessionContents
 from ._session_writes import Message, WriteResult
 from ._sessions import UNSET, Entry, Origin, SessionInfo
@@ -63,6 +65,7 @@ __all__ = [
     "AsyncClient",
     "AsyncHeap",
     "AsyncHeaps",
+    "AsyncLocalCluster",
     "AsyncSession",
     "AsyncWatch",
     "Claim",
@@ -91,6 +94,9 @@ __all__ = [
     "LeaseHeld",
     "LeaseLost",
     "ListedHeap",
+    "local",
+    "LocalCluster",
+    "LocalClusterError",
     "Message",
     "Missing",
     "NotFound",

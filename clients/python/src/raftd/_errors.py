@@ -76,6 +76,10 @@ class Unavailable(RaftdError):
     """No node has carried out the request in time."""
 
 
+class LocalClusterError(RaftdError):
+    """`raftd.local()` cannot find the server binary, or cannot start or control a node."""
+
+
 def _blank(kind: type[RaftdError], *arguments: object) -> RaftdError:
     error = kind.__new__(kind)
     error.args = arguments

@@ -1,0 +1,1 @@
+"""Nodes on this machine, for development and tests: `raftd.local()`."""
