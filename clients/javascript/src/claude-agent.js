@@ -15,8 +15,8 @@ import { percentEncoded } from "./wire.js";
  */
 /**
  * @typedef {object} StoreOptions
- * @property {string} [prefix] Of the names of all logs and leases: "claude/".
- * @property {number} [ttl] A transcript expires so many seconds after its last write or renewal.
+ * @property {string} [prefix] The prefix of all log and lease names; "claude/" by default.
+ * @property {number} [ttl] A transcript expires this many seconds after its last write or renewal.
  * @property {import("./transport.js").WriteOptions["lease"]} [lease] Guards every write.
  * @property {Fold} [foldSessionSummary] The SDK's function of that name. It enables `listSessionSummaries`.
  */
@@ -161,7 +161,7 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
     this.#keepRenewing(renew, seconds);
   }
 
-  /** That of `abortController`. Its reason is LeaseLost or NotFound. */
+  /** The signal of `abortController`. Its reason is LeaseLost or NotFound. */
   get signal() {
     // Reading the lease's signal checks its deadline.
     if (this.lease.signal.aborted) this.abortController.abort(this.lease.signal.reason);

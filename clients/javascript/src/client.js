@@ -22,19 +22,21 @@ import { copyOf, ifRevision, keyValueOf, operationOf, segment, valueMembers } fr
 /** @typedef {string | ArrayBufferView | ArrayBuffer} Value */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Conflict at any other; 0: none. */
-/** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime In seconds, or that of a lease. */
+/** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Compare-and-swap; 0: must not exist. */
+/** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime A TTL in seconds, or a lease. */
 /** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
 /** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
 /** @typedef {{ order?: "name" | "changed" }} SessionOrder "changed": the most recently changed first. */
 
-/** A cluster, through any of its nodes. A call goes on at another node when one fails. All times are seconds. */
+/** A client of a cluster. A call fails over to another node when one fails. All durations are in seconds. */
 export class Client {
   #transport;
 
   /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, then the options. */
   constructor(...nodes) {
-    if (nodes.some(Array.isArray)) throw new TypeError("give the addresses one by one: new Client(...addresses)");
+    if (nodes.some(Array.isArray)) {
+      throw new TypeError("pass the addresses as separate arguments: new Client(...addresses)");
+    }
     const last = nodes.at(-1);
     const hasOptions = typeof last === "object" && last !== null && !(last instanceof URL) && !ArrayBuffer.isView(last);
     if (last instanceof Promise) throw new TypeError("an address or the options are a Promise: is an `await` missing?");
@@ -42,7 +44,7 @@ export class Client {
   }
 
   /**
-   * Null if there is no such key.
+   * Returns the key's value and revision, or null if the key does not exist.
    * @param {string} key @param {CallOptions} [options]
    */
   async get(key, options) {
@@ -63,7 +65,7 @@ export class Client {
   }
 
   /**
-   * Returns whether the key was there.
+   * Deletes the key and returns whether it existed.
    * @param {string} key @param {ConditionalOptions} [options]
    */
   async delete(key, options) {
@@ -73,7 +75,7 @@ export class Client {
   }
 
   /**
-   * Returns how many keys it deleted. If it fails some may be left.
+   * Deletes all keys with this prefix and returns their number. After a failure, some may remain.
    * @param {string} prefix @param {WriteOptions} options
    */
   deletePrefix(prefix, options = {}) {
@@ -111,8 +113,8 @@ export class Client {
   }
 
   /**
-   * Does all `operations` if all conditions are met, else all of `otherwise`. Each has a result: whether a put made a
-   * new key, whether a delete found one, what a get found.
+   * Atomically runs `operations` if all conditions hold, and `otherwise` if not. Each has a result: whether a put
+   * created the key, whether a delete found it, or what a get read.
    * @param {Condition[]} conditions @param {Operation[]} operations
    * @param {WriteOptions & Lifetime & { otherwise?: Operation[] }} options
    * @returns {Promise<{ succeeded: boolean, revision: Integer, results: (KeyValue | boolean | null)[] }>}
@@ -142,7 +144,7 @@ export class Client {
   }
 
   /**
-   * The changes of the keys with this prefix.
+   * Watches the keys with this prefix.
    * @param {import("./feed.js").FeedOptions} options @returns {Feed<import("./feed.js").KeyChange>}
    */
   watch(prefix = "", options = {}) {
@@ -152,7 +154,7 @@ export class Client {
   }
 
   /**
-   * The changes of keys, session logs and heaps in one order. Give a prefix for each kind, or none for everything.
+   * Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind, or none for all changes.
    * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, heaps?: string }} options
    */
   feed(options = {}) {
@@ -163,8 +165,8 @@ export class Client {
   }
 
   /**
-   * Throws LeaseHeld if somebody else has the lease for longer than `wait`. It ends `ttl` seconds after the last
-   * renewal: 15 unless given, and more than 5 to survive the loss of a node.
+   * Acquires the lease. Throws LeaseHeld if another owner holds it for longer than `wait`. It expires `ttl` seconds
+   * after the last renewal: 15 by default, and more than 5 to survive the loss of a node.
    * @param {string} name @param {import("./lease.js").Terms} terms
    */
   lease(name, terms = {}) {
@@ -172,7 +174,7 @@ export class Client {
   }
 
   /**
-   * Who holds the lease, or null. Waits up to `wait` for a holder whose token is not `after`.
+   * Returns the holder of the lease, or null. Waits up to `wait` for a holder whose fencing token is not `after`.
    * @param {string} name @param {CallOptions & { after?: Integer, wait?: number }} options
    */
   holder(name, options = {}) {
@@ -180,7 +182,7 @@ export class Client {
   }
 
   /**
-   * Who holds the leases with this prefix.
+   * The holders of the leases with this prefix.
    * @param {CallOptions} [options]
    */
   holders(prefix = "", options) {
@@ -205,7 +207,7 @@ export class Client {
   }
 
   /**
-   * The sessions with this prefix, as `info` describes them. `state` is null unless it is asked for.
+   * The sessions with this prefix, as `info` describes them. `state` is null unless it is requested.
    * @param {CallOptions & SessionOrder & { state?: boolean }} [options]
    */
   sessionDetails(prefix = "", options) {
@@ -217,7 +219,7 @@ export class Client {
   }
 
   /**
-   * Returns how many sessions it deleted. If it fails some may be left.
+   * Deletes all sessions with this prefix and returns their number. After a failure, some may remain.
    * @param {string} prefix @param {WriteOptions} options
    */
   deleteSessions(prefix, options = {}) {

@@ -1,48 +1,48 @@
 // What can go wrong. Each message says what happened, to what, and what to do.
 
-/** What all errors of raftd have in common. */
+/** The base class of raftd's errors. */
 export class RaftdError extends Error {
   /** @param {string} message @param {{ outcomeUnknown?: boolean, code?: string, cause?: unknown }} [details] */
   constructor(message, details = {}) {
     super(message, details);
     this.name = new.target.name;
-    /** True if a write may have happened. Read before you write again. */
+    /** True if the write may have been applied. Read the current state before you retry. */
     this.outcomeUnknown = details.outcomeUnknown ?? false;
-    /** The node's name for the refusal, such as `no_space`. */
+    /** The server's error code, such as `no_space`. */
     this.code = details.code;
   }
 }
 
 /** A condition was not met. Nothing was changed. */
 export class Conflict extends RaftdError {
-  /** @type {import("./wire.js").Integer | undefined} After `ifRevision` failed: the log's, or 0 if there is no log. */
+  /** @type {import("./wire.js").Integer | undefined} The log's revision if `ifRevision` failed; 0: no log. */
   revision;
 }
-/** Somebody else holds the lease. */
+/** Another owner holds the lease. */
 export class LeaseHeld extends Conflict {
   owner = "";
 }
-/** The lease has ended. A write that depended on it has changed nothing. */
+/** The lease has expired or was released. A write that depended on it changed nothing. */
 export class LeaseLost extends RaftdError {}
-/** What the request names does not exist. */
+/** The requested object does not exist. */
 export class NotFound extends RaftdError {}
-/** The cluster wants a token, or does not know this one. */
+/** The cluster requires a token, or this token is invalid. */
 export class Unauthorized extends RaftdError {}
-/** The token may not do this. */
+/** The token lacks the required permission. */
 export class Forbidden extends RaftdError {}
-/** raftd would refuse this request again. */
+/** raftd rejected the request. A retry would fail too. */
 export class InvalidRequest extends RaftdError {}
-/** No node has carried out the request in time. */
+/** No node completed the request within the timeout. */
 export class Unavailable extends RaftdError {}
 /** No address of the client leads to raftd's client API. The message names the right address, if it is known. */
 export class WrongAddress extends RaftdError {}
-/** The source of an upload changed while it was read, or gave other bytes for a retry. */
+/** The source of an upload changed while it was read, or returned different bytes for a retry. */
 export class SourceChanged extends RaftdError {}
-/** The caller's signal has ended the call. Its reason is the `cause`. */
+/** The caller's signal aborted the call. Its reason is the `cause`. */
 export class AbortError extends RaftdError {}
-/** The changes that a feed asks for are no longer kept. */
+/** The changes that a feed requested have been compacted. */
 export class Compacted extends RaftdError {
-  /** @type {import("./wire.js").Integer} Read what you need, then follow from this revision. */
+  /** @type {import("./wire.js").Integer} Read the current state, then watch from this revision. */
   revision = 0;
 }
 

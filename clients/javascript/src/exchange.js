@@ -49,9 +49,9 @@ export class Exchange {
     } catch (error) {
       if (error instanceof Misdirected) return error;
       if (!(error instanceof NoAnswer)) throw error;
-      if (!this.#authorization) return new NoAnswer(new Error("the function for the token did not return in time"));
+      if (!this.#authorization) return new NoAnswer(new Error("the token function timed out"));
       if (error.isTimeout && request.upload?.isWaitingForSource) {
-        return new NoAnswer(new Error("the source of the upload gave no data in time"));
+        return new NoAnswer(new Error("timed out reading the source of the upload"));
       }
       this.wasSent &&= !NOT_SENT.test(error.message);
       return error;

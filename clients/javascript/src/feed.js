@@ -5,7 +5,7 @@ import { parse } from "./json.js";
 import { forwardAbort, sleep } from "./time.js";
 import { keyOf, keyValueOf } from "./wire.js";
 
-/** @typedef {{ id: string, revision: import("./wire.js").Integer }} Place A feed with `after: id` goes on behind it. */
+/** @typedef {{ id: string, revision: import("./wire.js").Integer }} Place A feed with `after: id` resumes after it. */
 /**
  * @typedef {Place & ({ type: "put" } & import("./wire.js").KeyValue
  *   | { type: "delete", key: string, expired: boolean })} KeyChange
@@ -18,7 +18,7 @@ import { keyOf, keyValueOf } from "./wire.js";
  *   | { type: "session_delete", session: string, expired: boolean }
  *   | { type: "heap_tags", heap: string, tags: Record<string, string> | null }
  *   | { type: "heap_write", heap: string, size: number }
- *   | { type: "heap_delete", heap: string })} Change `entry` and `tags` are null if they are gone since.
+ *   | { type: "heap_delete", heap: string })} Change `entry` and `tags` are null if since removed or changed.
  * @typedef {{ fromRevision?: import("./wire.js").Integer, after?: string, signal?: AbortSignal }} FeedOptions
  */
 
@@ -51,8 +51,8 @@ const READERS = {
 };
 
 /**
- * Changes in order, each once, for one loop at a time. When its node fails it goes on at another one.
- * After a `break`, or Unavailable, the next loop goes on where the last one ended.
+ * An ordered stream of changes, each delivered once, to one loop at a time. It fails over when its node fails.
+ * After a `break`, or Unavailable, the next loop resumes where the last one stopped.
  * @template {Change} T
  */
 export class Feed {
@@ -75,7 +75,7 @@ export class Feed {
     this.#signal = signal;
   }
 
-  /** Fixes its beginning now, and not at the first loop: no later change is missed. */
+  /** Starts the feed now instead of at the first loop, so that no later change is missed. */
   async start() {
     if (this.#lastId !== undefined || this.#request.query.from_revision !== undefined) return this;
     // A node first tells the place, in an event without a change.
@@ -83,7 +83,7 @@ export class Feed {
     return this;
   }
 
-  /** Ends the loop that runs, and all later ones. */
+  /** Closes the feed, which stops the current loop and any later one. */
   close() {
     this.#isClosed = true;
     this.#stream?.close(false);

@@ -24,7 +24,7 @@ const SMALL_UPLOAD_BYTES = 2 ** 20;
  */
 const UNCOMPRESSED = hasNodeModules ? { "Accept-Encoding": "identity" } : { Range: "bytes=0-" };
 
-/** One heap. It begins with its first write. What changes its tags returns what they are then. */
+/** A named blob with tags, created by its first write. Methods that change tags return the resulting tags. */
 export class Heap {
   #transport;
 
@@ -35,8 +35,8 @@ export class Heap {
   }
 
   /**
-   * Stores text, bytes, a Blob, or the stream that a function opens. When a node fails the source is read again.
-   * Throws SourceChanged if it then gives other bytes, or if its file changes during the upload.
+   * Stores text, bytes, a Blob, or the stream that a function opens. After a failover, the source is read again.
+   * Throws SourceChanged if it then returns different bytes, or if its file changes during the upload.
    * @param {import("./upload.js").Source} source @param {ConditionalOptions & { type?: string }} options
    * @returns {Promise<Contents>}
    */
@@ -68,7 +68,7 @@ export class Heap {
   }
 
   /**
-   * Stores the contents of these heaps, one after the other, without moving a byte. Several parts give no digest.
+   * Stores the concatenation of these heaps without copying data. With several parts, the result has no digest.
    * @param {string[]} parts @param {ConditionalOptions} [options] @returns {Promise<Contents>}
    */
   async compose(parts, options) {
@@ -80,7 +80,7 @@ export class Heap {
   }
 
   /**
-   * Null if there are no contents.
+   * Returns the size, digest, type and revision of the contents, or null if there are no contents.
    * @param {CallOptions} [options] @returns {Promise<HeapInfo | null>}
    */
   async info(options) {
@@ -109,8 +109,8 @@ export class Heap {
   }
 
   /**
-   * The contents. When a node fails another one goes on, or fails the stream with Conflict if they were replaced.
-   * Outside of browsers whole contents are checked against their digest.
+   * Streams the contents, and resumes at another node when one fails. Fails with Conflict if they were replaced.
+   * Except in browsers, a full read is verified against the digest.
    * @param {RangeOptions} options
    */
   stream(options = {}) {
@@ -119,7 +119,7 @@ export class Heap {
   }
 
   /**
-   * All of `stream` in memory. Throws NotFound if there are no contents.
+   * Like `stream`, but returns all bytes at once. Throws NotFound if there are no contents.
    * @param {RangeOptions} options
    */
   async read(options = {}) {
@@ -152,7 +152,7 @@ export class Heap {
   }
 
   /**
-   * Null removes a tag.
+   * Sets these tags and keeps the others. A value of null removes a tag.
    * @param {Record<string, string | null>} tags @param {WriteOptions} [options] @returns {Promise<Tags>}
    */
   async mergeTags(tags, options) {
@@ -195,7 +195,7 @@ export class Heap {
     let digest;
     for (let fruitless = 0; start < end; fruitless++) {
       if (fruitless > MOST_BROKEN_TRANSFERS) {
-        throw new Unavailable(`${request.subject}: it breaks off at ${start}. Try later.`);
+        throw new Unavailable(`${request.subject}: the download stalls at byte ${start}. Retry later.`);
       }
       const headers = { ...ifRevision(revision), Range: `bytes=${start}-${end === Infinity ? "" : end - 1}` };
       const answer = await this.#transport.call({ ...request, headers }, { signal });
@@ -219,7 +219,7 @@ export class Heap {
       }
     }
     if (hash && digest && hash.digest("hex") !== digest) {
-      throw new RaftdError(`${request.subject}: the bytes that came do not have its digest. Read it again.`);
+      throw new RaftdError(`${request.subject}: the received bytes do not match its digest. Read it again.`);
     }
   }
 

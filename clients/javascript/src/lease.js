@@ -18,7 +18,7 @@ const LONGEST_SLEEP_SECONDS = 1;
 /** The members of the response to a grant or a renewal. */
 const GRANT = ["token", "ttl"];
 
-/** A lease as its holder has it. It renews itself until it is released or lost. */
+/** A lock with a TTL, held by one client at a time. It is renewed until it is released or lost. */
 export class Lease {
   #transport;
   #deadline;
@@ -32,31 +32,31 @@ export class Lease {
     this.#transport = transport;
     this.#deadline = deadline;
     this.name = name;
-    /** It grows from grant to grant, so another service can refuse a former holder. */
+    /** The fencing token. It increases with each grant, so another service can reject a former holder. */
     this.token = token;
-    /** The lease as text, which the option `lease` takes too: for another thread or process. */
+    /** The lease as a string, which the option `lease` also accepts. Pass it to another thread or process. */
     this.claim = `${segment(name)};${token}`;
     this.#keep();
   }
 
-  /** Aborts with LeaseLost once somebody else may hold the lease, though its holder did not end it. */
+  /** Aborts with LeaseLost once another owner may hold the lease although its holder did not release it. */
   get signal() {
     if (this.#deadline.left === 0) this.#lose();
     return this.#loss.signal;
   }
 
-  /** False once it is lost or ended. */
+  /** False once the lease is lost or released. */
   get isHeld() {
     return !this.signal.aborted && !this.#renewal.signal.aborted;
   }
 
-  /** Throws LeaseLost if it is lost. Call it before you do what raftd does not see. */
+  /** Throws LeaseLost if the lease is lost. Call it before a side effect outside raftd. */
   check() {
     this.signal.throwIfAborted();
   }
 
   /**
-   * Takes the place of the lease in its last write: both the write is done and the lease ends, or neither.
+   * Pass this as `lease` of the last write, to apply the write and release the lease atomically.
    * @returns {import("./transport.js").Claim}
    */
   get ending() {
@@ -73,7 +73,7 @@ export class Lease {
     };
   }
 
-  /** Gives it back. If no node answers, it ends by itself. */
+  /** Releases the lease. If no node responds, the lease expires after its TTL. */
   async release() {
     if (!this.isHeld) return;
     this.#renewal.abort();
@@ -86,7 +86,7 @@ export class Lease {
   }
 
   /**
-   * Not for programs.
+   * Not part of the public API.
    * @param {Parameters<import("./transport.js").Claim["_guard"]>[0]} write
    */
   async _guard(write) {
@@ -119,7 +119,7 @@ export class Lease {
   #lose(cause) {
     if (this.#renewal.signal.aborted) return;
     this.#renewal.abort();
-    this.#loss.abort(new LeaseLost(`lease ${this.name}: somebody else may hold it now. Stop the work.`, { cause }));
+    this.#loss.abort(new LeaseLost(`lease ${this.name}: another owner may hold it now. Stop the work.`, { cause }));
   }
 }
 

@@ -25,7 +25,7 @@ export class ClusterNode {
     this.url = addressOf(address);
     const { protocol, hostname, pathname } = new URL(this.url);
     if (getsToken && protocol === "http:" && !THIS_MACHINE.includes(hostname)) {
-      throw new TypeError(`others could read the token on its way to ${this.url}: use https, or give no token`);
+      throw new TypeError(`the token would be sent unencrypted to ${this.url}: use https, or omit the token`);
     }
     this.#hasPath = pathname !== "/";
   }
@@ -62,7 +62,7 @@ export class ClusterNode {
  * @param {unknown[]} addresses @param {boolean} getToken
  */
 export function nodesOf(addresses, getToken) {
-  if (addresses.length === 0) throw new TypeError("name at least one node, like https://10.0.0.1:8001");
+  if (addresses.length === 0) throw new TypeError("pass at least one node address, such as https://10.0.0.1:8001");
   const first = Math.floor(Math.random() * addresses.length);
   return [...addresses.slice(first), ...addresses.slice(0, first)].map((address) => new ClusterNode(address, getToken));
 }

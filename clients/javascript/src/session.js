@@ -174,7 +174,7 @@ export class Session {
   }
 
   /**
-   * Null if there are no entries.
+   * Returns the newest entry, or null if there are no entries.
    * @param {CallOptions} [options]
    */
   async latest(options) {
@@ -183,7 +183,7 @@ export class Session {
   }
 
   /**
-   * Null if there is no log.
+   * Returns the log's metadata and state, or null if the log does not exist.
    * @param {CallOptions} [options]
    */
   async info(options) {
@@ -201,12 +201,14 @@ export class Session {
     const request = { ...this.#request("fork", "POST", ["outcome"], "/fork"), json: { to, through: options.through } };
     const { outcome } = (await this.#transport.write(request, options)).json;
     if (outcome === "forked") return new Session(this.#transport, to);
-    if (outcome === "target_exists") throw new Conflict(`${request.subject}: ${to} exists already. Take another name.`);
+    if (outcome === "target_exists") {
+      throw new Conflict(`${request.subject}: ${to} already exists. Choose another name.`);
+    }
     throw new NotFound(`${request.subject}: it has no entry ${options.through ?? "at all"}. Check name and index.`);
   }
 
   /**
-   * Removes the entries with a lower index, and returns how many.
+   * Removes the entries with an index below `before`, and returns their number.
    * @param {number} before @param {WriteOptions} [options] @returns {Promise<number>}
    */
   async trim(before, options) {
@@ -217,7 +219,7 @@ export class Session {
   }
 
   /**
-   * Returns whether there was a log.
+   * Deletes the log and returns whether it existed.
    * @param {WriteOptions & Guard} [options]
    */
   async delete(options) {

@@ -11,12 +11,12 @@ const CERTIFICATE = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----(.*?)-----END \1-
  * @param {unknown} given
  */
 export function addressOf(given) {
-  const example = "write it like https://10.0.0.1:8001";
+  const example = "use the form https://10.0.0.1:8001";
   if (given === undefined) throw new TypeError(`an address is undefined: is its environment variable set? ${example}`);
   const isUrlObject = typeof given === "object" && given !== null && !ArrayBuffer.isView(given);
   const address = textOf("an address", isUrlObject ? String(given) : given);
   const invalid = (/** @type {string} */ advice) =>
-    new TypeError(`${JSON.stringify(address)} is no address of a node: ${advice}`);
+    new TypeError(`${JSON.stringify(address)} is not a node address: ${advice}`);
   if (QUOTED.test(address)) throw invalid("remove the quotes around it");
   if (/[\s,;]https?:\/\//i.test(address)) throw invalid("split the list, and call new Client(...addresses)");
   if (!/^https?:\/\/[^/]/i.test(address)) throw invalid(example);

@@ -80,7 +80,9 @@ export class Watchdog extends AbortController {
     let timer = 0;
     let end = () => {};
     /** @type {Promise<never>} */
-    const ended = new Promise((_, reject) => end = () => reject(new NoAnswer(new Error("no answer in time"), true)));
+    const ended = new Promise((_, reject) =>
+      end = () => reject(new NoAnswer(new Error("timed out waiting for a response"), true))
+    );
     this.prolong = () => {
       clearTimeout(timer);
       timer = setTimeout(end, caller?.aborted ? 0 : seconds * 1000);

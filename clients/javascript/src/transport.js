@@ -16,9 +16,9 @@ import { Answer, copyOf, query } from "./wire.js";
 /** @typedef {string | Uint8Array} Text A string, or the bytes of a file in UTF-8 or UTF-16. */
 /**
  * @typedef {object} ClientOptions
- * @property {Text | (() => Text | Promise<Text>)} [token] A function is asked at each attempt.
- * @property {Text} [authority] The certificate to trust, as PEM text. Not for browsers.
- * @property {number} [timeout] The seconds of a whole call, beside a `wait` and moving contents: 10, at most 50.
+ * @property {Text | (() => Text | Promise<Text>)} [token] A function is called for each attempt.
+ * @property {Text} [authority] The CA certificate to trust, as PEM text. Not for browsers.
+ * @property {number} [timeout] Seconds per call, excluding `wait` and heap transfers: 10 by default, at most 50.
  */
 /** @typedef {{ signal?: AbortSignal }} CallOptions */
 /** @typedef {{ _guard(write: (headers: Record<string, string>) => Promise<Answer>): Promise<Answer> }} Claim */
@@ -67,7 +67,7 @@ export class Transport {
   constructor(addresses, { token, authority, timeout = 10 }) {
     check("the option timeout", timeout, SECONDS);
     if (!(timeout > 0 && timeout <= LONGEST_TIMEOUT)) {
-      throw new RangeError(`timeout is more than 0 and at most ${LONGEST_TIMEOUT} seconds, not ${timeout}`);
+      throw new RangeError(`timeout must be more than 0 and at most ${LONGEST_TIMEOUT} seconds, not ${timeout}`);
     }
     if (!["undefined", "string", "function"].includes(typeof token) && !ArrayBuffer.isView(token)) {
       throw new TypeError(`the token must be a string, bytes or a function, but got ${typeName(token)}`);
@@ -154,7 +154,7 @@ export class Transport {
     if (signal?.aborted) {
       throw new AbortError(`${subject}: aborted. ${advice(outcomeUnknown)}`, { outcomeUnknown, cause: signal.reason });
     }
-    const what = `${subject}: no node could do it within ${Math.min(this.timeout, timeLimit) + wait} s.`;
+    const what = `${subject}: no node completed it in ${Math.min(this.timeout, timeLimit) + wait} s.`;
     const reason = result.reason || outage?.reason || "it waited for a connection until its time limit";
     const wrong = this.#nodes.map(({ problem }) => problem && ` Also, ${problem}`).join("");
     throw new Unavailable(`${what} ${advice(outcomeUnknown)} The last failure: ${reason}${wrong && `.${wrong}`}`, {
@@ -206,7 +206,7 @@ export class Transport {
       if (!signal?.aborted) node.failed(Number(answer?.headers.get("Retry-After")) || 0);
       const { movingSeconds } = exchange;
       if (movingSeconds && brokenTransfers++ < MOST_BROKEN_TRANSFERS) deadline.seconds += movingSeconds;
-      if (result instanceof Answer) said = `${node.url} says: ${result.failure.error}`;
+      if (result instanceof Answer) said = `${node.url} responded: ${result.failure.error}`;
       else silence = `${node.url}: ${result.message}`;
       outcomeUnknown ||= mayHaveWritten && !(answer && NOTHING_DONE.includes(answer.status));
     }
@@ -226,7 +226,7 @@ export class Transport {
 
 /** @param {boolean} outcomeUnknown */
 function advice(outcomeUnknown) {
-  return outcomeUnknown ? "It may have happened: read before you write again." : "Nothing was changed.";
+  return outcomeUnknown ? "The write may have been applied: read before you retry." : "Nothing was changed.";
 }
 
 /**

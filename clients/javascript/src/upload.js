@@ -129,7 +129,7 @@ export class Upload {
     const reference = this.#reference ?? pass;
     if (!reference.isComplete || pass.size !== reference.size || pass.digest !== reference.digest) {
       throw this.failure = new SourceChanged(
-        `the upload had to be retried, but the source gave other bytes (${pass.size}, at first ${reference.size}). ` +
+        `the upload was retried, but the source returned different bytes (${pass.size}, at first ${reference.size}). ` +
           "The function must return the same bytes each time: save a stream that can be read only once to a file.",
       );
     }

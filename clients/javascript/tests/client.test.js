@@ -84,8 +84,8 @@ test("a waiting feed ends when it is closed or aborted, and leaves no listener",
 
 test("mistakes are named", async () => {
   assert.throws(() => new Client(), /at least one/);
-  assert.throws(() => new Client("127.0.0.1:1"), /no address/);
-  assert.throws(() => new Client(["http://127.0.0.1:1"]), /one by one/);
+  assert.throws(() => new Client("127.0.0.1:1"), /not a node address/);
+  assert.throws(() => new Client(["http://127.0.0.1:1"]), /as separate arguments/);
   assert.throws(() => new Client("http://127.0.0.1:1", { timeout: 5000 }), /seconds/);
   await assert.rejects(client.delete(".."), RangeError);
   await assert.rejects(client.put("k", { an: "object" }), /serialize/);

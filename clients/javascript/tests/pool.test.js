@@ -69,7 +69,9 @@ test("on a dead cluster queued calls fail with the first ones, unsent, and later
   const node = await mockNode();
   const client = new Client(node.url, { timeout: 0.5 });
   const errors = await Promise.all(many(1000, (number) => client.put(`held/${number}`, "").catch((error) => error)));
-  assert.ok(errors.every(({ name, message }) => name === "Unavailable" && message.includes("no answer in time")));
+  assert.ok(
+    errors.every(({ name, message }) => name === "Unavailable" && message.includes("timed out waiting for a response")),
+  );
   assert.ok(errors.filter(({ outcomeUnknown }) => outcomeUnknown).length <= 3 * CALLS);
   assert.ok(node.urls.every((url) => errors[url.split("%2F")[1]].outcomeUnknown));
   await until(() => client.put("works", "").catch(() => false));

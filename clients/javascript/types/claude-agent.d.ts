@@ -51,7 +51,7 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
     abortController: AbortController;
     /** @type {import("./lease.js").Lease} */
     lease: import("./lease.js").Lease;
-    /** That of `abortController`. Its reason is LeaseLost or NotFound. */
+    /** The signal of `abortController`. Its reason is LeaseLost or NotFound. */
     get signal(): AbortSignal;
     /** Waits for the appends in flight, then lets the next run begin. */
     release(): Promise<void>;
@@ -77,11 +77,11 @@ export type SessionSummaryEntry = {
 export type Fold = (previous: SessionSummaryEntry | undefined, key: SessionKey, entries: SessionStoreEntry[]) => SessionSummaryEntry;
 export type StoreOptions = {
     /**
-     * Of the names of all logs and leases: "claude/".
+     * The prefix of all log and lease names; "claude/" by default.
      */
     prefix?: string | undefined;
     /**
-     * A transcript expires so many seconds after its last write or renewal.
+     * A transcript expires this many seconds after its last write or renewal.
      */
     ttl?: number | undefined;
     /**

@@ -3,17 +3,17 @@
 /** @typedef {string | ArrayBufferView | ArrayBuffer} Value */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Conflict at any other; 0: none. */
-/** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime In seconds, or that of a lease. */
+/** @typedef {WriteOptions & { expectedRevision?: Integer }} ConditionalOptions Compare-and-swap; 0: must not exist. */
+/** @typedef {{ ttl?: number, endsWith?: { claim: string } | string }} Lifetime A TTL in seconds, or a lease. */
 /** @typedef {{ key: string } & ({ exists: boolean } | { revision: Integer } | { value: Value })} Condition */
 /** @typedef {{ put: string, value: Value } | { delete: string } | { get: string }} Operation */
 /** @typedef {{ order?: "name" | "changed" }} SessionOrder "changed": the most recently changed first. */
-/** A cluster, through any of its nodes. A call goes on at another node when one fails. All times are seconds. */
+/** A client of a cluster. A call fails over to another node when one fails. All durations are in seconds. */
 export class Client {
     /** @param {...(string | URL | import("./transport.js").ClientOptions)} nodes Their addresses, then the options. */
     constructor(...nodes: (string | URL | import("./transport.js").ClientOptions)[]);
     /**
-     * Null if there is no such key.
+     * Returns the key's value and revision, or null if the key does not exist.
      * @param {string} key @param {CallOptions} [options]
      */
     get(key: string, options?: import("./transport.js").CallOptions | undefined): Promise<import("./wire.js").KeyValue | null>;
@@ -23,12 +23,12 @@ export class Client {
      */
     put(key: string, value: Value, options?: ConditionalOptions & Lifetime): Promise<Integer>;
     /**
-     * Returns whether the key was there.
+     * Deletes the key and returns whether it existed.
      * @param {string} key @param {ConditionalOptions} [options]
      */
     delete(key: string, options?: ConditionalOptions | undefined): Promise<boolean>;
     /**
-     * Returns how many keys it deleted. If it fails some may be left.
+     * Deletes all keys with this prefix and returns their number. After a failure, some may remain.
      * @param {string} prefix @param {WriteOptions} options
      */
     deletePrefix(prefix: string, options?: WriteOptions): Promise<number>;
@@ -40,8 +40,8 @@ export class Client {
         limitPerPage?: number | undefined;
     }) | undefined): AsyncGenerator<import("./wire.js").KeyValue, void, any>;
     /**
-     * Does all `operations` if all conditions are met, else all of `otherwise`. Each has a result: whether a put made a
-     * new key, whether a delete found one, what a get found.
+     * Atomically runs `operations` if all conditions hold, and `otherwise` if not. Each has a result: whether a put
+     * created the key, whether a delete found it, or what a get read.
      * @param {Condition[]} conditions @param {Operation[]} operations
      * @param {WriteOptions & Lifetime & { otherwise?: Operation[] }} options
      * @returns {Promise<{ succeeded: boolean, revision: Integer, results: (KeyValue | boolean | null)[] }>}
@@ -54,12 +54,12 @@ export class Client {
         results: (KeyValue | boolean | null)[];
     }>;
     /**
-     * The changes of the keys with this prefix.
+     * Watches the keys with this prefix.
      * @param {import("./feed.js").FeedOptions} options @returns {Feed<import("./feed.js").KeyChange>}
      */
     watch(prefix?: string, options?: import("./feed.js").FeedOptions): Feed<import("./feed.js").KeyChange>;
     /**
-     * The changes of keys, session logs and heaps in one order. Give a prefix for each kind, or none for everything.
+     * Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind, or none for all changes.
      * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, heaps?: string }} options
      */
     feed(options?: import("./feed.js").FeedOptions & {
@@ -68,13 +68,13 @@ export class Client {
         heaps?: string | undefined;
     }): Feed<import("./feed.js").Change>;
     /**
-     * Throws LeaseHeld if somebody else has the lease for longer than `wait`. It ends `ttl` seconds after the last
-     * renewal: 15 unless given, and more than 5 to survive the loss of a node.
+     * Acquires the lease. Throws LeaseHeld if another owner holds it for longer than `wait`. It expires `ttl` seconds
+     * after the last renewal: 15 by default, and more than 5 to survive the loss of a node.
      * @param {string} name @param {import("./lease.js").Terms} terms
      */
     lease(name: string, terms?: import("./lease.js").Terms): Promise<import("./lease.js").Lease>;
     /**
-     * Who holds the lease, or null. Waits up to `wait` for a holder whose token is not `after`.
+     * Returns the holder of the lease, or null. Waits up to `wait` for a holder whose fencing token is not `after`.
      * @param {string} name @param {CallOptions & { after?: Integer, wait?: number }} options
      */
     holder(name: string, options?: CallOptions & {
@@ -82,7 +82,7 @@ export class Client {
         wait?: number;
     }): Promise<import("./lease.js").Holder | null>;
     /**
-     * Who holds the leases with this prefix.
+     * The holders of the leases with this prefix.
      * @param {CallOptions} [options]
      */
     holders(prefix?: string, options?: import("./transport.js").CallOptions | undefined): AsyncGenerator<import("./lease.js").Holder, void, any>;
@@ -94,7 +94,7 @@ export class Client {
      */
     sessions(prefix?: string, options?: (import("./transport.js").CallOptions & SessionOrder) | undefined): AsyncGenerator<string, void>;
     /**
-     * The sessions with this prefix, as `info` describes them. `state` is null unless it is asked for.
+     * The sessions with this prefix, as `info` describes them. `state` is null unless it is requested.
      * @param {CallOptions & SessionOrder & { state?: boolean }} [options]
      */
     sessionDetails(prefix?: string, options?: (import("./transport.js").CallOptions & SessionOrder & {
@@ -112,7 +112,7 @@ export class Client {
         name: string;
     }, void, any>;
     /**
-     * Returns how many sessions it deleted. If it fails some may be left.
+     * Deletes all sessions with this prefix and returns their number. After a failure, some may remain.
      * @param {string} prefix @param {WriteOptions} options
      */
     deleteSessions(prefix: string, options?: WriteOptions): Promise<number>;
@@ -145,13 +145,13 @@ export type Value = string | ArrayBufferView | ArrayBuffer;
 export type CallOptions = import("./transport.js").CallOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
 /**
- * Conflict at any other; 0: none.
+ * Compare-and-swap; 0: must not exist.
  */
 export type ConditionalOptions = WriteOptions & {
     expectedRevision?: Integer;
 };
 /**
- * In seconds, or that of a lease.
+ * A TTL in seconds, or a lease.
  */
 export type Lifetime = {
     ttl?: number;

@@ -1,21 +1,21 @@
 /**
- * Changes in order, each once, for one loop at a time. When its node fails it goes on at another one.
- * After a `break`, or Unavailable, the next loop goes on where the last one ended.
+ * An ordered stream of changes, each delivered once, to one loop at a time. It fails over when its node fails.
+ * After a `break`, or Unavailable, the next loop resumes where the last one stopped.
  * @template {Change} T
  */
 export class Feed<T extends Change> {
     /** @param {import("./transport.js").Transport} transport @param {object} prefixes @param {FeedOptions} options */
     constructor(transport: import("./transport.js").Transport, prefixes: object, { fromRevision, after, signal }: FeedOptions);
-    /** Fixes its beginning now, and not at the first loop: no later change is missed. */
+    /** Starts the feed now instead of at the first loop, so that no later change is missed. */
     start(): Promise<Feed<T>>;
-    /** Ends the loop that runs, and all later ones. */
+    /** Closes the feed, which stops the current loop and any later one. */
     close(): void;
     /** @returns {AsyncGenerator<T, void>} */
     [Symbol.asyncIterator](): AsyncGenerator<T, void>;
     #private;
 }
 /**
- * A feed with `after: id` goes on behind it.
+ * A feed with `after: id` resumes after it.
  */
 export type Place = {
     id: string;
@@ -29,7 +29,7 @@ export type KeyChange = Place & ({
     expired: boolean;
 });
 /**
- * `entry` and `tags` are null if they are gone since.
+ * `entry` and `tags` are null if since removed or changed.
  */
 export type Change = KeyChange | (Place & ({
     type: "session_append";

@@ -1,11 +1,11 @@
-/** One heap. It begins with its first write. What changes its tags returns what they are then. */
+/** A named blob with tags, created by its first write. Methods that change tags return the resulting tags. */
 export class Heap {
     /** @param {import("./transport.js").Transport} transport @param {string} name */
     constructor(transport: import("./transport.js").Transport, name: string);
     name: string;
     /**
-     * Stores text, bytes, a Blob, or the stream that a function opens. When a node fails the source is read again.
-     * Throws SourceChanged if it then gives other bytes, or if its file changes during the upload.
+     * Stores text, bytes, a Blob, or the stream that a function opens. After a failover, the source is read again.
+     * Throws SourceChanged if it then returns different bytes, or if its file changes during the upload.
      * @param {import("./upload.js").Source} source @param {ConditionalOptions & { type?: string }} options
      * @returns {Promise<Contents>}
      */
@@ -18,23 +18,23 @@ export class Heap {
         type?: string | undefined;
     }): Promise<Contents>;
     /**
-     * Stores the contents of these heaps, one after the other, without moving a byte. Several parts give no digest.
+     * Stores the concatenation of these heaps without copying data. With several parts, the result has no digest.
      * @param {string[]} parts @param {ConditionalOptions} [options] @returns {Promise<Contents>}
      */
     compose(parts: string[], options?: import("./client.js").ConditionalOptions | undefined): Promise<Contents>;
     /**
-     * Null if there are no contents.
+     * Returns the size, digest, type and revision of the contents, or null if there are no contents.
      * @param {CallOptions} [options] @returns {Promise<HeapInfo | null>}
      */
     info(options?: import("./transport.js").CallOptions | undefined): Promise<HeapInfo | null>;
     /**
-     * The contents. When a node fails another one goes on, or fails the stream with Conflict if they were replaced.
-     * Outside of browsers whole contents are checked against their digest.
+     * Streams the contents, and resumes at another node when one fails. Fails with Conflict if they were replaced.
+     * Except in browsers, a full read is verified against the digest.
      * @param {RangeOptions} options
      */
     stream(options?: RangeOptions): ReadableStream<Uint8Array>;
     /**
-     * All of `stream` in memory. Throws NotFound if there are no contents.
+     * Like `stream`, but returns all bytes at once. Throws NotFound if there are no contents.
      * @param {RangeOptions} options
      */
     read(options?: RangeOptions): Promise<Uint8Array>;
@@ -48,7 +48,7 @@ export class Heap {
     /** @param {Tags} tags @param {WriteOptions} [options] @returns {Promise<Tags>} */
     replaceTags(tags: Tags, options?: import("./transport.js").WriteOptions | undefined): Promise<Tags>;
     /**
-     * Null removes a tag.
+     * Sets these tags and keeps the others. A value of null removes a tag.
      * @param {Record<string, string | null>} tags @param {WriteOptions} [options] @returns {Promise<Tags>}
      */
     mergeTags(tags: Record<string, string | null>, options?: import("./transport.js").WriteOptions | undefined): Promise<Tags>;

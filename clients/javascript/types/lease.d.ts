@@ -6,30 +6,30 @@ export function nextHolder(transport: Transport, name: string, options: Waiting 
 }): Promise<Holder | null>;
 /** @param {any} members @returns {Holder} */
 export function holderOf({ name, owner, value, token, ttl }: any): Holder;
-/** A lease as its holder has it. It renews itself until it is released or lost. */
+/** A lock with a TTL, held by one client at a time. It is renewed until it is released or lost. */
 export class Lease {
     /** @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline */
     constructor(transport: Transport, name: string, token: Integer, deadline: Deadline);
     name: string;
-    /** It grows from grant to grant, so another service can refuse a former holder. */
+    /** The fencing token. It increases with each grant, so another service can reject a former holder. */
     token: import("./wire.js").Integer;
-    /** The lease as text, which the option `lease` takes too: for another thread or process. */
+    /** The lease as a string, which the option `lease` also accepts. Pass it to another thread or process. */
     claim: string;
-    /** Aborts with LeaseLost once somebody else may hold the lease, though its holder did not end it. */
+    /** Aborts with LeaseLost once another owner may hold the lease although its holder did not release it. */
     get signal(): AbortSignal;
-    /** False once it is lost or ended. */
+    /** False once the lease is lost or released. */
     get isHeld(): boolean;
-    /** Throws LeaseLost if it is lost. Call it before you do what raftd does not see. */
+    /** Throws LeaseLost if the lease is lost. Call it before a side effect outside raftd. */
     check(): void;
     /**
-     * Takes the place of the lease in its last write: both the write is done and the lease ends, or neither.
+     * Pass this as `lease` of the last write, to apply the write and release the lease atomically.
      * @returns {import("./transport.js").Claim}
      */
     get ending(): import("./transport.js").Claim;
-    /** Gives it back. If no node answers, it ends by itself. */
+    /** Releases the lease. If no node responds, the lease expires after its TTL. */
     release(): Promise<void>;
     /**
-     * Not for programs.
+     * Not part of the public API.
      * @param {Parameters<import("./transport.js").Claim["_guard"]>[0]} write
      */
     _guard(write: Parameters<import("./transport.js").Claim["_guard"]>[0]): Promise<import("./wire.js").Answer>;

@@ -79,12 +79,12 @@ export class Session {
         contains?: string | undefined;
     }): AsyncGenerator<import("./entries.js").Entry, void, any>;
     /**
-     * Null if there are no entries.
+     * Returns the newest entry, or null if there are no entries.
      * @param {CallOptions} [options]
      */
     latest(options?: import("./transport.js").CallOptions | undefined): Promise<import("./entries.js").Entry | null>;
     /**
-     * Null if there is no log.
+     * Returns the log's metadata and state, or null if the log does not exist.
      * @param {CallOptions} [options]
      */
     info(options?: import("./transport.js").CallOptions | undefined): Promise<SessionInfo | null>;
@@ -96,12 +96,12 @@ export class Session {
         through?: number;
     }): Promise<Session>;
     /**
-     * Removes the entries with a lower index, and returns how many.
+     * Removes the entries with an index below `before`, and returns their number.
      * @param {number} before @param {WriteOptions} [options] @returns {Promise<number>}
      */
     trim(before: number, options?: import("./transport.js").WriteOptions | undefined): Promise<number>;
     /**
-     * Returns whether there was a log.
+     * Deletes the log and returns whether it existed.
      * @param {WriteOptions & Guard} [options]
      */
     delete(options?: (import("./transport.js").CallOptions & {

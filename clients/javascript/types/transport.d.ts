@@ -34,15 +34,15 @@ export class Transport {
 export type Text = string | Uint8Array;
 export type ClientOptions = {
     /**
-     * A function is asked at each attempt.
+     * A function is called for each attempt.
      */
     token?: Text | (() => Text | Promise<Text>) | undefined;
     /**
-     * The certificate to trust, as PEM text. Not for browsers.
+     * The CA certificate to trust, as PEM text. Not for browsers.
      */
     authority?: Text | undefined;
     /**
-     * The seconds of a whole call, beside a `wait` and moving contents: 10, at most 50.
+     * Seconds per call, excluding `wait` and heap transfers: 10 by default, at most 50.
      */
     timeout?: number | undefined;
 };

@@ -42,10 +42,10 @@ def test_a_client_does_not_show_its_token() -> None:
     ("make", "message"),
     [
         (lambda: Client("http://10.0.0.1:8001", token="raftd_secret"), "use https"),
-        (lambda: Client("10.0.0.1:8001"), "write it like"),
+        (lambda: Client("10.0.0.1:8001"), "use the form"),
         (lambda: Client(), "at least one node"),
         (lambda: Client(URL, timeout=3600), "at most 50 seconds"),
-        (lambda: Client([URL]), "one by one"),  # type: ignore[arg-type]
+        (lambda: Client([URL]), "pass several as"),  # type: ignore[arg-type]
         (lambda: Client(URL, token=__file__), r"write token=Path\("),
         (lambda: Client(URL, authority="/nowhere/ca.pem"), "'/nowhere/ca.pem' cannot be used: No such file"),
         (lambda: Client(URL, authority=__file__), "no certificate in PEM"),

@@ -125,11 +125,11 @@ def test_an_error_says_whether_a_write_may_have_happened(trial: Trial, replies: 
     with pytest.raises(RaftdError, match="^put key: ") as caught:
         trial.run(PUT, replies)
     assert caught.value.outcome_unknown == is_unknown
-    assert ("may have happened" in str(caught.value)) == is_unknown
+    assert ("may have been applied" in str(caught.value)) == is_unknown
 
 
 def test_what_a_node_says_is_told_before_the_silence_of_others(trial: Trial) -> None:
-    with pytest.raises(Unavailable, match="says: no$"):
+    with pytest.raises(Unavailable, match="responded: no$"):
         trial.run(PUT, [REFUSED, refusal(503), REFUSED])
 
 

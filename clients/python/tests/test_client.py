@@ -118,7 +118,7 @@ def test_session_logs(urls: list[str]) -> None:
         )
         fork = session.fork("logs/b")
         assert list(fork.entries()) == list(session.entries())
-        with pytest.raises(Conflict, match="logs/b exists already"):
+        with pytest.raises(Conflict, match="logs/b already exists"):
             session.fork("logs/b")
         with pytest.raises(NotFound, match="logs/none has no entries"):
             client.session("logs/none").fork("logs/c")

@@ -121,5 +121,5 @@ def test_a_port_with_tls_says_so(closed: Closed) -> None:
 
 def test_a_port_without_tls_says_so(urls: list[str]) -> None:
     secure = urls[0].replace("http://", "https://")
-    with Client(secure, timeout=1.0) as client, pytest.raises(Unavailable, match="write http://"):
+    with Client(secure, timeout=1.0) as client, pytest.raises(Unavailable, match="use http://"):
         client.get("a/1")

@@ -108,7 +108,7 @@ def test_two_revisions_are_never_mixed(client: Client, short_ranges: None) -> No
     pieces = client.heaps["mixed"].stream(1)
     next(pieces)
     client.heaps["mixed"].write(b"new new new")
-    with pytest.raises(Conflict, match="meanwhile"):
+    with pytest.raises(Conflict, match="during the read"):
         next(pieces)
 
 

@@ -63,9 +63,9 @@ def test_a_silent_cluster_leaves_a_write_unknown(cluster: Cluster, urls: list[st
         for node in cluster.nodes:
             node.send_signal(signal.SIGSTOP)
         try:
-            with pytest.raises(Unavailable, match="put silent: .* may have happened") as write:
+            with pytest.raises(Unavailable, match="put silent: .* may have been applied") as write:
                 client.put("silent", "")
-            with pytest.raises(Unavailable, match="get silent: .* try later") as read:
+            with pytest.raises(Unavailable, match="get silent: .* retry later") as read:
                 client.get("silent")
         finally:
             for node in cluster.nodes:

@@ -46,7 +46,10 @@ def dripping_url() -> Iterator[str]:
 
 
 def test_an_answer_that_drips_in_takes_no_longer(dripping_url: str) -> None:
-    with Client(dripping_url, timeout=0.5) as client, pytest.raises(Unavailable, match="no answer in time"):
+    with (
+        Client(dripping_url, timeout=0.5) as client,
+        pytest.raises(Unavailable, match="timed out waiting for a response"),
+    ):
         client.get("key")
 
 

@@ -41,6 +41,12 @@ def test_what_is_read_can_be_kept() -> None:
     assert KeyValue.__module__ == "raftd"
 
 
+def test_a_value_can_be_read_as_text() -> None:
+    assert KeyValue("key", "grün".encode(), 7).text == "grün"
+    with pytest.raises(UnicodeDecodeError):
+        _ = KeyValue("key", b"\xff", 7).text
+
+
 @pytest.mark.parametrize(
     "name", ["errors", "keys", "client", "async_watch", "langgraph.saver", "langgraph.async_saver"]
 )

@@ -168,7 +168,7 @@ def test_close_fails_the_queued_calls(gate: Gate) -> None:
         await client.close()
         return await asyncio.wait_for(puts, 30)
 
-    assert {str(error) for error in asyncio.run(story())} == {"the client is closed: make a new one"}
+    assert {str(error) for error in asyncio.run(story())} == {"the client is closed: create a new one"}
     assert gate.count("held") == CALLS
 
 

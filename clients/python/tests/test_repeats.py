@@ -55,5 +55,5 @@ def test_a_key_stands_for_one_write(urls: list[str]) -> None:
         with pytest.raises(InvalidRequest, match="Idempotency-Key"):
             client.put("one write", "b", idempotency_key=KEY)
         for key in ("", "two words", "k" * 256, "ü"):
-            with pytest.raises(ValueError, match="idempotency_key has"):
+            with pytest.raises(ValueError, match="idempotency_key must be"):
                 client.put("one write", "a", idempotency_key=key)

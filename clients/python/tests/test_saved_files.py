@@ -109,7 +109,7 @@ def test_a_bad_certificate_file_is_explained(pem: str) -> None:
 
 @pytest.mark.parametrize(
     ("address", "cause"),
-    [("http://127.0.0.1:1,http://127.0.0.1:2", "several"), ("http://127.0.0.1:80o1", "no address")],
+    [("http://127.0.0.1:1,http://127.0.0.1:2", "several"), ("http://127.0.0.1:80o1", "not a node address")],
 )
 def test_a_bad_address_is_explained(address: str, cause: str) -> None:
     with pytest.raises(ValueError, match=cause):

@@ -246,7 +246,7 @@ def test_a_body_that_a_proxy_alters_is_not_acknowledged(node: Node) -> None:
         request.body = request.body.upper()
         return forward(request, node.url)
 
-    with serving(respond) as url, Client(url) as client, pytest.raises(RaftdError, match="other bytes"):
+    with serving(respond) as url, Client(url) as client, pytest.raises(RaftdError, match="bytes differ"):
         client.heaps["uploads/altered"].write(b"lower")
 
 

@@ -63,15 +63,15 @@ class Access:
         """The address of a node, without a slash at its end. Raises ValueError if it is none, or a token would travel
         there readable by all."""
         if not isinstance(url, str):
-            raise TypeError(f"an address is text, not {type(url).__name__}: give them one by one, Client(*addresses)")
+            raise TypeError(f"an address must be a str, not {type(url).__name__}: pass several as Client(*addresses)")
         url = url.strip().strip(PADDING)
         if len(re.findall(r"(?:^|[\s,;])https?://", url)) > 1:
-            raise ValueError(f"{url!r} holds several addresses: give them one by one, Client(*addresses)")
+            raise ValueError(f"{url!r} contains several addresses: pass them separately, as Client(*addresses)")
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname or not _has_valid_port(url):
-            raise ValueError(f"`{url}` is no address of a node; write it like https://10.0.0.1:8001")
+            raise ValueError(f"`{url}` is not a node address: use the form https://10.0.0.1:8001")
         if self._token is not None and parts.scheme == "http" and parts.hostname not in THIS_MACHINE:
-            raise ValueError(f"others could read the token on its way to {url}: use https, or give no token")
+            raise ValueError(f"the token would be sent unencrypted to {url}: use https, or omit the token")
         return url.rstrip("/")
 
 
@@ -91,7 +91,7 @@ def _defect_of(token: str) -> str | None:
 
 def _trusting(authority: str | Path) -> ssl.SSLContext:
     if "-----BEGIN" in os.fsdecode(authority):
-        raise ValueError("authority is the path of a PEM file, not its contents")
+        raise ValueError("authority must be the path of a PEM file, not its contents")
     path = located(authority)
     try:
         saved = Path(path).read_bytes()

@@ -13,7 +13,7 @@ from ._queues import Lane
 PROBE = Request("verify the address", "GET", "/v1/txn")
 MEMBERS = Request("look up the client port", "GET", "/v1/cluster")
 
-_ADVICE = "Give the address of a node's client port (--http-port), such as http://127.0.0.1:8001"
+_ADVICE = "Use the address of a node's client port (--http-port), such as http://127.0.0.1:8001"
 _ENDPOINT = re.compile(r"/(v1|v3|v3beta|mcp|sse|message|ui|raft|metrics|livez|readyz|openapi\.json)(/.*)?$")
 
 
@@ -56,7 +56,7 @@ def problem_with(node: Node, request: Request, answer: Answer) -> str | None:
     is_verified = node.identity is Identity.RAFTD
     if answer.status == 404 and request.reads is not None:
         if (absent := answer.headers.get("raftd-absent")) is not None:
-            return f"the response is about `{absent}`, not about what was requested. Let no proxy rewrite the path"
+            return f"the response is about `{absent}`, not what was requested. Check for a proxy that rewrites paths"
         if not is_verified or is_cluster_port(answer):
             return f"HTTP status 404 did not come from raftd's client port. {_ADVICE}"
     is_foreign = answer.status >= 400 and not _is_raftd_error(request, answer)

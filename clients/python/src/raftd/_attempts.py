@@ -105,7 +105,7 @@ def attempts(
             broken_transfers += 1
             deadline += reply.moving_seconds
         if isinstance(reply, Answer):
-            reason = said = f"{node.url} says: {reply.error['error']}"
+            reason = said = f"{node.url} responded: {reply.error['error']}"
             is_unknown |= request.is_write and reply.status not in NOTHING_DONE
         elif reply is not None:
             # An attempt that the end of the call has cut short tells less than the one before it.
@@ -115,9 +115,11 @@ def attempts(
     # What a node says tells more than the silence of others.
     reason = said or reason or "it was not sent, since the calls queued ahead of it found no available node"
     reason = "; ".join(dict.fromkeys([reason, *wrong.values()]))
-    advice = "It may have happened: read before you write again." if is_unknown else "Nothing was changed: try later."
+    advice = (
+        "The write may have been applied: read before you retry." if is_unknown else "Nothing was changed: retry later."
+    )
     raise Unavailable(
-        f"{request.subject}: no node could do it within {timeout + call.wait:g} s. {advice} The last failure: {reason}",
+        f"{request.subject}: no node completed it in {timeout + call.wait:g} s. {advice} The last failure: {reason}",
         outcome_unknown=is_unknown,
     )
 

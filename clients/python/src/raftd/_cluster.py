@@ -31,9 +31,9 @@ class Cluster:
         clock: Callable[[], float] = now,
     ):
         if not urls:
-            raise ValueError("name at least one node, like https://10.0.0.1:8001")
+            raise ValueError("pass at least one node address, such as https://10.0.0.1:8001")
         if not 0 < timeout <= LONGEST_TIMEOUT:
-            raise ValueError(f"timeout is more than 0 and at most {LONGEST_TIMEOUT:g} seconds, not {timeout:g}")
+            raise ValueError(f"timeout must be more than 0 and at most {LONGEST_TIMEOUT:g} seconds, not {timeout:g}")
         self.access = Access(token, authority, uses_tls=any("https:" in str(url).lower() for url in urls))
         self.urls = tuple(self.access.checked(url) for url in urls)
         self.timeout = timeout

@@ -22,12 +22,12 @@ LONGEST_STORING_SECONDS = 30
 
 @dataclass(frozen=True)
 class Contents:
-    """What a write has stored in a heap."""
+    """The contents that a write stored in a heap."""
 
     revision: int
     size: int
     digest: str | None
-    """SHA-256 in hex. None for a heap that was joined of several."""
+    """SHA-256 in hex. None for a heap that was composed of several parts."""
 
 
 @dataclass(frozen=True)
@@ -54,7 +54,7 @@ def write(heap: str, source: Source, content_type: str | None, expected_revision
         stored = _contents(answer)
         if stored.digest not in (None, source.digest.hex()):
             raise RaftdError(
-                f"write heap {heap}: the node stored other bytes than were sent. Make the proxy pass the body and "
+                f"write heap {heap}: the stored bytes differ from those sent. Make the proxy pass the body and "
                 "Repr-Digest unchanged, then write it again.",
                 outcome_unknown=True,
             )
@@ -126,7 +126,7 @@ class Download:
 
     def __init__(self, heap: str, start: int = 0, stop: int | None = None):
         if start < 0 or (stop is not None and stop < start):
-            raise ValueError(f"start is {start} and stop is {stop}: give 0 <= start <= stop")
+            raise ValueError(f"start is {start} and stop is {stop}: they must satisfy 0 <= start <= stop")
         self._heap = heap
         self._offset = start
         self._stop = stop
@@ -150,7 +150,7 @@ class Download:
 
     def _read(self, answer: Answer) -> Page[bytes]:
         if answer.status == 412:
-            raise Conflict(f"read heap {self._heap}: it was written or deleted meanwhile. Read it again.")
+            raise Conflict(f"read heap {self._heap}: it was replaced or deleted during the read. Read it again.")
         self._revision = answer.revision
         if answer.status == 416 or self._offset == self._stop:
             return Page([], None)
@@ -163,7 +163,7 @@ class Download:
         if self._hashed is not None:
             self._hashed.update(piece)
             if self._offset == size and _digest(answer) not in (None, self._hashed.hexdigest()):
-                raise RaftdError(f"read heap {self._heap}: the bytes that came do not have its digest. Read it again.")
+                raise RaftdError(f"read heap {self._heap}: the received bytes do not match its digest. Read it again.")
         return Page([piece], None if self._offset >= size or self._offset == self._stop else self.call())
 
 

@@ -2,12 +2,12 @@
 
 
 class RaftdError(Exception):
-    """What all errors of raftd have in common."""
+    """The base class of raftd's errors."""
 
     def __init__(self, message: str, *, outcome_unknown: bool = False):
         super().__init__(message)
         self.outcome_unknown = outcome_unknown
-        """True if a write may have happened, and nobody has said so. Read before you write again."""
+        """True if the write may have been applied. Read the current state before you retry."""
 
     def __reduce__(self) -> tuple[object, ...]:
         """Pools of processes pickle errors. The default would call `__init__` without the named arguments."""
@@ -19,7 +19,7 @@ class Conflict(RaftdError):
 
 
 class LeaseHeld(Conflict):
-    """Somebody else holds the lease."""
+    """Another owner holds the lease."""
 
     def __init__(self, message: str, *, owner: str):
         super().__init__(message)
@@ -32,27 +32,28 @@ class SessionChanged(Conflict):
     def __init__(self, message: str, *, revision: int | None):
         super().__init__(message)
         self.revision = revision
-        """The log's present one. None if the log does not exist."""
+        """The log's current revision. None if the log does not exist."""
 
 
 class LeaseLost(RaftdError):
-    """The lease has ended, and somebody else may hold it. A write that depended on it has changed nothing."""
+    """The lease has expired or was released, and another owner may hold it. A write that depended on it changed
+    nothing."""
 
 
 class NotFound(RaftdError):
-    """What the request names does not exist."""
+    """The requested object does not exist."""
 
 
 class Unauthorized(RaftdError):
-    """The cluster wants a token, or does not know this one."""
+    """The cluster requires a token, or this token is invalid."""
 
 
 class Forbidden(RaftdError):
-    """The token may not do this."""
+    """The token lacks the required permission."""
 
 
 class InvalidRequest(RaftdError):
-    """raftd does not accept the request: it would refuse it again."""
+    """raftd rejected the request. A retry would fail too."""
 
 
 class SourceChanged(InvalidRequest, OSError):
@@ -60,12 +61,12 @@ class SourceChanged(InvalidRequest, OSError):
 
 
 class Compacted(RaftdError):
-    """The changes that a watch asks for are no longer kept."""
+    """The changes that a watch requested have been compacted."""
 
     def __init__(self, message: str, *, revision: int):
         super().__init__(message)
         self.revision = revision
-        """A recent one. Read the keys, then watch from it: nothing is missed, though some changes may be in both."""
+        """A recent revision. Read the keys, then watch from it: no change is missed, though some may appear in both."""
 
 
 class WrongAddress(RaftdError):
@@ -73,7 +74,7 @@ class WrongAddress(RaftdError):
 
 
 class Unavailable(RaftdError):
-    """No node has carried out the request in time."""
+    """No node completed the request within the timeout."""
 
 
 class LocalClusterError(RaftdError):

@@ -22,20 +22,20 @@ class KeyChange(Change):
 
     key: str
     value: bytes | None
-    """None: the key was deleted."""
+    """None if the key was deleted."""
     revision: int
     expired: bool = False
-    """True if it was deleted because its time was over, or the lease that it depended on."""
+    """True if the key was deleted because its TTL expired or its lease ended."""
 
 
 @dataclass(frozen=True)
 class SessionAppend(Change):
-    """A session log has got an entry."""
+    """An entry was appended to a session log."""
 
     session: str
     index: int
     entry: Entry | None
-    """None: it is gone since."""
+    """None if the entry has since been removed."""
     revision: int
 
 
@@ -44,14 +44,14 @@ class SessionFork(Change):
     """A session log was copied from another."""
 
     session: str
-    """The new one."""
+    """The name of the new log."""
     forked_from: Origin
     revision: int
 
 
 @dataclass(frozen=True)
 class SessionTrim(Change):
-    """A session log has lost its oldest entries."""
+    """The oldest entries of a session log were removed."""
 
     session: str
     first_index: int
@@ -61,11 +61,11 @@ class SessionTrim(Change):
 
 @dataclass(frozen=True)
 class SessionTruncate(Change):
-    """A session log has lost its newest entries."""
+    """The newest entries of a session log were removed."""
 
     session: str
     next_index: int
-    """The entries from this index on were removed."""
+    """The entries from this index onward were removed."""
     revision: int
 
 
@@ -79,12 +79,12 @@ class SessionUpdate(Change):
 
 @dataclass(frozen=True)
 class SessionDelete(Change):
-    """A session log was dropped."""
+    """A session log was deleted."""
 
     session: str
     revision: int
     expired: bool = False
-    """True if its TTL ran out."""
+    """True if its TTL expired."""
 
 
 @dataclass(frozen=True)
@@ -93,13 +93,13 @@ class HeapTags(Change):
 
     heap: str
     tags: dict[str, str] | None
-    """All that it has now. None: they were changed again, which a later event tells."""
+    """The resulting tags. None if they have changed again, which a later event reports."""
     revision: int
 
 
 @dataclass(frozen=True)
 class HeapWrite(Change):
-    """A heap has got new contents."""
+    """The contents of a heap were written."""
 
     heap: str
     size: int

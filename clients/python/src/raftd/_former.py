@@ -39,7 +39,7 @@ def former(name: str, present: str) -> Callable[..., Any]:
         found = getattr(self, present)
         return found(*arguments, **named) if callable(found) else found
 
-    call.__doc__ = f"The same as `{present}`, which is not meant for programs."
+    call.__doc__ = f"The same as `{present}`, which is not part of the public API."
     return call
 
 
@@ -58,7 +58,7 @@ class _Modules(MetaPathFinder, Loader):
 
 
 def _warn(name: str, stacklevel: int) -> None:
-    message = f"{name} is not meant for programs and may go: take what `raftd` itself offers"
+    message = f"{name} is not meant for public use and may be removed: use the names that `raftd` exports"
     warnings.warn(message, DeprecationWarning, stacklevel + 1)
 
 

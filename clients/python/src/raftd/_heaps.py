@@ -8,7 +8,7 @@ from ._messages import Answer, Call, Page, Request, json_request, query, segment
 
 @dataclass(frozen=True)
 class TaggedHeap:
-    """A heap snapshot, and all its tags."""
+    """A heap with its tags."""
 
     heap: str
     tags: dict[str, str]

@@ -8,12 +8,17 @@ from ._messages import Answer, Call, Page, Request, key_of, query, segment, thin
 
 @dataclass(frozen=True)
 class KeyValue:
-    """A key as it was read."""
+    """A key with its value and revision."""
 
     key: str
     value: bytes
     revision: int
-    """The write that made this value. It rises with every write to the cluster."""
+    """The revision of the write that set this value. Revisions increase with every write to the cluster."""
+
+    @property
+    def text(self) -> str:
+        """The value decoded as UTF-8. Raises UnicodeDecodeError if it is not valid UTF-8."""
+        return self.value.decode()
 
 
 def get(key: str) -> Call[KeyValue | None]:

@@ -20,7 +20,7 @@ SHORTEST_PAUSE_SECONDS = 0.05
 
 
 class Claim(ABC):
-    """What a write takes as `lease=`: a Lease, or the `ending` of one."""
+    """The type of a write's `lease=` argument: a Lease, or its `ending`."""
 
     @abstractmethod
     def _condition(self, call: Call[T]) -> AbstractContextManager[Call[T]]:
@@ -30,17 +30,18 @@ class Claim(ABC):
 
 
 class Lease(Claim):
-    """A right that one client has at a time. A write that is given it as `lease=` is refused once it is lost.
+    """A lock with a TTL, held by one client at a time. A write with `lease=` is rejected once the lease is lost.
 
-    It can be handed to another process, forked or not: there it counts as its `claim`, and only the cluster judges."""
+    It can be passed to another process, forked or not. There it acts as its `claim`, and only the cluster checks
+    whether it is still held."""
 
     def __init__(self, name: str, token: int, ttl: float, asked_at: float, clock: Callable[[], float]):
         self.name = name
         self.token = token
-        """It grows from grant to grant. A service that keeps the greatest one it has seen can refuse the smaller one of
-        a client that has lost the lease."""
+        """The fencing token, which increases with each grant. A service that remembers the highest token it has seen
+        can reject a former holder."""
         self.ttl = ttl
-        """The seconds that it lasts after each renewal."""
+        """Seconds from a renewal until the lease expires."""
         self._clock = clock
         self._end = asked_at + ttl
         self._reason: Exception | None = None
@@ -61,18 +62,19 @@ class Lease(Claim):
 
     @property
     def claim(self) -> str:
-        """The lease as text, which every `lease=` takes, too: for a job that another program does."""
+        """The lease as a string, which every `lease=` also accepts. Use it to pass the lease to another program."""
         return f"{segment(self.name)};{self.token}"
 
     @property
     def seconds_left(self) -> float:
-        """They are counted from before the last renewal was asked for, so the cluster never counts fewer. Another
-        process hears of no renewal."""
+        """Seconds until the lease can expire, counted from before the last renewal request, so the cluster never
+        expires it earlier. Renewals are not visible in another process."""
         return max(0.0, self._end - self._clock())
 
     @property
     def lost(self) -> bool:
-        """True once somebody else may hold it, though its holder did not end it. It stays true."""
+        """True once another owner may hold the lease although its holder did not release it. It never reverts to
+        False."""
         if self._is_elsewhere:
             return isinstance(self._reason, LeaseLost)
         with self._lock:
@@ -80,20 +82,20 @@ class Lease(Claim):
 
     @property
     def is_held(self) -> bool:
-        """False once it is lost, or was ended by a write."""
+        """False once the lease is lost, or was released by a write."""
         return not self._has_ended and not self.lost
 
     def check(self) -> None:
-        """Raises LeaseLost if it is lost."""
+        """Raises LeaseLost if the lease is lost."""
         if self.lost:
             raise LeaseLost(
-                f"lease {self.name}: it was not renewed in time, and somebody else may hold it. Stop the work: the "
-                "next holder goes on with it."
+                f"lease {self.name}: it was not renewed in time, and another owner may hold it. Stop the work: "
+                "the next holder will resume it."
             ) from self._reason
 
     @property
     def ending(self) -> Claim:
-        """Takes the place of the lease in its last write: both the write is done and the lease ends, or neither."""
+        """Pass this as `lease=` of the last write, to apply the write and release the lease atomically."""
         return _Ending(self)
 
     # Writes that depend on it
@@ -205,5 +207,5 @@ def claim_text(lease: Lease | str) -> str:
     if isinstance(lease, Lease):
         return lease.claim
     if not re.fullmatch(r"[!-:<-~]+;[0-9]+", lease):
-        raise ValueError(f"`{lease}` is no claim of a lease: take `lease.claim`, such as nightly;17")
+        raise ValueError(f"`{lease}` is not a lease claim: pass `lease.claim`, such as nightly;17")
     return lease

@@ -27,16 +27,16 @@ class Terms:
 
 @dataclass(frozen=True)
 class Holder:
-    """Who holds a lease, as everybody sees it."""
+    """The current holder of a lease."""
 
     lease: str
     owner: str
     value: str
-    """What the owner tells the others, such as its address."""
+    """A value that the owner publishes, such as its address."""
     token: int
-    """It belongs to this grant. Each later grant has a greater one."""
+    """The fencing token of this grant. Every later grant has a higher one."""
     ttl: float
-    """The seconds that it lasts after each renewal."""
+    """Seconds from a renewal until the lease expires."""
 
 
 def acquire(terms: Terms, wait: float) -> Call[int]:

@@ -103,7 +103,7 @@ def named(call: Call[T], key: str | None) -> Call[T]:
     if key is None:
         return call
     if not (0 < len(key) <= LONGEST_KEY and key.isascii() and key.isprintable()) or set(key) & {" ", '"'}:
-        raise ValueError(f"idempotency_key has 1 to {LONGEST_KEY} visible ASCII characters and no quotes")
+        raise ValueError(f"idempotency_key must be 1 to {LONGEST_KEY} visible ASCII characters, without quotes")
     return replace(call, request=replace(call.request, headers={**call.request.headers, "Idempotency-Key": key}))
 
 

@@ -40,7 +40,7 @@ class WriteResult:
     """A session log after a write."""
 
     revision: int
-    """Of the log's last change."""
+    """The revision of the log's last change."""
     epoch: int
     next_index: int
     created: bool

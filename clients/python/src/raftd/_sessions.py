@@ -32,11 +32,11 @@ class Entry:
     code: str
     timestamp: datetime
     meta: dict[str, Any] | None = None
-    """What else is known of the step, such as its status, its output or its cost."""
+    """Metadata of the step, such as its status, output or cost."""
     id: str | None = None
-    """Of a message, if its writer gave one."""
+    """The id of a message, if its writer gave one."""
     data: Any = None
-    """Of a message: any JSON value."""
+    """The data of a message: any JSON value."""
 
 
 @dataclass(frozen=True)
@@ -49,7 +49,7 @@ class Origin:
 
 @dataclass(frozen=True)
 class SessionInfo:
-    """What a log holds, without its entries."""
+    """The metadata and state of a session log, without its entries."""
 
     first_index: int
     """Greater than 0 once the log was trimmed."""
@@ -57,15 +57,15 @@ class SessionInfo:
     forked_from: Origin | None
     name: str = field(default="", compare=False)
     revision: int | None = field(default=None, compare=False)
-    """Of the log's last change. None, like all that follows, from a server before 0.5."""
+    """The revision of the log's last change. A server before 0.5 leaves this and the following fields None."""
     epoch: int | None = field(default=None, compare=False)
     """The revision at which the log was created or last truncated."""
     changed_at: datetime | None = field(default=None, compare=False)
     ttl: float | None = field(default=None, compare=False)
     expires_in: float | None = field(default=None, compare=False)
-    """In seconds, approximately. None without a TTL."""
+    """Approximate seconds until the log expires. None without a TTL."""
     state: dict[str, Any] | None = field(default=None, compare=False)
-    """None in a listing that did not ask for it."""
+    """None in a listing without `state=True`."""
 
 
 def names(prefix: str, start_after: str | None = None, order: Order = "name") -> Call[Page[str]]:
@@ -138,7 +138,7 @@ def fork(session: str, to: str, through: int | None) -> Call[None]:
     def read(answer: Answer) -> None:
         match answer.json()["outcome"]:
             case "target_exists":
-                raise Conflict(f"{subject}: {to} exists already. Nothing was changed: take another name.")
+                raise Conflict(f"{subject}: {to} already exists. Nothing was changed: choose another name.")
             case "source_empty":
                 raise NotFound(f"{subject}: {session} has no entries. Nothing was changed: check the name.")
             case "entry_missing":

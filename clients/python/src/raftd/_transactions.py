@@ -13,7 +13,7 @@ from ._messages import Answer, Call, json_request, value_members, value_of
 
 @dataclass(frozen=True)
 class Condition(ABC):
-    """What must be true of a key."""
+    """A condition on a key in a transaction."""
 
     key: str
 
@@ -28,14 +28,14 @@ class Condition(ABC):
 
 
 class Exists(Condition):
-    """The key is there."""
+    """The key exists."""
 
     def _members(self) -> dict[str, Any]:
         return {"exists": True}
 
 
 class Missing(Condition):
-    """There is no such key."""
+    """The key does not exist."""
 
     def _members(self) -> dict[str, Any]:
         return {"exists": False}
@@ -63,7 +63,7 @@ class ValueIs(Condition):
 
 @dataclass(frozen=True)
 class Operation(ABC):
-    """What is done with a key."""
+    """An operation on a key in a transaction."""
 
     key: str
 
@@ -119,13 +119,13 @@ class Get(Operation):
 
 @dataclass(frozen=True)
 class TransactionResult:
-    """What came of a transaction."""
+    """The result of a transaction."""
 
     succeeded: bool
-    """True if all conditions were met, so that `then` was carried out, and not `otherwise`."""
+    """True if all conditions held and `then` ran; False if `otherwise` ran."""
     revision: int
     results: list[KeyValue | bool | None]
-    """One for each operation: whether a Put made a new key, whether a Delete found one, what a Get found."""
+    """One result per operation: whether a Put created the key, whether a Delete found it, or what a Get read."""
 
 
 def _check_fields(part: Condition | Operation) -> None:

@@ -23,13 +23,13 @@ FAILURES = (
 )
 
 HINTS = {
-    "WRONG_VERSION_NUMBER": "this port speaks no TLS: write http://",
-    "CERTIFICATE_VERIFY_FAILED": "if the cluster has an authority of its own, give its certificate as authority=",
+    "WRONG_VERSION_NUMBER": "this port does not use TLS: use http://",
+    "CERTIFICATE_VERIFY_FAILED": "if the cluster has its own CA, pass the CA certificate as authority=",
 }
 SILENCES: dict[type[Exception], str] = {
-    httpcore.ConnectTimeout: "no connection in time",
-    httpcore.ReadTimeout: "no answer in time",
-    httpcore.WriteTimeout: "it takes nothing more",
+    httpcore.ConnectTimeout: "timed out connecting",
+    httpcore.ReadTimeout: "timed out waiting for a response",
+    httpcore.WriteTimeout: "timed out sending the request",
 }
 
 

@@ -45,7 +45,7 @@ class RaftdSession:
 
     @property
     def name(self) -> str:
-        """Of the log, and of the lease that `exclusive` takes."""
+        """The name of the log, and of the lease that `exclusive` acquires."""
         return self._conversations.name(self.session_id)
 
     @property

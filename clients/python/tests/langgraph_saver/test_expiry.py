@@ -102,7 +102,7 @@ def test_sweeps_run_by_themselves_outlast_a_failure_and_end_with_the_client(kind
 
     client.before_call = fail_once
     clock.minutes = 2
-    assert is_empty.wait(60) and "a sweep has failed" in caplog.text
+    assert is_empty.wait(60) and "deleting expired data failed" in caplog.text
     client._transport.pools.is_closed = True
     [thread] = kept._sweeper._threads.values()
     thread.join(60)
@@ -111,5 +111,5 @@ def test_sweeps_run_by_themselves_outlast_a_failure_and_end_with_the_client(kind
 
 @pytest.mark.parametrize("minutes", [0, -1, float("nan"), float("inf")])
 def test_a_ttl_that_is_no_time_is_refused(minutes):
-    with pytest.raises(ValueError, match="minutes above 0"):
+    with pytest.raises(ValueError, match="more than 0 minutes"):
         RaftdStore(MemoryClient()).put(NOTES, "a", {}, ttl=minutes)

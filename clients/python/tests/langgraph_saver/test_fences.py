@@ -68,7 +68,7 @@ def test_a_thread_without_a_lease_is_not_written(client):
     with client.lease("17", ttl=600) as lease:
         graph = chain(RaftdSaver(client, lease={"17": lease}.get), "a")
         graph.invoke({"log": []}, on(17))
-        with pytest.raises(LeaseLost, match="thread 18: the function"):
+        with pytest.raises(LeaseLost, match="thread 18: the lease= function"):
             graph.invoke({"log": []}, on(18))
     assert graph.get_state(on(18)).values == {}
 
@@ -76,7 +76,7 @@ def test_a_thread_without_a_lease_is_not_written(client):
 def test_mistakes_are_named(client):
     with pytest.raises(TypeError, match="with client.lease"):
         put(RaftdSaver(client, lease=client.lease("not entered")), config(), "1")
-    with pytest.raises(ValueError, match="no claim"):
+    with pytest.raises(ValueError, match="not a lease claim"):
         put(RaftdSaver(client, lease="name"), config(), "1")
     with pytest.raises(TypeError, match="list of ids"):
         RaftdSaver(client).prune("17", strategy="delete")

@@ -148,7 +148,7 @@ def test_an_order_passes_over_what_it_cannot_compare():
 def test_mistakes_are_named():
     store = RaftdStore(client := MemoryClient(), index=INDEX)
     store.put(NOTES, "a", {"text": "tea"})
-    with pytest.raises(ValueError, match="no operator"):
+    with pytest.raises(ValueError, match="unknown filter operator"):
         store.search(NOTES, filter={"text": {"$like": "t"}})
     with pytest.raises(ValueError, match="shorter namespace or key"):
         store.put(NOTES, "x" * 1024, {})

@@ -22,9 +22,9 @@ from .transport import AsyncTransport
 
 
 class AsyncHeap:
-    """The contents and the tags of one heap. What changes tags returns what they are then.
+    """One heap: a named blob (its contents) with tags. Methods that change tags return the resulting tags.
 
-    The client's `timeout` does not count the time in which contents move."""
+    Time spent transferring contents does not count against the client's `timeout`."""
 
     def __init__(self, transport: AsyncTransport, name: str):
         self._transport = transport
@@ -44,11 +44,12 @@ class AsyncHeap:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> Contents:
-        """Stores bytes, the file at a Path, the rest of an open file, or an iterable of bytes, which AsyncClient may
-        await. A `str` is a path, with a warning. A file is streamed, and read again when a node fails.
+        """Stores bytes, the file at a Path, the rest of an open file, or an iterable of bytes (with AsyncClient, also
+        an async one). A `str` is treated as a path, with a warning. A file is streamed, and read again after a
+        failover.
 
-        Raises SourceChanged if the file changes meanwhile, and Conflict unless the contents are at `expected_revision`;
-        0: none."""
+        Raises SourceChanged if the file changes during the upload, and Conflict unless the contents are at
+        `expected_revision` (0: there must be none)."""
         check(
             content_type=content_type, expected_revision=expected_revision, lease=lease, idempotency_key=idempotency_key
         )
@@ -74,34 +75,35 @@ class AsyncHeap:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> Contents:
-        """Stores the contents of these heaps, one after the other, without moving a byte. One part makes a copy."""
+        """Stores the concatenation of these heaps without copying data. A single part makes a copy."""
         check(expected_revision=expected_revision)
         call = contents.compose(self.name, names_of("parts", parts), expected_revision)
         return await self._transport.call(call, lease, idempotency_key)
 
     async def info(self) -> HeapInfo | None:
-        """Size, digest, type and revision of the contents. None if there are none."""
+        """Returns the size, digest, type and revision of the contents, or None if there are no contents."""
         try:
             return await self._transport.call(contents.info(self.name))
         except contents.SizeHidden:
             return await self._transport.call(contents.listed_info(self.name))
 
     def stream(self, start: int = 0, stop: int | None = None) -> AsyncIterator[bytes]:
-        """The bytes `[start:stop]`, in pieces of up to 8 MiB. Whole contents are checked against their digest.
+        """Iterates over the bytes `[start:stop]` in chunks of up to 8 MiB. A full read is verified against the digest.
 
-        Raises NotFound if there are no contents, and Conflict if they are replaced between two pieces."""
+        Raises NotFound if there are no contents, and Conflict if they are replaced between two chunks."""
         check(start=start, stop=stop)
         return self._transport.items(contents.Download(self.name, start, stop).call())
 
     async def read(self, start: int = 0, stop: int | None = None) -> bytes:
-        """All of `stream` in memory."""
+        """Like `stream`, but returns all bytes at once."""
         whole = BytesIO()
         async for piece in self.stream(start, stop):
             whole.write(piece)
         return whole.getvalue()
 
     async def save(self, path: str | PathLike[str]) -> None:
-        """All of `stream` in a file. The file is replaced only when the contents are whole, checked and synced."""
+        """Like `stream`, but writes to a file. The file is replaced only after the download is complete, verified and
+        fsynced."""
         check(path=path)
         # One place in the queue for all ranges bounds the open files, too.
         async with self._transport.admitted(Lane.DOWNLOAD) as spent:
@@ -117,19 +119,19 @@ class AsyncHeap:
     # Tags
 
     async def tags(self) -> dict[str, str]:
-        """All that it has."""
+        """Returns the heap's tags."""
         return await self._transport.call(heaps.tags(self.name))
 
     async def replace(
         self, tags: Mapping[str, str], *, lease: Claim | str | None = None, idempotency_key: str | None = None
     ) -> dict[str, str]:
-        """Takes all tags away that are not among these."""
+        """Replaces all tags with these."""
         return await self._transport.call(heaps.replace(self.name, tags_of("tags", tags)), lease, idempotency_key)
 
     async def merge(
         self, changes: Mapping[str, str | None], *, lease: Claim | str | None = None, idempotency_key: str | None = None
     ) -> dict[str, str]:
-        """Sets these tags and keeps the others. None takes one away."""
+        """Sets these tags and keeps the others. A value of None removes a tag."""
         return await self._transport.call(
             heaps.merge(self.name, tags_of("changes", changes, may_remove=True)), lease, idempotency_key
         )
@@ -158,12 +160,12 @@ class AsyncHeap:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> bool | dict[str, str]:
-        """Deletes contents and tags, and returns whether there were any. With `keys` it only takes these tags away."""
+        """Deletes the contents and tags, and returns whether there were any. With `keys`, removes only those tags."""
         check(expected_revision=expected_revision)
         if isinstance(keys, Unset):
             return await self._transport.call(contents.delete(self.name, expected_revision), lease, idempotency_key)
         if expected_revision is not None:
-            raise TypeError("tags have no revision: give either keys or expected_revision")
+            raise TypeError("tags have no revision: pass either keys or expected_revision")
         return await self._transport.call(heaps.delete(self.name, names_of("keys", keys)), lease, idempotency_key)
 
 
@@ -177,16 +179,16 @@ class AsyncHeaps:
         self._transport = transport
 
     def __getitem__(self, name: str) -> AsyncHeap:
-        """The heap with this name. It begins with its first write."""
+        """Returns the heap with this name. Its first write creates it."""
         check(name=name)
         return AsyncHeap(self._transport, name)
 
     def __call__(self, tags: Mapping[str, str] | None = None, *, prefix: str = "") -> AsyncIterator[TaggedHeap]:
-        """The heaps that have all these tags."""
+        """Iterates over the heaps that have all these tags."""
         check(tags=tags or None, prefix=prefix)
         return self._transport.items(heaps.tagged(tags or {}, prefix))
 
     def list(self, prefix: str = "") -> AsyncIterator[ListedHeap]:
-        """The heaps with this prefix that have contents, in order."""
+        """Iterates over the heaps with this prefix that have contents, in order."""
         check(prefix=prefix)
         return self._transport.items(contents.page(prefix))

@@ -25,7 +25,7 @@ class Pools:
     def get(self) -> Pool[Connection]:
         """The pool of the running loop."""
         if self.is_closed:
-            raise RuntimeError("the client is closed: make a new one")
+            raise RuntimeError("the client is closed: create a new one")
         if self._process != getpid():
             self._process, self._pools = getpid(), {}
         loop = asyncio.get_running_loop()

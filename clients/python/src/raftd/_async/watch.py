@@ -33,11 +33,11 @@ _elsewhere: list[_Stream] = []
 
 
 class AsyncWatch(Generic[E]):
-    """Changes in order, each once. When its node fails it goes on at another one.
+    """An ordered stream of changes, each delivered once. It fails over to another node when its node fails.
 
-    Without `from_revision` it begins when it is entered by `with`, or asked for the first event. If it raises
-    Unavailable, you may go on iterating: nothing is lost. A forked process goes on by
-    itself, and takes nothing away."""
+    Without `from_revision`, it starts when its `with` block is entered or its first event is requested. After
+    Unavailable, you can continue iterating without losing a change. A forked process continues independently of its
+    parent."""
 
     def __init__(self, transport: AsyncTransport, changes: Changes[E]):
         self._transport = transport
@@ -53,7 +53,7 @@ class AsyncWatch(Generic[E]):
         await self.close()
 
     async def close(self) -> None:
-        """Ends it. The end of a `with` does it, too."""
+        """Closes the watch. Leaving a `with` block also does."""
         stream = self._own_stream()
         if stream is not None:
             self._stream = None

@@ -31,11 +31,11 @@ from .watch import Watch
 
 
 class Client:
-    """A cluster, through any of its nodes. Threads, event loops and forked processes may share it.
+    """A client of a cluster, through any of its nodes. Threads, event loops and forked processes may share it.
 
-    Each call takes at most `timeout` seconds in all, beside a `wait`, and goes on at another node when one fails. Every
-    write takes an `idempotency_key`: whoever repeats it within ten minutes under the same key, in any process, gets the
-    first outcome. `lease=` makes a write depend on a Lease, or on the `claim` of one as text.
+    Each call takes at most `timeout` seconds in total, plus any `wait`, and fails over to another node when one fails.
+    Every write accepts an `idempotency_key`: a retry with the same key within ten minutes, from any process, returns
+    the first outcome. `lease=` makes a write conditional on a Lease, or on its `claim` string.
 
     Concurrent calls queue for a bounded number of connections. That time counts against `timeout` only while the
     cluster is unavailable."""
@@ -60,13 +60,13 @@ class Client:
         self.close()
 
     def close(self) -> None:
-        """Closes the connections. The end of a `with` does it, too."""
+        """Closes the connections. Leaving a `with` block also does."""
         self._transport.close()
 
     # Keys
 
     def get(self, key: str) -> KeyValue | None:
-        """The value of the key, and the revision that made it. None if there is no such key."""
+        """Returns the key's value and revision, or None if the key does not exist."""
         check(key=key)
         return self._transport.call(keys.get(key))
 
@@ -81,9 +81,11 @@ class Client:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> int:
-        """Returns the revision. Raises Conflict unless the key is at `expected_revision`; 0: it must not exist.
+        """Sets the key and returns the new revision. With `expected_revision` it is a compare-and-swap, and raises
+        Conflict unless the key is at that revision (0: it must not exist).
 
-        The key is deleted after `ttl` seconds, or when the lease `ends_with` ends, unless it is put again."""
+        The key is deleted after `ttl` seconds, or when the lease `ends_with` expires or is released, unless it is put
+        again."""
         check(key=key, value=value, expected_revision=expected_revision, ttl=ttl, ends_with=ends_with)
         return self._transport.call(
             keys.put(key, value, expected_revision, lifetime(ttl, ends_with)), lease, idempotency_key
@@ -97,19 +99,20 @@ class Client:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> bool:
-        """Returns whether the key was there. Raises Conflict unless it is at `expected_revision`."""
+        """Deletes the key and returns whether it existed. Raises Conflict unless it is at `expected_revision`."""
         check(key=key, expected_revision=expected_revision)
         return self._transport.call(keys.delete(key, expected_revision), lease, idempotency_key)
 
     def delete_prefix(
         self, prefix: str, *, lease: Claim | str | None = None, idempotency_key: str | None = None
     ) -> int:
-        """Deletes all keys with this prefix, and returns how many. If it fails some may be left."""
+        """Deletes all keys with this prefix and returns their number. After a failure, some may remain."""
         check(prefix=prefix)
         return sum([count for count in self._transport.items(keys.delete_prefix(prefix), lease, idempotency_key)])
 
     def list(self, prefix: str = "", *, limit_per_page: int = 100) -> Iterator[KeyValue]:
-        """The keys with this prefix, in order. Each page is read when it is needed, and is as new as that."""
+        """Iterates over the keys with this prefix, in order. Pages are fetched on demand, so the result is not a
+        snapshot."""
         check(prefix=prefix, limit_per_page=limit_per_page)
         return self._transport.items(keys.page(prefix, limit_per_page))
 
@@ -124,8 +127,8 @@ class Client:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> TransactionResult:
-        """Does all of `then` if all conditions are met, else all of `otherwise`. `ttl` and `ends_with` are for all keys
-        that it puts."""
+        """Atomically runs `then` if all conditions hold, and `otherwise` if not. `ttl` and `ends_with` apply to every
+        key that it puts."""
         check(ttl=ttl, ends_with=ends_with)
         conditions = list_of("conditions", conditions, Condition, "Exists, Missing, RevisionIs or ValueIs")
         then = list_of("then", then, Operation, "Put, Delete or Get")
@@ -137,10 +140,10 @@ class Client:
     def watch(
         self, prefix: str = "", *, from_revision: int | None = None, after: str | None = None
     ) -> Watch[KeyChange]:
-        """The changes of the keys with this prefix: from this revision on, or from now on.
+        """Watches the keys with this prefix, starting at `from_revision` or, by default, now.
 
-        `after` is the `id` of a change. Keep that of the last one that you are done with: a new watch goes on behind
-        it, so that you get each change once."""
+        `after` is the `id` of a change. Save the id of the last change that you processed: a new watch resumes after
+        it, so each change is delivered once."""
         check(prefix=prefix, from_revision=from_revision, after=after)
         return Watch(self._transport, changes.of_keys(prefix, from_revision, after))
 
@@ -153,8 +156,8 @@ class Client:
         from_revision: int | None = None,
         after: str | None = None,
     ) -> Watch[Event]:
-        """The changes of keys, session logs and heaps in one order. Give a prefix for each kind that you want,
-        or none for everything. `from_revision` and `after` are those of `watch`."""
+        """Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind that you want, or
+        none for all changes. `from_revision` and `after` are as for `watch`."""
         check(keys=keys, sessions=sessions, heaps=heaps, from_revision=from_revision, after=after)
         return Watch(self._transport, changes.of_all(keys, sessions, heaps, from_revision, after))
 
@@ -170,18 +173,19 @@ class Client:
         value: str = "",
         on_lost: Callable[[Lease], object] | None = None,
     ) -> AbstractContextManager[Lease]:
-        """Holds the lease while the body of a `with` runs. Raises LeaseHeld if somebody else has it, and does not let
-        go within `wait` seconds. The owner is this process, unless it has another name.
+        """Holds the lease for the duration of a `with` block. Raises LeaseHeld if another owner holds it for more than
+        `wait` seconds. `owner` defaults to a name for this process.
 
-        It is renewed meanwhile, and ends `ttl` seconds after the last renewal: at least 1, and more than 5 to survive
-        the loss of a node. When it is lost, `on_lost` is called, writes with `lease=` fail, and `lease.check()` raises
-        LeaseLost, as leaving the body does. With AsyncClient the body is cancelled, too."""
+        The lease is renewed in the background and expires `ttl` seconds after the last renewal. `ttl` must be at least
+        1, and more than 5 to survive the loss of a node. If the lease is lost, `on_lost` is called, writes with
+        `lease=` fail, and both `lease.check()` and leaving the block raise LeaseLost. AsyncClient also cancels the
+        block."""
         check(name=name, owner=owner, lease_ttl=ttl, wait=wait, lease_value=value, on_lost=on_lost)
         return holding(self._transport, Terms(name, owner or this_process(), ttl, value, wait), on_lost)
 
     def holder(self, lease: str, *, after: int | None = None, wait: float = 0.0) -> Holder | None:
-        """Who holds this lease: None, if nobody does. Waits up to `wait` seconds until somebody holds it, and not the
-        owner of the token `after`."""
+        """Returns the holder of the lease, or None if it is free. Waits up to `wait` seconds for a holder whose fencing
+        token is not `after`."""
         check(name=lease, after_token=after, wait=wait)
         holder = self._transport.call(leases.holder(lease, after, 0.0))
         if wait <= 0 or waits.is_next(holder, after):
@@ -189,32 +193,33 @@ class Client:
         return self._transport.carry_out(waits.next_holder(self._transport.cluster, lease, after, wait))
 
     def holders(self, prefix: str = "") -> Iterator[Holder]:
-        """Who holds the leases with this prefix."""
+        """Iterates over the holders of the leases with this prefix."""
         check(prefix=prefix)
         return self._transport.items(leases.holders(prefix))
 
     # Session logs and heaps
 
     def session(self, name: str) -> Session:
-        """The session with this name. It begins with its first write."""
+        """Returns the session log with this name. Its first write creates it."""
         check(name=name)
         return Session(self._transport, name)
 
     def sessions(self, prefix: str = "", *, order: Order = "name") -> Iterator[str]:
-        """The names of the sessions with this prefix. With `order="changed"` the most recently changed comes first."""
+        """Iterates over the names of the sessions with this prefix. With `order="changed"`, the most recently changed
+        comes first."""
         check(prefix=prefix)
         return self._transport.items(sessions.names(prefix, order=order))
 
     def session_details(self, prefix: str = "", *, order: Order = "name", state: bool = False) -> Iterator[SessionInfo]:
-        """The same with the `info` of each. It includes the log's state only with `state=True`."""
+        """Like `sessions`, with the `info` of each. The log's state is included only with `state=True`."""
         check(prefix=prefix, state=state)
         return self._transport.items(sessions.details(prefix, order, state))
 
     def delete_sessions(
         self, prefix: str, *, lease: Claim | str | None = None, idempotency_key: str | None = None
     ) -> int:
-        """Deletes all sessions with this prefix, which must not be empty, and returns how many. If it fails some may be
-        left."""
+        """Deletes all sessions with this prefix, which must not be empty, and returns their number. After a failure,
+        some may remain."""
         check(session_prefix=prefix)
         counts = self._transport.items(sessions.delete_prefix(prefix), lease, idempotency_key)
         return sum([count for count in counts])

@@ -34,7 +34,9 @@ class Retries:
         now, timeout = self._cluster.clock(), self._cluster.timeout
         self._deadline = min(self._deadline, now + timeout)
         if now > self._deadline:
-            raise Conflict(f"{self._subject}: others kept changing it for {timeout:g} s. Nothing was changed: retry.")
+            raise Conflict(
+                f"{self._subject}: concurrent writes kept changing it for {timeout:g} s. Nothing was changed: retry."
+            )
         time.sleep(SystemRandom().uniform(0, self._backoff))
         self._backoff = min(2 * self._backoff + 0.002, MAX_BACKOFF_SECONDS)
 

@@ -27,7 +27,7 @@ class Pools:
     def get(self) -> Pool[Connection]:
         """The pool of this process."""
         if self.is_closed:
-            raise RuntimeError("the client is closed: make a new one")
+            raise RuntimeError("the client is closed: create a new one")
         process, pool = self._own
         if process != getpid():
             pool = Pool(self._connection)
@@ -84,7 +84,7 @@ def _addresses(host: str, port: int, timeout: float | None) -> list[str]:
         try:
             answer = found.get(timeout=timeout)
         except Empty:
-            raise httpcore.ConnectTimeout(f"{host} was not looked up in time") from None
+            raise httpcore.ConnectTimeout(f"the DNS lookup of {host} timed out") from None
     if isinstance(answer, OSError):
         raise httpcore.ConnectError(f"{host} was not found: {answer.strerror}") from answer
     return answer

@@ -30,7 +30,7 @@ class Session:
         return f"{type(self).__name__}({self.name!r})"
 
     def info(self) -> SessionInfo | None:
-        """Which entries there are, the state, and from where the log was forked. None if there is no such log."""
+        """Returns the log's index range, state and fork origin, or None if the log does not exist."""
         return self._transport.call(sessions.info(self.name))
 
     @overload
@@ -73,10 +73,11 @@ class Session:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> int:
-        """Appends a message, which is a dict or a Message, or a step with its code and heaps. Returns the index.
+        """Appends a message (a dict or a Message), or a step with its code and heaps. Returns the index.
 
-        Of a step, `meta` is anything that JSON can say, and `tags` are merged into those of the output heap. Raises
-        Conflict unless it gets `expected_index`, and `expected_head` is the latest output heap; None: no entries."""
+        For a step, `meta` is any JSON object, and `tags` are merged into those of the output heap. Raises Conflict
+        unless the entry gets `expected_index` and `expected_head` is the latest output heap (None: the log must be
+        empty)."""
         if output_heap is UNSET:
             if not isinstance(code, Mapping | Message):
                 raise TypeError("append takes a message as a dict or a Message, or a step as code and output_heap")
@@ -113,12 +114,12 @@ class Session:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> WriteResult:
-        """Does all of this or nothing, and creates the log if it is absent: drops the entries from the index `truncate`
-        on, appends JSON values or Messages, sets and unsets names in the state, and writes keys.
+        """Atomically drops the entries from index `truncate` onward, appends JSON values or Messages, sets and unsets
+        names in the state, and writes keys. Creates the log if it does not exist.
 
-        The log expires `ttl` seconds after its last write, even one that changes nothing; None removes the TTL.
-        Raises SessionChanged unless the log is at `if_revision` (0: it must not exist), or with `if_exists` if it is
-        absent."""
+        The log expires `ttl` seconds after its last write, even one that changes nothing; None removes the TTL. Raises
+        SessionChanged unless the log is at `if_revision` (0: it must not exist), or with `if_exists` if it does not
+        exist."""
         check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl)
         check(if_revision=if_revision, if_exists=if_exists)
         if if_exists and if_revision == 0:
@@ -131,8 +132,8 @@ class Session:
     def append_new(
         self, entries: Iterable[Any], *, ttl: float | None | Unset = UNSET, lease: Claim | str | None = None
     ) -> int:
-        """Appends, in one write, the Messages whose id is not in the log, and all entries without an id. Returns how
-        many. This is exact with any number of such writers. Keep this object: it caches the ids."""
+        """Appends, in one write, the Messages whose id is not in the log and all entries without an id. Returns their
+        number. Ids stay unique with any number of concurrent callers. Reuse this object: it caches the ids."""
         check(session_ttl=None if ttl is UNSET else ttl)
         messages = messages_of("entries", entries)
         if not messages:
@@ -166,7 +167,8 @@ class Session:
         return True
 
     def read(self, *, last: int | None = None) -> SessionContents | None:
-        """All entries or the `last` ones, with the state, as of one revision. None if there is no such log."""
+        """Returns all entries or the `last` ones, with the state, as of one revision. None if the log does not
+        exist."""
         check(last=last)
         if last is not None and last < 0:
             raise ValueError(f"last must be 0 or more, not {last}")
@@ -176,13 +178,13 @@ class Session:
     def entries(
         self, start_after: int | None = None, *, newest_first: bool = False, contains: str | None = None
     ) -> Iterator[Entry]:
-        """The entries in order, or the newest first; those that come after the index `start_after`, and have the text
-        `contains` in their code or data."""
+        """Iterates over the entries, oldest first unless `newest_first`. `start_after` is the index to resume after,
+        and `contains` selects the entries with this text in their code or data."""
         check(start_after=start_after, contains=contains)
         return self._transport.items(sessions.entries(self.name, start_after, newest_first, contains))
 
     def latest(self) -> Entry | None:
-        """The entry that was added last. None if there are no entries."""
+        """Returns the newest entry, or None if there are no entries."""
         return self._transport.call(sessions.latest(self.name))
 
     def fork(
@@ -199,13 +201,13 @@ class Session:
         return Session(self._transport, to)
 
     def trim(self, before: int, *, lease: Claim | str | None = None, idempotency_key: str | None = None) -> int:
-        """Removes the entries with a lower index. Returns how many."""
+        """Removes the entries with an index below `before`, and returns their number."""
         check(before=before)
         return self._transport.call(sessions.trim(self.name, before), lease, idempotency_key)
 
     def delete(
         self, *, if_revision: int | None = None, lease: Claim | str | None = None, idempotency_key: str | None = None
     ) -> bool:
-        """Returns whether the log existed. Raises SessionChanged unless it is at `if_revision`."""
+        """Deletes the log and returns whether it existed. Raises SessionChanged unless it is at `if_revision`."""
         check(if_revision=if_revision)
         return self._transport.call(writes.delete(self.name, if_revision), lease, idempotency_key)

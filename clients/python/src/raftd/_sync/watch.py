@@ -35,11 +35,11 @@ _elsewhere: list[_Stream] = []
 
 
 class Watch(Generic[E]):
-    """Changes in order, each once. When its node fails it goes on at another one.
+    """An ordered stream of changes, each delivered once. It fails over to another node when its node fails.
 
-    Without `from_revision` it begins when it is entered by `with`, or asked for the first event. If it raises
-    Unavailable, you may go on iterating: nothing is lost. A forked process goes on by
-    itself, and takes nothing away."""
+    Without `from_revision`, it starts when its `with` block is entered or its first event is requested. After
+    Unavailable, you can continue iterating without losing a change. A forked process continues independently of its
+    parent."""
 
     def __init__(self, transport: Transport, changes: Changes[E]):
         self._transport = transport
@@ -55,7 +55,7 @@ class Watch(Generic[E]):
         self.close()
 
     def close(self) -> None:
-        """Ends it. The end of a `with` does it, too."""
+        """Closes the watch. Leaving a `with` block also does."""
         stream = self._own_stream()
         if stream is not None:
             self._stream = None

@@ -69,7 +69,7 @@ class RaftdSessionStore:
                 await batches.append(log, messages, partial(summaries.with_summary, log, key))
 
     async def load(self, key: SessionKey) -> list[SessionStoreEntry] | None:
-        """The transcript. None if there is none."""
+        """Returns the transcript, or None if it does not exist."""
         name = self._name(key)
         async with self._conversations.turn(name):
             view = await self._conversations.log(name, key["session_id"]).load(cache_ids=True)

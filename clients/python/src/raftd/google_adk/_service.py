@@ -101,7 +101,7 @@ class RaftdSessionService(BaseSessionService):
         return session
 
     async def list_sessions(self, *, app_name: str, user_id: str | None = None) -> ListSessionsResponse:
-        """With their state and without events, least recently updated first."""
+        """Returns the sessions with their state and without events, least recently updated first."""
         logs = self._conversations
         prefix = logs.name(app_name, "") if user_id is None else logs.name(app_name, user_id, "")
         infos = [info async for info in logs.client.session_details(prefix, state=True)]
@@ -117,11 +117,11 @@ class RaftdSessionService(BaseSessionService):
         return ListSessionsResponse(sessions=sessions)
 
     async def delete_session(self, *, app_name: str, user_id: str, session_id: str) -> None:
-        """The `app:` and `user:` state stays."""
+        """Deletes the session, and keeps the `app:` and `user:` state."""
         await self._log(app_name, user_id, session_id.strip()).delete()
 
     async def get_user_state(self, *, app_name: str, user_id: str) -> dict[str, Any]:
-        """The names have no `user:`."""
+        """Returns the user's state, with names that lack the `user:` prefix."""
         return (await _state.of_users(self._conversations, app_name, user_id))[user_id]
 
     async def append_event(self, session: Session, event: Event) -> Event:

@@ -33,7 +33,9 @@ class Runner:
         elif isinstance(client, Client):
             self._blocking = client._transport
         else:
-            raise TypeError(f"the first argument is a raftd.Client or a raftd.AsyncClient, not {type(client).__name__}")
+            raise TypeError(
+                f"the first argument must be a raftd.Client or a raftd.AsyncClient, not {type(client).__name__}"
+            )
 
     @property
     def is_closed(self) -> bool:

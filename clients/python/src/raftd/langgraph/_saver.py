@@ -38,19 +38,19 @@ if TYPE_CHECKING:
 
 
 class RaftdSaver(BaseCheckpointSaver[str]):
-    """A checkpointer that keeps threads in raftd, for `invoke` and `ainvoke` alike.
+    """A checkpointer that stores threads in raftd, for both `invoke` and `ainvoke`.
 
-    `lease` is a Lease, its `claim`, or a function that returns either for the id of a thread. Each write and deletion
-    depends on it, and raises LeaseLost once it is lost or the function returns None. Reads and expiry need no lease.
+    `lease` is a Lease, its `claim`, or a function that returns either for a thread id. Every write and deletion depends
+    on it, and raises LeaseLost once it is lost or the function returns None. Reads and expiry need no lease.
 
-    With `exclusive` a write raises Conflict if another run has written to the thread since this one read it.
-    Outside of a graph, `put` raises it unless the parent is the newest checkpoint or the `source` is "fork".
+    With `exclusive`, a write raises Conflict if another run has written to the thread since this one read it. Outside a
+    graph, `put` raises it unless the parent is the newest checkpoint or the `source` is "fork".
 
-    With `ttl` a thread expires `default_ttl` minutes after its last write, with `refresh_on_read` also read. It is
-    deleted by `sweep_ttl`, which runs by itself every `sweep_interval_minutes`.
+    With `ttl`, a thread expires `default_ttl` minutes after its last write or, with `refresh_on_read`, its last read.
+    `sweep_ttl` deletes expired threads, and runs automatically every `sweep_interval_minutes`.
 
-    `part_size` is the bytes of one write: at most the `--max-value-size` of the nodes. A larger value is stored
-    as a heap, or in parts if the token or the cluster allows none."""
+    `part_size` is the size of one write in bytes, at most the nodes' `--max-value-size`. A larger value is stored as a
+    heap, or in parts if the token or the cluster does not allow heaps."""
 
     def __init__(
         self,
@@ -64,7 +64,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     ):
         super().__init__(serde=serde)
         if part_size < 1:
-            raise ValueError(f"part_size is {part_size}: give a number of bytes above 0")
+            raise ValueError(f"part_size must be more than 0 bytes, not {part_size}")
         ttl = ttl or {}
         self._runner = Runner(client)
         self._lease = lease
@@ -94,8 +94,8 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         before: RunnableConfig | None = None,
         limit: int | None = None,
     ) -> Iterator[CheckpointTuple]:
-        """The checkpoints whose metadata match `filter`, the one written last first. It reads the metadata of the
-        whole thread, or without a config of all threads, and the state only of what it returns."""
+        """Iterates over the checkpoints whose metadata match `filter`, newest first. It reads the metadata of the whole
+        thread (without a config, of all threads), and the state only of the checkpoints that it returns."""
         search = Search(self.serde, config, filter, before, limit)
         while found := self._runner.run(search.next()):
             yield found
@@ -108,7 +108,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         before: RunnableConfig | None = None,
         limit: int | None = None,
     ) -> AsyncIterator[CheckpointTuple]:
-        """The same as `list`, awaited."""
+        """The async version of `list`."""
         search = Search(self.serde, config, filter, before, limit)
         while found := await self._runner.arun(search.next()):
             yield found
@@ -195,7 +195,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         return self._sweeper.sweep()
 
     async def asweep_ttl(self) -> int:
-        """The same as `sweep_ttl`, awaited."""
+        """The async version of `sweep_ttl`."""
         return await self._sweeper.asweep()
 
     # What the methods share
@@ -227,7 +227,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def _pruning(self, strategy: str) -> Callable[[Turn], Steps[None]]:
         if strategy not in ("keep_latest", "delete"):
-            raise ValueError(f"there is no strategy {strategy!r} to prune a thread: give keep_latest or delete")
+            raise ValueError(f"unknown pruning strategy {strategy!r}: use keep_latest or delete")
         return delete_thread if strategy == "delete" else partial(prune, self.serde)
 
     def _lease_of(self, thread: str) -> Lease | str | None:
@@ -235,9 +235,9 @@ class RaftdSaver(BaseCheckpointSaver[str]):
             return None
         lease = self._lease(thread) if callable(self._lease) else self._lease
         if lease is None:
-            raise LeaseLost(f"thread {thread}: the function given as lease= has no lease for it. Take one first.")
+            raise LeaseLost(f"thread {thread}: the lease= function returned no lease for it. Acquire one first.")
         if not isinstance(lease, Lease | str):
-            raise TypeError(f"lease= takes what `with client.lease(…) as lease` gives, not {type(lease).__name__}")
+            raise TypeError(f"lease= needs the Lease from `with client.lease(…) as lease`, not {type(lease).__name__}")
         return lease
 
     @property
@@ -246,11 +246,11 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
 
 class AsyncRaftdSaver(RaftdSaver):
-    """RaftdSaver under a second name."""
+    """An alias of RaftdSaver."""
 
 
 def _names(ids: Sequence[str]) -> Iterator[str]:
     """Raises TypeError for a single id, each letter of which would name something to delete."""
     if isinstance(ids, str):
-        raise TypeError(f"give a list of ids, such as [{ids!r}]")
+        raise TypeError(f"pass a list of ids, such as [{ids!r}]")
     return map(str, ids)

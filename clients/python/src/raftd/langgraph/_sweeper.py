@@ -19,7 +19,7 @@ _log = logging.getLogger("raftd.langgraph")
 def seconds(name: str, minutes: float | None) -> float | None:
     """The seconds of a time that LangGraph gives in minutes. Raises ValueError unless it is positive and finite."""
     if minutes is not None and not 0 < minutes < inf:
-        raise ValueError(f"{name} is {minutes}: give a number of minutes above 0, or None")
+        raise ValueError(f"{name} must be more than 0 minutes, or None, not {minutes}")
     return None if minutes is None else minutes * 60
 
 
@@ -55,6 +55,6 @@ def _keep_sweeping(reference: ref[Sweeper], interval: float) -> None:
             sweeper.sweep()
         except Exception as error:
             if not sweeper._runner.is_closed:
-                _log.warning("a sweep has failed, the next is in %g s: %s", interval, str(error))
+                _log.warning("deleting expired data failed, retrying in %g s: %s", interval, str(error))
         del sweeper
         time.sleep(interval)

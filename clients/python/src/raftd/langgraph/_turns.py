@@ -84,5 +84,5 @@ def _delete_only_turn(thread: str, part_size: int) -> Steps[Turn]:
 
 def _busy(thread: str) -> Conflict:
     return Conflict(
-        f"thread {thread} keeps changing, so this call may be done in part: repeat it when its runs are over"
+        f"thread {thread} keeps changing, so this call may be partly applied: retry when its runs have finished"
     )

@@ -107,7 +107,7 @@ class Writer:
         entry = yield from read(keys.checkpoint_key(self.place))
         if entry is None and (channels := rebuilt_channels(saved)):
             raise Conflict(
-                f"thread {self.place.thread}: checkpoint {self.place.checkpoint} was deleted under this run, and "
+                f"thread {self.place.thread}: checkpoint {self.place.checkpoint} was deleted during this run, and "
                 f"{', '.join(sorted(channels))} cannot be rebuilt without it. Run again from the newest checkpoint."
             )
         return Summary.read(entry) if entry else None
@@ -155,4 +155,4 @@ class Writer:
 
     @property
     def _busy(self) -> Conflict:
-        return Conflict(f"thread {self.place.thread}: others keep changing what this write depends on. Run again.")
+        return Conflict(f"thread {self.place.thread}: concurrent writes keep changing this write's inputs. Run again.")

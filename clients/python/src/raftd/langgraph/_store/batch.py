@@ -62,9 +62,9 @@ class Batch:
                 case PutOp():
                     results.append(None)
                 case _:
-                    raise ValueError(f"{type(operation).__name__} is none of GetOp, SearchOp, ListNamespacesOp, PutOp")
+                    raise ValueError(f"{type(operation).__name__} is not a GetOp, SearchOp, ListNamespacesOp or PutOp")
         unwritten = {key: self._item(key, put, position) for position, (key, put) in enumerate(self._puts.items())}
-        busy = Conflict("others keep creating and deleting these items, so some are not stored: put them again")
+        busy = Conflict("these items are being created and deleted concurrently, so some were not stored: retry")
         yield from repeated(lambda: self._write(unwritten), busy)
         return results
 

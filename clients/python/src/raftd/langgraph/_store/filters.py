@@ -19,7 +19,7 @@ def has_fields(value: Any, fields: Mapping[str, Any]) -> bool:
 def meets(namespace: tuple[str, ...], condition: MatchCondition) -> bool:
     """Whether the namespace begins or ends with the path, in which `*` is any label."""
     if condition.match_type not in ("prefix", "suffix"):
-        raise ValueError(f"there is no match_type {condition.match_type!r}: give prefix or suffix")
+        raise ValueError(f"unknown match_type {condition.match_type!r}: use prefix or suffix")
     spare = len(namespace) - len(condition.path)
     labels = namespace if condition.match_type == "prefix" else namespace[spare:]
     return spare >= 0 and all(wanted in ("*", label) for wanted, label in zip(condition.path, labels, strict=False))
@@ -41,7 +41,7 @@ def _compares(value: Any, name: str, operand: Any) -> bool:
     if name in EQUALITIES:
         return bool(EQUALITIES[name](value, operand))
     if name not in ORDERS:
-        raise ValueError(f"a filter has no operator {name!r}: take one of {', '.join([*EQUALITIES, *ORDERS])}")
+        raise ValueError(f"unknown filter operator {name!r}: use one of {', '.join([*EQUALITIES, *ORDERS])}")
     with suppress(TypeError, ValueError):
         value, operand = float(value), float(operand)
     try:

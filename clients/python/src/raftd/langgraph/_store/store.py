@@ -17,17 +17,18 @@ from .batch import Batch, sweep
 
 
 class RaftdStore(BaseStore):
-    """Long-term memory in raftd, blocking and awaited alike.
+    """Long-term memory in raftd, with blocking and async methods.
 
-    With `index`, `search` ranks items by the cosine of their vectors and the query's. Without a query it returns the
-    most recently updated first. Filters and vectors are compared here: a search reads all items below its prefix, so
-    keep those to a few thousand.
+    With `index`, `search` ranks items by cosine similarity to the query. Without a query, it returns the most recently
+    updated first. Filters and vectors are evaluated in the client: a search reads all items under its prefix, so keep
+    those to a few thousand.
 
-    A ttl has any number of minutes, by the clients' clocks. Reads renew it unless told otherwise, and omit what has
-    expired unless `omit_expired` is False. `sweep_ttl` deletes that, and runs by itself every `sweep_interval_minutes`.
+    A TTL is any number of minutes, measured by the clients' clocks. Reads refresh it by default, and omit expired items
+    unless `omit_expired` is False. `sweep_ttl` deletes expired items, and runs automatically every
+    `sweep_interval_minutes`.
 
-    An item with its vectors is one value of raftd: a larger one raises InvalidRequest. `part_size` is the bytes that a
-    batch writes at a time: at most the `--max-value-size` of the nodes."""
+    An item with its vectors is stored as one value; one that is too large raises InvalidRequest. `part_size` is the
+    number of bytes that a batch writes at a time, at most the nodes' `--max-value-size`."""
 
     supports_ttl = True
 
@@ -70,7 +71,7 @@ class RaftdStore(BaseStore):
         return self._sweeper.sweep()
 
     async def asweep_ttl(self) -> int:
-        """The same as `sweep_ttl`, awaited."""
+        """The async version of `sweep_ttl`."""
         return await self._sweeper.asweep()
 
     def _batch(self, operations: Iterable[Op]) -> Batch:
