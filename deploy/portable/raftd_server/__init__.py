@@ -19,5 +19,5 @@ def _execute(name: str) -> NoReturn:
     # Python ignores these signals, and the binary would inherit that.
     for number in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(number, signal.SIG_DFL)
-    binary = Path(__file__).with_name("bin") / name
+    binary = str(Path(__file__).with_name("bin") / name)
     os.execv(binary, [binary, *sys.argv[1:]])
