@@ -117,6 +117,7 @@ if os.fork() == 0:
     sys.exit()
 os.wait()
 if os.fork() == 0:
+    os.close(1)
     sys.stdin.read()
     os._exit(0)
 print(clients[0].put("key", "value") > 0, flush=True)
