@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Page, expect
 from testbed.programs import Programs
 from world import HOSTILE, PHONE, World
 
@@ -21,20 +21,14 @@ def open_with(world: World, fields: dict[str, object], **options: object) -> Pag
     """The page of a node whose `/v1/cluster` has these fields instead of its own `backups`."""
     node = world.cluster.nodes[0]
     report = {name: value for name, value in node.get("/v1/cluster").json().items() if name != "backups"}
-
-    def respond(route: Route) -> None:
-        route.fulfill(json=report | fields)
-
-    page = world.open(**options)
-    page.route("**/v1/cluster", respond)
-    page.reload()
+    page = world.open(report=report | fields, **options)
     expect(page.locator(".members tbody")).to_have_count(3)
     return page
 
 
 def test_a_real_backup_appears(world: World, tmp_path: Path) -> None:
     page = world.open()
-    expect(page.locator("#backup")).to_have_text("No backup is recorded.")
+    expect(page.locator("#backup")).to_have_text("No backup recorded.")
     file = tmp_path / "raftd.backup"
     endpoint = world.cluster.nodes[0].cluster_address
     subprocess.run([Programs.find().raftctl, "backup", file, "--endpoints", endpoint], check=True)
@@ -56,7 +50,7 @@ def test_last_backup_and_schedule(world: World, fields: dict[str, object], endin
 
 def test_schedule_without_a_backup(world: World) -> None:
     page = open_with(world, {"backups": NONE | {"interval": 86400, "overdue": True}})
-    expect(page.locator("#backup")).to_have_text("No backup is recorded. Scheduled every 1 d. Overdue.")
+    expect(page.locator("#backup")).to_have_text("No backup recorded. Scheduled every 1 d. Overdue.")
 
 
 @pytest.mark.parametrize("fields", [{}, {"backups": None}], ids=["absent", "null"])

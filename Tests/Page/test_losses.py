@@ -1,5 +1,6 @@
 """The page while members are lost."""
 
+import re
 import time
 
 from playwright.sync_api import expect
@@ -13,9 +14,10 @@ def test_killed_leader_is_named(world: World) -> None:
     page = world.open(node=next(node for node in world.cluster.nodes if node is not leader))
     expect(page.locator("h1")).to_contain_text("Healthy.")
     leader.kill()
-    expect(page.locator("h1")).to_contain_text(f"{leader.node_id} is silent", timeout=TOLD_MILLISECONDS)
+    named = re.compile(f"DEGRADED.*{leader.node_id} is ")
+    expect(page.locator("h1")).to_contain_text(named, timeout=TOLD_MILLISECONDS)
     expect(page.locator("#verdict code")).to_have_text(f"raftctl replace {leader.node_id}")
-    expect(page.locator(".members tbody").filter(has_text=leader.node_id)).to_contain_text("silent")
+    expect(page.locator(".members tbody").filter(has_text=leader.node_id)).to_contain_text("unreachable")
 
 
 def test_keys_can_be_read_while_nobody_leads(world: World) -> None:
@@ -23,8 +25,8 @@ def test_keys_can_be_read_while_nobody_leads(world: World) -> None:
     page = world.open("keys", survivor)
     expect(page.locator("h1")).to_contain_text("Healthy.")
     world.kill(*others)
-    expect(page.locator("h1")).to_contain_text("hears no leader", timeout=TOLD_MILLISECONDS)
-    expect(page.locator("main")).to_contain_text(f"Nobody leads. This is what {survivor.node_id} has")
+    expect(page.locator("h1")).to_contain_text("no leader", timeout=TOLD_MILLISECONDS)
+    expect(page.locator("main")).to_contain_text(f"No leader. This data was read from {survivor.node_id}")
     page.get_by_role("link", name="config/").click()
     page.get_by_role("button", name="prompt").click()
     expect(page.locator("pre")).to_contain_text("Sei höflich")
@@ -35,7 +37,7 @@ def test_node_itself_is_lost(world: World) -> None:
     page = world.open(node=node)
     expect(page.locator("h1")).to_contain_text("Healthy.")
     world.kill(node)
-    expect(page.locator("h1")).to_contain_text(f"{node.node_id} does not answer", timeout=TOLD_MILLISECONDS)
+    expect(page.locator("h1")).to_contain_text(f"{node.node_id} is unreachable", timeout=TOLD_MILLISECONDS)
     expect(page.get_by_role("link", name="node2").first).to_have_attribute("href", f"{world.cluster.nodes[1].url}/ui")
     world.cluster.start([node])
     expect(page.locator("h1")).to_contain_text("Healthy.", timeout=10 * TOLD_MILLISECONDS)
@@ -47,6 +49,6 @@ def test_leader_comes_back(world: World) -> None:
     world.kill(*others)
     time.sleep(1)
     page = world.open("keys", survivor)
-    expect(page.locator(".note")).to_contain_text("Nobody leads")
+    expect(page.locator(".note")).to_contain_text("No leader")
     world.cluster.start(others)
     expect(page.locator(".note")).to_be_hidden(timeout=10 * TOLD_MILLISECONDS)

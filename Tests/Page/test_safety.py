@@ -7,7 +7,8 @@ from playwright.sync_api import Route, expect
 from world import DESKTOP, HOSTILE, PHONE, World
 
 VIEWS = ["cluster", "keys?prefix=config/", "sessions", "log?session=alpha", "forks?session=alpha", "heaps", "leases"]
-VIEWS += ["log?session=chat"]
+VIEWS += ["log?session=chat", "heap?name=heap-00"]
+FIND_VIOLATIONS = "axe.run({ resultTypes: ['violations'] }).then((results) => results.violations)"
 VISIBLE = HOSTILE.replace("\u202e", r"\u{202e}").replace("\u0007", r"\u{7}")
 
 
@@ -18,6 +19,12 @@ def test_names_and_values_are_text(world: World) -> None:
     page.goto(f"{world.cluster.nodes[0].url}/ui#log?session={quote(HOSTILE)}")
     page.get_by_role("button", name="#0").click()
     expect(page.locator("pre")).to_have_text(VISIBLE)
+    page.get_by_role("link", name="All sessions").click()
+    row = page.locator("main tbody").filter(has_text="onerror")
+    expect(row.locator("[data-label='Latest entry']")).to_have_text(VISIBLE)
+    page.get_by_role("link", name=f"{VISIBLE}-0").click()
+    expect(page.locator("pre")).to_have_text(VISIBLE)
+    expect(page.locator(".chip")).to_have_text(f"{VISIBLE}={VISIBLE}")
     expect(page.locator("img")).to_have_count(0)
 
 
@@ -31,13 +38,13 @@ def test_token_is_asked_for_and_sent(world: World) -> None:
     page = world.open("leases")
     page.route("**/v1/**", answer)
     page.reload()
-    for token, shown in [("wrong", "This token is not accepted."), ("secret", "Healthy.")]:
+    for token, shown in [("wrong", "This token was rejected."), ("secret", "Healthy.")]:
         page.get_by_label("Token").fill(token)
         page.keyboard.press("Enter")
         expect(page.locator("h1")).to_contain_text(shown)
     expect(page.locator("main tbody")).to_have_count(4)
     assert page.evaluate("localStorage.length") == 0
-    world.complaints = [complaint for complaint in world.complaints if "401" not in complaint]
+    world.allow_status(401)
 
 
 def test_nothing_is_asked_while_the_tab_is_hidden(world: World) -> None:
@@ -56,13 +63,20 @@ def test_nothing_is_asked_while_the_tab_is_hidden(world: World) -> None:
 
 def test_everybody_can_use_it(world: World) -> None:
     """Contrast, names and roles by axe, on large and on small screens, light and dark."""
-    for scheme, size in [("light", DESKTOP), ("dark", DESKTOP), ("light", PHONE), ("dark", PHONE)]:
-        page = world.open(color_scheme=scheme, viewport=size)
-        for view in VIEWS:
-            page.goto(f"{world.cluster.nodes[0].url}/ui#{view}")
-            expect(page.locator("nav [aria-current]")).to_have_count(1)
-            expect(page.locator("main td, main .turn").first).to_be_visible()
-            violations = Axe().run(page).response["violations"]
+    # Without motion, since colours would be measured during their transition.
+    page = world.open("leases", reduced_motion="reduce")
+    expect(page.locator("main td").first).to_be_visible()
+    page.evaluate(Axe().axe_script)
+    for view in VIEWS:
+        # So that the previous view cannot be taken for this one.
+        page.locator("main").evaluate("main => main.replaceChildren()")
+        page.goto(f"{world.cluster.nodes[0].url}/ui#{view}")
+        expect(page.locator("nav [aria-current]")).to_have_count(1)
+        expect(page.locator("main td, main .turn, main pre").first).to_be_visible()
+        for scheme, size in [("light", DESKTOP), ("dark", DESKTOP), ("light", PHONE), ("dark", PHONE)]:
+            page.emulate_media(color_scheme=scheme)
+            page.set_viewport_size(size)
+            violations = page.evaluate(FIND_VIOLATIONS)
             assert not violations, f"{view}, {scheme}, {size['width']} px: {violations}"
             assert page.evaluate("document.documentElement.scrollWidth") <= size["width"], f"{view} is too wide"
 

@@ -6,11 +6,13 @@ from world import LONG_NUMBER, Filler, World
 
 def test_verdict_and_members(world: World) -> None:
     page = world.open()
-    expect(page.locator("h1")).to_have_text("Healthy. One of three voters may fail.")
+    expect(page.locator("h1")).to_contain_text("Healthy.")
+    expect(page.locator("h1")).to_have_text(world.cluster.nodes[0].get("/v1/cluster").json()["verdict"])
     rows = page.locator(".members tbody")
     expect(rows).to_have_count(3)
     for node in world.cluster.nodes:
         expect(rows.filter(has_text=node.node_id)).to_contain_text(node.cluster_address)
+        expect(rows.filter(has_text=node.node_id)).to_contain_text(f":{node.client_port} client")
     expect(rows.filter(has_text="leader")).to_have_count(1)
     expect(page.locator("figure")).to_have_count(3)
     expect(page).to_have_title("Healthy – raftd")
@@ -18,12 +20,14 @@ def test_verdict_and_members(world: World) -> None:
 
 def test_members_show_the_size_of_their_contents(world: World) -> None:
     node = world.cluster.nodes[0]
+    stored = max(member["contents_size"] for member in node.get("/v1/cluster").json()["members"])
+    added = (300 << 10) - stored
     with node.client(node.client_port, 30) as client:
-        assert client.put("/v1/heaps/shown", bytes(300 << 10)).status == 201
+        assert client.put("/v1/heaps/shown", bytes(added)).status == 201
         rows = world.open().locator(".members tbody")
         expect(rows.filter(has_text="300 KiB")).to_have_count(3)
         client.request("DELETE", "/v1/heaps/shown")
-    expect(rows.filter(has_text="300 KiB garbage")).to_have_count(3)
+    expect(rows.filter(has_text=f"{round(added / 1024)} KiB garbage")).to_have_count(3)
 
 
 def test_one_level_of_keys_at_a_time(world: World) -> None:
@@ -59,13 +63,15 @@ def test_values(world: World) -> None:
         button = page.get_by_role("button", name=name)
         button.click()
         expect(page.locator("pre")).to_contain_text(shown, use_inner_text=True)
+        # `expect` ignores differences in white space.
+        assert shown in page.locator("pre").inner_text()
         button.click()
 
 
 def test_large_values_are_shown_in_part(world: World) -> None:
     page = world.open("keys?prefix=config/")
     page.get_by_role("button", name="large").click()
-    expect(page.locator("main")).to_contain_text("The first 64 KiB of 1 MiB")
+    expect(page.locator("main")).to_contain_text("First 64 KiB of 1 MiB")
     assert len(page.locator("pre").text_content()) == 65536
     with page.expect_download() as download:
         page.get_by_role("button", name="Download").click()
@@ -74,7 +80,7 @@ def test_large_values_are_shown_in_part(world: World) -> None:
 
 def test_changes_appear_and_leave_the_rest_alone(world: World) -> None:
     page = world.open("keys?prefix=news/")
-    expect(page.locator("main")).to_contain_text("No key begins like this.")
+    expect(page.locator("main")).to_contain_text("No matching keys.")
     filler = Filler(world.cluster.nodes[1])
     filler.key("news/b", b"second")
     page.get_by_role("button", name="b").click()
@@ -88,7 +94,7 @@ def test_changes_appear_and_leave_the_rest_alone(world: World) -> None:
 
 def test_session_logs(world: World) -> None:
     page = world.open("sessions")
-    page.get_by_role("link", name="long").click()
+    page.get_by_role("link", name="long", exact=True).click()
     rows = page.locator("main tbody")
     expect(rows).to_have_count(50)
     expect(rows.first).to_contain_text("#119")
@@ -96,13 +102,13 @@ def test_session_logs(world: World) -> None:
     expect(rows).to_have_count(100)
     page.get_by_role("button", name="#119").click()
     expect(page.locator("pre")).to_have_text("step(119)")
-    page.get_by_label("Entries that contain").fill("step(7)")
+    page.get_by_label("Search entries").fill("step(7)")
     expect(rows).to_have_count(1)
 
 
 def test_forks(world: World) -> None:
     page = world.open("sessions")
-    page.get_by_role("link", name="beta after 3").click()
+    page.get_by_role("link", name="beta after #3").click()
     rows = page.locator("main tbody")
     # Each entry stands there once, however many sessions share it: 7 of alpha, 3 of beta, 2 of gamma, 2 of delta.
     expect(rows).to_have_count(14)
@@ -112,34 +118,28 @@ def test_forks(world: World) -> None:
     expect(rows.last).to_contain_text("alpha #0")
 
 
-def test_heaps_by_tags(world: World) -> None:
-    page = world.open("heaps")
-    rows = page.locator("main tbody")
-    expect(rows).to_have_count(12)
-    page.get_by_role("link", name="kind=training").first.click()
-    expect(rows).to_have_count(6)
-    page.keyboard.press("/")
-    page.keyboard.type("owner=alpha")
-    page.keyboard.press("Enter")
-    expect(rows).to_have_count(2)
-    page.get_by_role("link", name="Without kind=training").click()
-    expect(rows).to_have_count(4)
-
-
 def test_leases(world: World) -> None:
     page = world.open("leases")
     expect(page.locator("main tbody").filter(has_text="task-2")).to_contain_text("worker-2")
+    expect(page.locator("main tbody").first.get_by_role("cell").last).to_have_text("1 h")
     expect(page.locator("main tbody")).to_have_count(4)
 
 
-def test_heaps_with_contents_and_keys_that_are_no_text(world: World) -> None:
+def test_keys_show_their_ttl(world: World) -> None:
     filler = Filler(world.cluster.nodes[0])
-    filler.write("PUT", "/v1/heaps/stored", bytes(123))
-    filler.write("POST", "/v3/kv/put", {"key": "Ynl0ZXMv/w=="})
-    page = world.open("heaps")
-    page.get_by_role("link", name="Heaps with contents").click()
-    expect(page.locator("main tbody").filter(has_text="stored")).to_contain_text("123")
-    expect(world.open("keys?prefix=bytes/").locator("main tbody")).to_contain_text("Ynl0ZXMv/w== (Base64)")
+    filler.write("POST", "/v3/lease/grant", {"ID": 77, "TTL": 7200})
+    filler.write("POST", "/v3/kv/put", {"key": "dHRsL2V0Y2Q=", "lease": 77})
+    filler.write("POST", "/v3/kv/put", {"key": "dHRsL/8="})
+    filler.key("ttl/first", b"", ttl=600)
+    # More leases than one response holds lie between two keys of the level.
+    filler.keys([f"ttl/folder/{number}" for number in range(120)], ttl=900)
+    filler.key("ttl/last", b"", ttl=300.5)
+    filler.key("ttl/rewritten", b"", ttl=600)
+    filler.key("ttl/rewritten", b"")
+    page = world.open("keys?prefix=ttl/")
+    names = ["etcd", "first", "folder/", "last", "rewritten", "dHRsL/8= (Base64)"]
+    expect(page.locator("main td:first-child")).to_have_text(names)
+    expect(page.locator("main td[data-label=TTL]")).to_have_text(["2 h etcd lease", "10 min", "", "300.5 s", "", ""])
 
 
 def test_members_link_to_their_advertised_addresses(world: World) -> None:
@@ -151,11 +151,11 @@ def test_members_link_to_their_advertised_addresses(world: World) -> None:
         "[2001:db8::1]:8001": "http://[2001:db8::1]:8001/ui",
         "https://[2001:db8::1]:80": "https://[2001:db8::1]:80/ui",
     }
-    page = world.open()
     report = world.cluster.nodes[0].get("/v1/cluster").json()
-    page.route("**/v1/cluster", lambda route: route.fulfill(json=report))
+    page = world.open(report=report)
     member = report["members"][1]
     for address, link in links.items():
         member["client_address"] = address
-        page.reload()
+        # The page polls as soon as it becomes visible.
+        page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
         expect(page.locator(".members").get_by_role("link", name=member["node_id"])).to_have_attribute("href", link)

@@ -31,8 +31,10 @@ class World:
     expects_refusals: bool = False
     """True after `kill`: 503 is the right answer without a majority, and of a node that reads its log."""
 
-    def open(self, view: str = "cluster", node: Node | None = None, **options: object) -> Page:
-        """The page of a node in a window of its own."""
+    def open(
+        self, view: str = "cluster", node: Node | None = None, report: dict | None = None, **options: object
+    ) -> Page:
+        """The page of a node in a window of its own. `report` replaces the node's `/v1/cluster`."""
         node = node or self.cluster.nodes[0]
         page = self.browser.new_context(**({"viewport": DESKTOP} | options)).new_page()
         page.set_default_timeout(10_000)
@@ -40,6 +42,8 @@ class World:
         page.on("pageerror", lambda error: self._judge(str(error)))
         page.on("dialog", lambda dialog: (self._judge(f"a dialog: {dialog.message}"), dialog.dismiss()))
         page.on("request", lambda request: self._judge_address(request.url, node))
+        if report:
+            page.route("**/v1/cluster", lambda route: route.fulfill(json=report))
         page.goto(f"{node.url}/ui#{view}")
         return page
 
@@ -56,6 +60,10 @@ class World:
     def _judge_address(self, address: str, node: Node) -> None:
         if not address.startswith((f"{node.url}/", f"blob:{node.url}/", "data:")):
             self.complaints.append(f"a request to {address}")
+
+    def allow_status(self, status: int) -> None:
+        """Forgets the browser's reports of responses that the test has provoked."""
+        self.complaints = [complaint for complaint in self.complaints if f"status of {status}" not in complaint]
 
     def close(self) -> None:
         """All windows; and all members run again."""
@@ -79,8 +87,20 @@ class Filler:
         if answer.status >= 300:
             raise NodeFailure(f"{method} {path} was answered {answer.status}: {answer.body.decode()}")
 
-    def key(self, key: str, value: bytes) -> None:
-        self.write("PUT", f"/v1/kv/{quote(key, safe='')}", value)
+    def heap(self, name: str, contents: bytes | None = None, tags: dict[str, str] | None = None) -> None:
+        path = f"/v1/heaps/{quote(name, safe='')}"
+        if contents is not None:
+            self.write("PUT", path, contents)
+        if tags:
+            self.write("PUT", f"{path}/tags", tags)
+
+    def key(self, key: str, value: bytes, ttl: float | None = None) -> None:
+        self.write("PUT", f"/v1/kv/{quote(key, safe='')}{f'?ttl={ttl}' if ttl else ''}", value)
+
+    def keys(self, keys: list[str], ttl: float | None = None) -> None:
+        """At most KEYS_PER_TRANSACTION."""
+        puts = [{"put": {"key": key, "value": "x"}} for key in keys]
+        self.write("POST", f"/v1/txn{f'?ttl={ttl}' if ttl else ''}", {"then": puts})
 
     def entries(self, session: str, count: int, code: Callable[[int], str] = "step({})".format) -> None:
         for number in range(count):
@@ -95,11 +115,23 @@ class Filler:
         self.write("POST", f"/v1/sessions/{session}/fork", {"to": to, "through": through})
 
 
+def write_each(node: Node, names: list[str], write: Callable[[Filler, str], None]) -> None:
+    """Concurrently, so that the writes share fsyncs."""
+
+    def write_share(writer: int) -> None:
+        filler = Filler(node)
+        for name in names[writer::WRITERS]:
+            write(filler, name)
+
+    with ThreadPoolExecutor(WRITERS) as writers:
+        list(writers.map(write_share, range(WRITERS)))
+
+
 def fill(node: Node) -> None:
     """Some of everything, also what a page could stumble over."""
     filler = Filler(node)
-    for number in range(150):
-        filler.key(f"agents/worker-{number:03}", f"10.0.0.{number}:8000".encode())
+    workers = {f"agents/worker-{number:03}": f"10.0.0.{number}:8000".encode() for number in range(150)}
+    write_each(node, list(workers), lambda filler, key: filler.key(key, workers[key]))
     filler.key("agents/worker-007/state", b'{"step":"embed","done":[]}')
     filler.key("config/model", f'{{"name":"small","seed":{LONG_NUMBER},"stop":["\\n"]}}'.encode())
     filler.key("config/prompt", "Sei höflich. 日本語も。\nSecond line.".encode())
@@ -122,7 +154,8 @@ def fill(node: Node) -> None:
     filler.entries(HOSTILE, 1, lambda number: HOSTILE)
     for number in range(12):
         tags = {"kind": ("training", "evaluation")[number % 2], "owner": ("alpha", "beta", "gamma")[number % 3]}
-        filler.write("PUT", f"/v1/heaps/heap-{number:02}/tags", tags)
+        filler.heap(f"heap-{number:02}", None if number % 4 else b"saved state", tags)
+    filler.heap(f"{HOSTILE}-0", HOSTILE.encode(), {HOSTILE: HOSTILE})
     for number in range(4):
         lease = {"owner": f"worker-{number}", "ttl": 3600, "value": f"10.0.0.{number}:8000"}
         filler.write("PUT", f"/v1/leases/task-{number}", lease)
@@ -135,8 +168,7 @@ def fill_many(node: Node, count: int) -> None:
         filler = Filler(node)
         for start in range(writer * KEYS_PER_TRANSACTION, count, WRITERS * KEYS_PER_TRANSACTION):
             numbers = range(start, min(start + KEYS_PER_TRANSACTION, count))
-            puts = [{"put": {"key": f"{MANY}{number:07}", "value": "x"}} for number in numbers]
-            filler.write("POST", "/v1/txn", {"then": puts})
+            filler.keys([f"{MANY}{number:07}" for number in numbers])
 
     with ThreadPoolExecutor(WRITERS) as writers:
         list(writers.map(write, range(WRITERS)))
