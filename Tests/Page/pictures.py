@@ -1,11 +1,11 @@
-"""The pictures of the page in the documentation: `scripts/prove/page pictures.py` takes them."""
+"""The screenshots in the documentation: `scripts/prove/page pictures.py` takes them."""
 
 import threading
-from pathlib import Path
 
 from playwright.sync_api import Page, expect
 from testbed.programs import REPOSITORY
-from world import PHONE, Filler, World
+from transcripts import CLAUDE, claude_entry
+from world import Filler, World
 
 FOLDER = REPOSITORY / "docs" / "images"
 MAXIMUM_BYTES = 200_000
@@ -13,37 +13,32 @@ CHARTED_MILLISECONDS = 40_000
 LOSS_MILLISECONDS = 6_000
 
 
-def test_take_pictures(world: World) -> None:
+def test_conversation(world: World) -> None:
+    more = [claude_entry("user", "Do I need an umbrella?"), claude_entry("assistant", "Yes. Rain is forecast all day.")]
+    filler = Filler(world.cluster.nodes[0])
+    filler.messages("travel/oslo", *CLAUDE, *more, set={"title": "Packing for Oslo"}, ttl=30 * 86400)
+    page = world.open("log?session=travel/oslo", viewport={"width": 1200, "height": 900})
+    page.get_by_text("Tool call get_weather").click()
+    expect(page.locator("pre")).to_be_visible()
+    expect(page.locator("h1")).to_contain_text("Healthy")
+    save(page, "conversation")
+
+
+def test_degraded(world: World) -> None:
     """Charts need some time and some writes to be worth a look."""
-    _, second, third = world.cluster.nodes
     is_over = threading.Event()
     writer = threading.Thread(target=write, args=(world, is_over))
     writer.start()
     try:
-        desktop, phone = world.open(), world.open(viewport=PHONE)
-        desktop.wait_for_timeout(CHARTED_MILLISECONDS)
-        save(desktop, "healthy")
-        unfold(world.open("forks?session=alpha"), "beta #4", "forks")
-        unfold(world.open("keys?prefix=config/", color_scheme="dark"), "model", "dark")
+        page = world.open()
+        page.wait_for_timeout(CHARTED_MILLISECONDS)
     finally:
         is_over.set()
         writer.join()
-    third.kill()
-    for page, name in [(desktop, "degraded"), (phone, "phone")]:
-        expect(page.locator("h1")).to_contain_text("DEGRADED")
-        page.wait_for_timeout(LOSS_MILLISECONDS)
-        save(page, name)
-    second.kill()
-    expect(desktop.locator("h1")).to_contain_text("CRITICAL")
-    desktop.wait_for_timeout(LOSS_MILLISECONDS)
-    save(desktop, "no-leader")
-
-
-def unfold(page: Page, button: str, name: str) -> None:
-    page.get_by_role("button", name=button).click()
-    expect(page.locator("pre")).to_be_visible()
-    expect(page.locator("h1")).to_contain_text("Healthy")
-    save(page, name)
+    world.cluster.nodes[2].kill()
+    expect(page.locator("h1")).to_contain_text("DEGRADED")
+    page.wait_for_timeout(LOSS_MILLISECONDS)
+    save(page, "degraded")
 
 
 def write(world: World, is_over: threading.Event) -> None:
@@ -55,11 +50,10 @@ def write(world: World, is_over: threading.Event) -> None:
         number += 1
 
 
-def save(page: Page, name: str) -> Path:
+def save(page: Page, name: str) -> None:
     path = FOLDER / f"ui-{name}.png"
     page.mouse.move(0, 0)
     page.screenshot(path=path)
     if path.stat().st_size > MAXIMUM_BYTES:
         raise SystemExit(f"{path} has {path.stat().st_size} bytes, more than {MAXIMUM_BYTES}")
     print(f"took {path.relative_to(REPOSITORY)}", flush=True)
-    return path
