@@ -1,4 +1,5 @@
-# Hourly backups of the cluster in kubernetes.yaml: docs/BACKUP.md. Set the image and RAFTCTL_REPO, and create the Secret:
+# Hourly backups of the cluster in kubernetes.yaml: docs/operations/backup.md.
+# Set the image and RAFTCTL_REPO, and create the Secret:
 #
 #   kubectl create secret generic raftd-backup --from-file=rclone.conf
 #

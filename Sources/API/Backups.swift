@@ -3,7 +3,7 @@ import HTTP
 import ReplicaTypes
 import StateMachine
 
-/// `/v1/backups`: the holds of running backups and the record of the last one (docs/BACKUP.md).
+/// `/v1/backups`: the holds of running backups and the record of the last one (docs/operations/backup.md).
 enum Backups {
     /// From a second to a year.
     private static let intervalSeconds: ClosedRange<UInt64> = 1...366 * 86_400

@@ -1,7 +1,7 @@
 public import HTTP
 public import Raft
 
-/// The paths of the cluster port for messages between nodes (docs/PROTOCOL.md).
+/// The paths of the cluster port for messages between nodes (docs/internals/protocol.md).
 public enum PeerPath: String, CaseIterable, Sendable {
     case appendEntries = "/raft/append-entries"
     case requestVote = "/raft/request-vote"

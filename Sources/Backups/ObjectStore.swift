@@ -1,4 +1,4 @@
-/// The folders of a repository (docs/DISK_FORMAT.md).
+/// The folders of a repository (docs/internals/disk-format.md).
 public enum Folder: String, Sendable, CaseIterable {
     /// One manifest for each complete backup.
     case backups

@@ -74,7 +74,8 @@ extension Trouble {
             --election-timeout-min and -max above the time of a sync
             """
             : """
-            Start the silent members, or mend the network to them; if a majority of the disks is lost for good: docs/OPERATIONS.md, "When the majority is lost for good"
+            Start the silent members, or mend the network to them; if a majority of the disks is lost for good: \
+            docs/operations/runbook.md, "When the majority is lost for good"
             """
         return Trouble(
             .critical, "\(nodeID) hears no leader\(reason). No writes and no fresh reads.", cure: cure)
@@ -167,7 +168,7 @@ extension Trouble {
     public static var statesDiffer: Trouble {
         Trouble(
             .critical, "the states of the members differ, and no majority tells who is right.",
-            cure: "Compare backups of each member: docs/OPERATIONS.md, \"A node whose state differs\"")
+            cure: "Compare backups of each member: docs/operations/runbook.md, \"A node whose state differs\"")
     }
 
     /// - Parameter percent: the part of `--max-state-size` that is used.

@@ -116,7 +116,7 @@ public final class EtcdMethod: @unchecked Sendable {
     private static let users = EtcdMethod(
         "Auth/", [], refusing: "raftd has tokens in place of users and roles: use raftctl token")
     private static let unknown = EtcdMethod(
-        "", [], refusing: "raftd does not know this call: docs/ETCD.md lists those that it serves")
+        "", [], refusing: "raftd does not know this call: docs/etcd/compatibility.md lists those that it serves")
     private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
     private static let byPath = Dictionary(
         uniqueKeysWithValues: all.flatMap { method in method.paths.map { ($0, method) } })

@@ -12,7 +12,7 @@ public import Raft
 // 3. in StateHash.swift: a kind of element, as the last one: an earlier place changes all hashes, and old snapshots are refused;
 // 4. to read it: a case of `Query` and `Answer`, and a line in StateMachine+Queries.swift of Replica;
 // 5. in EntryDescription.swift of raftctl: its command in words;
-// 6. its commands in RandomLoad.swift of the tests, and its items in docs/DISK_FORMAT.md.
+// 6. its commands in RandomLoad.swift of the tests, and its items in docs/internals/disk-format.md.
 //
 // Nobody may propose its commands before all members run a release that knows them (``Release``): an older one would make another state of them.
 // As long as the new part is empty, snapshots and hashes are the same as before, so their versions stay.

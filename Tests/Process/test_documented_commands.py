@@ -34,7 +34,7 @@ def test_the_readme_writes_and_reads(spawn, tmp_path):
 
 
 def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
-    build, _, commands = "".join(manual.blocks("docs/GUIDE.md")).partition("\n")
+    build, _, commands = "".join(manual.blocks("docs/getting-started.md")).partition("\n")
     assert build == "scripts/build"
     (tmp_path / ".build").mkdir()
     (tmp_path / ".build/release").symlink_to(programs.raftd.parent)
@@ -47,4 +47,4 @@ def test_etcdctl_works(spawn, tmp_path):
     spawn(REPOSITORY / "scripts/cluster", "--base-port", base, "--data", tmp_path / "new").wait_for(
         "Ctrl-C stops them."
     )
-    type_in(tmp_path, on_ports(base, manual.blocks("docs/ETCD.md")[0]))
+    type_in(tmp_path, on_ports(base, manual.blocks("docs/etcd/compatibility.md")[0]))

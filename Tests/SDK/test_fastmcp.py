@@ -21,7 +21,7 @@ async def test_fastmcp_speaks_with_it_too(world: World) -> None:
 
 
 async def test_the_configurations_of_the_guide_work(world: World) -> None:
-    over_http, over_stdio = manual.blocks("docs/MCP.md", "json")
+    over_http, over_stdio = manual.blocks("docs/agents/mcp.md", "json")
     with tempfile.TemporaryDirectory(prefix="raftd-guide-") as folder:
         for text in [
             over_http.replace("8001", str(world.http[2])),

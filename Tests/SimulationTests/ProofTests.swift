@@ -1,7 +1,7 @@
 import Simulation
 import Testing
 
-/// A short, fixed part of the proofs of `raftsim`; `docs/TESTING.md` has the commands of the long runs.
+/// A short, fixed part of the proofs of `raftsim`; `docs/internals/testing.md` has the commands of the long runs.
 @Suite struct ProofTests {
     @Test(arguments: ["run --faults --nodes 5 --seed 1 --runs 30", "crash-points --short"])
     func everyPromiseIsKept(command: String) {

@@ -123,7 +123,7 @@ tests:
               summary: 'No node of raftd that answers knows a leader: no writes and no fresh reads'
               cure: >-
                 Start the silent members, or mend the network to them; if a majority of the disks is lost for good:
-                docs/OPERATIONS.md, "When the majority is lost for good"
+                docs/operations/runbook.md, "When the majority is lost for good"
       - {eval_time: 25m, alertname: RaftdNextLossStopsWrites, exp_alerts: []}
       - {eval_time: 40m, alertname: RaftdNoLeader, exp_alerts: *no_leader}
 
@@ -146,7 +146,7 @@ tests:
           - exp_labels: {severity: critical, job: raftd-b}
             exp_annotations:
               summary: 'The states of the members of raftd-b differ, and no majority tells who is right'
-              cure: 'Compare backups of each member: docs/OPERATIONS.md, "A node whose state differs"'
+              cure: 'Compare backups of each member: docs/operations/runbook.md, "A node whose state differs"'
       - {eval_time: 90m, alertname: RaftdStatesDiffer, exp_alerts: *states_differ}
       - {eval_time: 14m, alertname: RaftdCheckFails, exp_alerts: []}
       - eval_time: 15m

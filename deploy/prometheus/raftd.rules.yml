@@ -29,7 +29,7 @@ groups:
           summary: 'No node of {{ $labels.job }} that answers knows a leader: no writes and no fresh reads'
           cure: >-
             Start the silent members, or mend the network to them; if a majority of the disks is lost for good:
-            docs/OPERATIONS.md, "When the majority is lost for good"
+            docs/operations/runbook.md, "When the majority is lost for good"
 
       # A member whose state is known to be wrong serves no reads: RaftdCheckFails names it. Until it is replaced it may be down, and the
       # states differ all the same.
@@ -41,7 +41,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The states of the members of {{ $labels.job }} differ, and no majority tells who is right'
-          cure: 'Compare backups of each member: docs/OPERATIONS.md, "A node whose state differs"'
+          cure: 'Compare backups of each member: docs/operations/runbook.md, "A node whose state differs"'
 
       - alert: RaftdStateFull
         expr: max by (job) (raftd_state_size_bytes / raftd_state_limit_bytes) > 0.99

@@ -16,7 +16,7 @@ struct BackupMonitor {
         if let trouble { return trouble == reportedTrouble ? nil : (.warning, trouble.description) }
         guard backups == BackupState(), !hasReportedNone else { return nil }
         hasReportedNone = true
-        return (.info, "no backup of this cluster is recorded: see docs/BACKUP.md")
+        return (.info, "no backup of this cluster is recorded: see docs/operations/backup.md")
     }
 }
 

@@ -83,7 +83,8 @@ enum NeighbouringData {
         switch name {
         case NodeDirectory.name(memberID: nodeID): "start it with --cluster-port and --node-id \(nodeID)"
         case NodeDirectory.name(memberID: nil):
-            "start it without --cluster-port, or make a member of it ('From one node to a cluster' in docs/OPERATIONS.md)"
+            "start it without --cluster-port, or make a member of it "
+                + "('From one node to a cluster' in docs/operations/runbook.md)"
         default: nil
         }
     }

@@ -12,7 +12,8 @@ struct TakeBackupCommand: ClusterCommand {
         commandName: "backup", abstract: "Saves all data as of one moment to a file or a repository.",
         discussion: """
             The cluster keeps serving. The backup includes the contents of heaps, and every checksum is verified while it is taken. \
-            With --keep-last or --keep-days, this cluster's backups in the repository are pruned afterwards. See docs/BACKUP.md.
+            With --keep-last or --keep-days, this cluster's backups in the repository are pruned afterwards. \
+            See docs/operations/backup.md.
             """)
 
     @Argument(help: "The file; it must not exist. `-` is standard output. Omit it to use a repository.")

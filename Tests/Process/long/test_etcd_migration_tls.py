@@ -1,4 +1,4 @@
-"""Moves an etcd that demands client certificates to raftd as docs/ETCD.md says, with etcdctl as the client."""
+"""Moves an etcd that demands client certificates to raftd as docs/etcd/ says, with etcdctl as the client."""
 
 from support.commands import output_of, run
 from support.migration import SecureMigration

@@ -1,4 +1,4 @@
-"""Moves a running kube-apiserver from etcd to raftd as docs/ETCD.md says. It, kubectl and etcd must be in PATH."""
+"""Moves a running kube-apiserver from etcd to raftd as docs/etcd/ says. It, kubectl and etcd must be in PATH."""
 
 import json
 import threading

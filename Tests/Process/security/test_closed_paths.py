@@ -21,7 +21,7 @@ MESSAGES = [
     "report",
 ]
 OF_NODES = {f"/raft/{name}" for name in MESSAGES}
-"""Only other nodes talk here, with a certificate (docs/PROTOCOL.md)."""
+"""Only other nodes talk here, with a certificate (docs/internals/protocol.md)."""
 OPEN = ("/livez", "/readyz", "/health", "/version", "/openapi.json", "/.well-known/", "/ui")
 """None of them tells anything of what is stored."""
 

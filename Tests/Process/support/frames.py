@@ -1,4 +1,4 @@
-"""Messages between nodes as docs/PROTOCOL.md describes them, written by somebody who is no node."""
+"""Messages between nodes as docs/internals/protocol.md describes them, written by somebody who is no node."""
 
 import struct
 from typing import NamedTuple

@@ -2,8 +2,8 @@ import Bytes
 import Raft
 import Testing
 
-/// The bytes on the wire, worked out from `docs/PROTOCOL.md` by hand and not by the codec: whoever changes one of them
-/// changes the protocol, and must raise its version.
+/// The bytes on the wire, worked out from `docs/internals/protocol.md` by hand and not by the codec: whoever changes
+/// one of them changes the protocol, and must raise its version.
 @Suite struct PeerCodecGoldenTests {
     /// In the order of `Samples.requests`.
     static let requests = [

@@ -104,7 +104,7 @@ test("the same program runs in Chromium", async (t) => {
 });
 
 test("the agent of the manual resumes", async () => {
-  const [agent] = programs(`${REPOSITORY}docs/AGENTS.md`);
+  const [agent] = programs(`${REPOSITORY}docs/agents/building-agents.md`);
   assert.ok(agent.split("\n").filter(Boolean).length <= 10);
   writeFileSync(`${project}/agent.mjs`, agent);
   for (const notes of ["[ 0 ]", "[ 0, 1 ]"]) assert.equal(await run(project, "node", "agent.mjs"), notes);
@@ -122,7 +122,7 @@ test("the session store of the manual has the SDK's type, and resumes", async ()
 });
 
 test("the pieces of the manual print what their comments say", async () => {
-  for (const page of [`${REPOSITORY}docs/AGENTS.md`, `${CLIENT}/README.md`]) {
+  for (const page of [`${REPOSITORY}docs/agents/building-agents.md`, `${CLIENT}/README.md`]) {
     const pieces = programs(page).slice(1).join("");
     const head = `import { Client } from "raftd"; const client = new Client(...Deno.args);`;
     writeFileSync(`${project}/pieces.js`, head + pieces);

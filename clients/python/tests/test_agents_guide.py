@@ -1,9 +1,9 @@
-"""The programs in docs/AGENTS.md."""
+"""The programs in docs/agents/building-agents.md."""
 
 from guide import REPOSITORY, check_pieces, output, programs
 from raftd import Client
 
-FIRST, *PIECES = programs(REPOSITORY / "docs" / "AGENTS.md")
+FIRST, *PIECES = programs(REPOSITORY / "docs/agents/building-agents.md")
 
 
 def test_the_agent_resumes(urls: list[str]) -> None:

@@ -8,7 +8,9 @@ import pytest
 from guide import CLIENT, REPOSITORY, programs
 
 
-@pytest.mark.parametrize("page", ["clients/python/README.md", "clients/python/LANGGRAPH.md", "docs/AGENTS.md"])
+@pytest.mark.parametrize(
+    "page", ["clients/python/README.md", "clients/python/LANGGRAPH.md", "docs/agents/building-agents.md"]
+)
 def test_they_pass(page: str, tmp_path: Path) -> None:
     (tmp_path / "page.py").write_text("\n".join(programs(REPOSITORY / page)))
     command = [sys.executable, "-m", "mypy", "--strict", f"--cache-dir={CLIENT.parents[1]}/.build/mypy-cache"]

@@ -14,7 +14,7 @@ from testbed.cluster import Cluster
 from testbed.node import Node, NodeFailure
 from testbed.ports import LOOPBACK
 
-PAGE = "docs/BACKUP.md"
+PAGE = "docs/operations/backup.md"
 COMMAND_SECONDS = 300.0
 SETTINGS = {
     "cluster-host": LOOPBACK,
@@ -115,7 +115,7 @@ class Machines:
         return commands.replace("s3:my-bucket", self._bucket)
 
     def _execute(self, node: Node, commands: str, on_index: Callable[[], None] | None) -> tuple[int, str]:
-        profile = block("configure() {", "docs/PACKAGE.md")[1] + block("export RAFTCTL_REPO=")[1]
+        profile = block("configure() {", "docs/operations/install.md")[1] + block("export RAFTCTL_REPO=")[1]
         root = self.root(node)
         log = root / "shell.log"
         log.write_text("")
