@@ -1,4 +1,4 @@
-# Three nodes of raftd. Set the image and the sizes: docs/etcd/compatibility.md, "raftd in Kubernetes".
+# Three nodes of raftd. Set the image and the sizes: docs/etcd/kubernetes.md, "Run raftd in Kubernetes".
 apiVersion: v1
 kind: Service
 metadata: {name: raftd-peers}

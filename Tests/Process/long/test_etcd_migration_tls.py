@@ -1,4 +1,4 @@
-"""Moves an etcd that demands client certificates to raftd as docs/etcd/ says, with etcdctl as the client."""
+"""Moves an etcd that demands client certificates to raftd as docs/etcd/migration.md says, with etcdctl as client."""
 
 from support.commands import output_of, run
 from support.migration import SecureMigration

@@ -1,4 +1,4 @@
-"""kube-apiserver as docs/etcd/compatibility.md sets it up. It and kubectl must be in PATH."""
+"""kube-apiserver as docs/etcd/kubernetes.md sets it up. It and kubectl must be in PATH."""
 
 import json
 import re
@@ -28,7 +28,7 @@ def secure(programs, tmp_path):
 @pytest.fixture
 def apiserver(secure, tmp_path, spawn):
     """A caller of it."""
-    (flags,) = manual.blocks("docs/etcd/compatibility.md", "text")
+    (flags,) = manual.blocks("docs/etcd/kubernetes.md", "text")
     flags = re.sub(r"800(\d)", lambda found: str(secure.cluster.nodes[int(found[1]) - 1].client_port), flags)
     return start_apiserver(spawn, tmp_path, flags)
 
@@ -84,5 +84,5 @@ def test_the_file_for_kubernetes_is_accepted(apiserver, tmp_path):
         f"-s https://127.0.0.1:{apiserver.port} --certificate-authority {apiserver.access.authorities} --token secret"
     )
     kubectl = f'kubectl() {{ command kubectl {flags} --cache-dir {tmp_path} --warnings-as-errors "$@"; }}'
-    commands = manual.checked(manual.blocks("docs/etcd/compatibility.md")[-1])
+    commands = manual.checked(manual.blocks("docs/etcd/kubernetes.md")[-1])
     output_of("bash", "-c", f"{manual.PRELUDE}\n{kubectl}\n{commands}", cwd=REPOSITORY)

@@ -29,8 +29,8 @@ def etcdctl(*nodes):
 
 
 def admit_kubernetes(programs, secure, folder):
-    """Makes `kubernetes.pem` as docs/etcd/compatibility.md says, and has the nodes take it."""
-    (commands,) = (block for block in manual.blocks("docs/etcd/compatibility.md") if "cert new clients.pem" in block)
+    """Makes `kubernetes.pem` as docs/etcd/kubernetes.md says, and has the nodes take it."""
+    (commands,) = (block for block in manual.blocks("docs/etcd/kubernetes.md") if "cert new clients.pem" in block)
     endpoints = ",".join(node.url for node in secure.cluster.nodes)
     settings = f"RAFTCTL_ENDPOINTS={endpoints} RAFTCTL_CA={secure.authority.file} RAFTCTL_TOKEN={secure.token}"
     output_of("bash", "-ec", f"export {settings} PATH={programs.raftctl.parent}:$PATH\n{commands}", cwd=folder)

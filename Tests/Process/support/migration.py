@@ -1,4 +1,4 @@
-"""Runs the commands of "Move a running etcd over" in docs/etcd/, with ports on loopback for its machines."""
+"""Runs the commands of docs/etcd/migration.md, with ports on loopback for its machines."""
 
 import os
 import re
@@ -83,7 +83,7 @@ class Migration:
 
     def _block(self, marker):
         """The first one with the marker: those for TLS come later."""
-        return next(block for block in manual.blocks("docs/etcd/compatibility.md") if marker in block)
+        return next(block for block in manual.blocks("docs/etcd/migration.md") if marker in block)
 
     def _type(self, marker, number):
         """Runs the block that has the marker on one machine. Its background jobs last until the test ends."""
@@ -152,5 +152,5 @@ class SecureMigration(Migration):
         ]
 
     def _block(self, marker):
-        blocks = [block for block in manual.blocks("docs/etcd/compatibility.md") if marker in block]
+        blocks = [block for block in manual.blocks("docs/etcd/migration.md") if marker in block]
         return re.sub("/etc/kubernetes/pki/etcd|/etc/raftd", str(self.folder), blocks[-1])
