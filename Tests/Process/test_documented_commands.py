@@ -1,8 +1,9 @@
-"""The commands that README and guide tell a reader to type. scripts/prove/package types those for real machines."""
+"""The commands that the manual tells a reader to type. scripts/prove/package types those for real machines."""
 
+import os
 import re
 
-from support.commands import output_of
+from support.commands import output_of, run
 from testbed import manual
 from testbed.packages import install
 from testbed.ports import free_base
@@ -22,15 +23,20 @@ def type_in(folder, commands):
 
 
 def test_the_readme_writes_and_reads(spawn, tmp_path):
-    start, commands, tests = manual.blocks("README.md")
-    (program,) = manual.blocks("README.md", "python")
+    start, tests, commands = manual.blocks("README.md")
     assert tests == "scripts/test\n"
-    client = REPOSITORY / "clients/python"
-    python = install("python-client", client / "requirements.txt")
     base = free_base(PORTS)
     spawn(REPOSITORY / start.strip(), "--base-port", base, "--data", tmp_path).wait_for("Ctrl-C stops them.")
     type_in(tmp_path, on_ports(base, commands))
-    assert "green" in output_of(python, "-Bc", on_ports(base, program), cwd=client / "src")
+
+
+def test_the_agent_of_the_readme_survives_its_leader(programs, tmp_path):
+    (program,) = manual.blocks("README.md", "python")
+    (expected,) = re.findall(r"print\(.*\)  # (.+)", program)
+    client = REPOSITORY / "clients/python"
+    python = install("python-client", client / "requirements.txt")
+    environment = os.environ | {"RAFTD_BIN_DIR": str(programs.raftd.parent), "TMPDIR": str(tmp_path)}
+    assert output_of(python, "-Bc", program, cwd=client / "src", env=environment) == f"{expected}\n"
 
 
 def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
@@ -48,3 +54,21 @@ def test_etcdctl_works(spawn, tmp_path):
         "Ctrl-C stops them."
     )
     type_in(tmp_path, on_ports(base, manual.blocks("docs/etcd/compatibility.md")[0]))
+
+
+def test_the_runbook_converts_a_standalone_node_and_recovers_it(programs, node, tmp_path):
+    convert, recover = manual.blocks("docs/operations/runbook.md", "bash")
+    tools = f'PATH={programs.raftd.parent}:$PATH; runuser() {{ shift 3; "$@"; }}\n'
+
+    def here(commands):
+        commands = commands.replace("http://127.0.0.1:8001", node.url).replace("/var/lib/raftd", str(tmp_path))
+        return tools + re.sub(r"10\.0\.0\.\d", "127.0.0.1", commands).replace("db3", "db1").strip()
+
+    (tmp_path / "heap").write_text("the contents")
+    output_of("curl", "-fsST", tmp_path / "heap", f"{node.url}/v1/heaps/heap-1")
+    type_in(tmp_path, here(convert))
+    assert [chunk.read_text() for chunk in (tmp_path / "cluster-db1/contents").iterdir()] == ["the contents"]
+
+    status, output = run("bash", "-c", here(recover))
+    assert status == 1 and "last term" in output
+    output_of("bash", "-c", f"{here(recover)} --yes")
