@@ -5,6 +5,7 @@ import os
 import pytest
 from support.callers import api
 from support.commands import run, shared_library
+from support.waiting import eventually
 from testbed.ports import free_ports
 
 MOVES_ENVIRONMENT = """
@@ -63,6 +64,13 @@ def test_values_go_as_they_are(shell, member):
     at = f"--endpoints {member.cluster_address}"
     line = rf"$0/raftctl put k $'Stra\xdfe\n' {at} >$1/told && $0/raftctl get k {at} | od -An -tx1"
     assert shell(line) == (0, " 53 74 72 61 df 65 0a\n")
+
+
+def test_a_key_that_is_put_with_a_ttl_expires(shell, member):
+    raftctl = f"$0/raftctl --endpoints {member.cluster_address}"
+    assert shell(f"{raftctl} put short v --ttl 1s && {raftctl} put long v --ttl 1h")[0] == 0
+    eventually("the expiry of the key", lambda: shell(f"{raftctl} get short")[0] == 2)
+    assert shell(f"{raftctl} get long")[0] == 0
 
 
 def test_an_answer_that_is_lost_is_a_failure(shell, member):

@@ -1,4 +1,4 @@
-"""The client of raftd, a replicated store of keys, session logs and heaps."""
+"""The client of raftd, a replicated store for AI agents."""
 
 from ._async.client import AsyncClient
 from ._async.heaps import AsyncHeap, AsyncHeaps
