@@ -1,0 +1,1 @@
+"""A load generator in C (main.c describes it), and its driver."""
