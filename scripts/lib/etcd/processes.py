@@ -23,8 +23,8 @@ def find(program: str) -> str:
 def version(program: str, *arguments: str) -> str:
     """The first number with dots in what the program says of itself."""
     done = subprocess.run([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    words = done.stdout.replace("/", " ").split()
-    return next(word for word in words if word[0].isdigit() and "." in word)
+    words = [word.removeprefix("v") for word in done.stdout.replace("/", " ").split()]
+    return next(word for word in words if word[:1].isdigit() and "." in word)
 
 
 def processor_seconds(pids: list[int]) -> float:

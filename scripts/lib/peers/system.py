@@ -1,0 +1,46 @@
+"""A cluster under measurement."""
+
+import time
+from abc import ABC, abstractmethod
+from pathlib import Path
+
+from testbed import children
+from testbed.node import NodeFailure
+
+NODES = 3
+ELECTION_SECONDS = 60.0
+
+
+class System(ABC):
+    """Three nodes on loopback, with their data and logs in `folder`. All lists are in the order of the nodes."""
+
+    def __init__(self, binary: Path, folder: Path):
+        self.binary = binary
+        self.folder = folder
+        self.processes: list[children.Child] = []
+        self.client_ports: list[int] = []
+
+    @abstractmethod
+    def start(self) -> None:
+        """Fills `processes` and `client_ports`."""
+
+    @abstractmethod
+    def find_leader(self) -> int | None:
+        """The leader's position; None until all nodes can serve requests."""
+
+    @abstractmethod
+    def snapshot_indexes(self) -> list[int]:
+        """The log index of each node's newest snapshot; 0 if it has none."""
+
+    def wait_leader(self) -> int:
+        deadline = time.monotonic() + ELECTION_SECONDS
+        while time.monotonic() < deadline:
+            if any(process.poll() is not None for process in self.processes):
+                raise NodeFailure("a node has exited")
+            if (leader := self.find_leader()) is not None:
+                return leader
+            time.sleep(0.05)
+        raise NodeFailure(f"no leader after {ELECTION_SECONDS:.0f} s")
+
+    def kill(self) -> None:
+        children.kill(*self.processes)
