@@ -7,13 +7,11 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Protocol
 
-from testbed.figures import percentile
-
-from .processes import ended_seconds, kernel_seconds, processor_seconds, resident_mib
+from .processes import processor_seconds
 
 KEY = "key-000000000001"
 VALUE = b"v" * 256
-# Connecting and warming up: left out of rates and times.
+# Connecting and warming up: left out of rates.
 WARM_SECONDS = 1
 # The list of requests lies in memory, since writing it would disturb the disk that is measured.
 MEMORY = Path("/dev/shm")
@@ -25,10 +23,6 @@ class Shape:
 
     connections: int
     each: int = 1
-
-    @property
-    def in_flight(self) -> int:
-        return self.connections * self.each
 
 
 class Server(Protocol):
@@ -42,9 +36,6 @@ class Server(Protocol):
 
     def __exit__(self, *_: object) -> None: ...
 
-    def shapes(self, operation: str, in_flight: int) -> list[Shape]:
-        """The ways in which it gets so many requests at once."""
-
     def request(self, operation: str) -> list[str]:
         """The arguments of h2load that say what to ask."""
 
@@ -56,22 +47,10 @@ class Server(Protocol):
 class Run:
     """The figures of one run."""
 
-    system: str
-    operation: str
-    in_flight: int
-    connections: int
     answered: int
     requests_per_second: float
-    p50_ms: float
-    p99_ms: float
     processor_us: float
     """Of all processes of the server, for each request."""
-    kernel_us: float
-    """The part of it in the kernel."""
-    load_us: float
-    """Of h2load, for each request."""
-    memory_mib: float
-    """Of the largest process, at the end."""
     doubt: str | None
     """Why the figures do not count, if they do not."""
 
@@ -79,40 +58,32 @@ class Run:
 def measure(server: Server, operation: str, shape: Shape, seconds: int) -> dict:
     """The figures of a run of `seconds` after a warm-up."""
     revision = server.revision()
-    used, kernel, load = processor_seconds(server.pids), kernel_seconds(server.pids), ended_seconds()
+    used = processor_seconds(server.pids)
     with tempfile.TemporaryDirectory(prefix="raftd-load-", dir=MEMORY) as folder:
         log = Path(folder) / "requests"
         command = ["h2load", f"--duration={seconds + WARM_SECONDS}", f"--log-file={log}", f"-c{shape.connections}"]
         command += [f"-m{shape.each}", *server.request(operation)]
         output = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
         used = processor_seconds(server.pids) - used
-        kernel, load = kernel_seconds(server.pids) - kernel, ended_seconds() - load
         requests = [line.split() for line in log.read_text().splitlines()]
     answered = sum(status.startswith("2") for _, status, _ in requests)
     found = Run(
-        server.name,
-        operation,
-        shape.in_flight,
-        shape.connections,
         answered,
-        *_speed([(int(start), int(took)) for start, _, took in requests]),
+        _rate([(int(start), int(took)) for start, _, took in requests]),
         processor_us=1e6 * used / max(1, answered),
-        kernel_us=1e6 * kernel / max(1, answered),
-        load_us=1e6 * load / max(1, answered),
-        memory_mib=max(resident_mib(pid) for pid in server.pids),
         doubt=_doubt(operation, len(requests), answered, server.revision() - revision, output),
     )
     return {name: round(value, 3) if isinstance(value, float) else value for name, value in asdict(found).items()}
 
 
-def _speed(requests: list[tuple[int, int]]) -> tuple[float, float, float]:
-    """Requests per second, median and 99th percentile in milliseconds, of starts and durations in microseconds."""
+def _rate(requests: list[tuple[int, int]]) -> float:
+    """Requests per second, of starts and durations in microseconds."""
     begin = min((start for start, _ in requests), default=0) + 1e6 * WARM_SECONDS
     took = [duration for start, duration in requests if start + duration >= begin]
     if not took:
-        return 0.0, 0.0, 0.0
+        return 0.0
     end = max(start + duration for start, duration in requests)
-    return 1e6 * len(took) / (end - begin), percentile(took, 0.5) / 1000, percentile(took, 0.99) / 1000
+    return 1e6 * len(took) / (end - begin)
 
 
 def _doubt(operation: str, requests: int, answered: int, growth: int, output: str) -> str | None:

@@ -1,12 +1,11 @@
 """The programs of others that the comparison takes, and processes of them."""
 
 import os
-import resource
 import shutil
 import subprocess
 from pathlib import Path
 
-PACKAGES = {"h2load": "nghttp2-client", "etcd": "etcd-server", "nginx": "nginx-light"}
+PACKAGES = {"h2load": "nghttp2-client", "etcd": "etcd-server"}
 PATH = f"{os.environ.get('PATH', os.defpath)}:/usr/sbin"
 
 
@@ -30,18 +29,6 @@ def version(program: str, *arguments: str) -> str:
 def processor_seconds(pids: list[int]) -> float:
     """What the processes have used of all cores, to the nanosecond."""
     return sum(int(file.read_text().split()[0]) for pid in pids for file in _threads(pid)) / 1e9
-
-
-def kernel_seconds(pids: list[int]) -> float:
-    """The part of it in the kernel, to the hundredth of a second."""
-    fields = [Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split() for pid in pids]
-    return sum(int(field[12]) for field in fields) / os.sysconf("SC_CLK_TCK")
-
-
-def ended_seconds() -> float:
-    """What the processes have used that this one has started, and that have ended."""
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
 
 
 def _threads(pid: int) -> list[Path]:

@@ -14,21 +14,21 @@ from testbed.client import Client
 from testbed.figures import median
 from testbed.ports import LOOPBACK
 
-from .load import KEY, VALUE, Shape
-from .systems import OPERATIONS, Etcd, Raftd, field, framed, grpc_request
+from .load import KEY, VALUE
+from .systems import OPERATIONS, Etcd, Raftd, field, framed
 
 RANGE = {"key": b64encode(KEY.encode()).decode()}
 PUT = RANGE | {"value": b64encode(VALUE).decode()}
 
 
 class SameApi:
-    """The leader of a running system, as a `Server`."""
+    """The JSON gateway of a running system's leader, as a `Server`."""
 
     operations = OPERATIONS[:2]
 
-    def __init__(self, system: Etcd | Raftd, folder: Path, is_grpc: bool):
+    def __init__(self, system: Etcd | Raftd, folder: Path):
         self.name, self.pids, self.port = system.name, system.pids, system.leader_port
-        self._body, self._is_grpc = folder / "request", is_grpc
+        self._body = folder / "request"
 
     def __enter__(self) -> "SameApi":
         self.call("put", PUT)
@@ -37,12 +37,7 @@ class SameApi:
     def __exit__(self, *_: object) -> None:
         """The system runs on."""
 
-    def shapes(self, operation: str, in_flight: int) -> list[Shape]:
-        return [Shape(in_flight // 10, 10) if self._is_grpc else Shape(in_flight)]
-
     def request(self, operation: str) -> list[str]:
-        if self._is_grpc:
-            return grpc_request(operation, self.port, self._body)
         path, document = ("put", PUT) if operation == "put" else ("range", RANGE)
         self._body.write_text(json.dumps(document))
         return ["--h1", f"--data={self._body}", f"http://{LOOPBACK}:{self.port}/v3/kv/{path}"]

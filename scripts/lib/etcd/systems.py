@@ -11,7 +11,7 @@ from testbed.node import NodeFailure
 from testbed.ports import LOOPBACK, free_ports
 from testbed.programs import Programs
 
-from .load import KEY, VALUE, Shape
+from .load import KEY, VALUE
 from .processes import find
 
 OPERATIONS = ["put", "linearizable read", "stale read"]
@@ -41,12 +41,6 @@ class Raftd:
     def __exit__(self, *_: object) -> None:
         self._cluster.stop()
 
-    def shapes(self, operation: str, in_flight: int) -> list[Shape]:
-        """One request a connection. 256 reads also as 16 on each of 16 connections, as etcd gets them; puts would be
-        done one after the other there, as HTTP/1.1 demands."""
-        is_pipelined = in_flight == 256 and operation != "put"
-        return [Shape(in_flight), *([Shape(16, 16)] if is_pipelined else [])]
-
     def request(self, operation: str) -> list[str]:
         url = f"{self.leader.url}/v1/kv/{KEY}"
         if operation == "put":
@@ -58,14 +52,12 @@ class Raftd:
 
 
 class Etcd:
-    """Started on entry to a `with`, stopped on exit. Speaks gRPC: HTTP/2 with one message in each stream."""
+    """Started on entry to a `with`, stopped on exit."""
 
     name = "etcd"
-    operations = OPERATIONS
 
     def __init__(self, folder: Path):
         self._folder = folder
-        self._body = folder / "body"
         ports = free_ports(6)
         self._client_ports, self._peer_ports = ports[:3], ports[3:]
         self._processes: list[children.Child] = []
@@ -94,21 +86,6 @@ class Etcd:
     def __exit__(self, *_: object) -> None:
         children.stop(*self._processes)
 
-    def shapes(self, operation: str, in_flight: int) -> list[Shape]:
-        """Up to 4 connections with one stream, then 4, 16 and 20 connections that share the requests evenly."""
-        most = 4 if in_flight <= 16 else 16 if in_flight <= 256 else 20
-        connections = next(count for count in range(most, 0, -1) if in_flight % count == 0)
-        return [Shape(connections, in_flight // connections)]
-
-    def request(self, operation: str) -> list[str]:
-        return grpc_request(operation, self.leader_port, self._body)
-
-    def revision(self) -> int:
-        status = self._status(self.leader_port)
-        if status is None:
-            raise NodeFailure("the leader of etcd does not answer")
-        return int(status["header"]["revision"])
-
     def _wait_leader(self) -> int:
         """The client port of the node that leads."""
         deadline = time.monotonic() + START_SECONDS
@@ -127,24 +104,6 @@ class Etcd:
         except (NotSent, NoAnswer):
             return None
         return json.loads(answer.body) if answer.status == 200 else None
-
-
-def grpc_request(operation: str, port: int, body: Path) -> list[str]:
-    """The arguments of h2load; the message is written to `body`."""
-    body.write_bytes(_message(operation))
-    url = f"http://{LOOPBACK}:{port}/etcdserverpb.KV/{'Put' if operation == 'put' else 'Range'}"
-    return ["--header=content-type: application/grpc", "--header=te: trailers", f"--data={body}", url]
-
-
-def _message(operation: str) -> bytes:
-    """A PutRequest or a RangeRequest of etcd."""
-    fields = field(1, KEY.encode())
-    if operation == "put":
-        fields += field(2, VALUE)
-    elif operation == "stale read":
-        # serializable = true
-        fields += bytes([7 << 3, 1])
-    return framed(fields)
 
 
 def framed(fields: bytes) -> bytes:
