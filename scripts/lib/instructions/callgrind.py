@@ -3,6 +3,7 @@
 import re
 import subprocess
 from collections.abc import Iterable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -27,12 +28,18 @@ def launcher(folder: Path) -> tuple[str, ...]:
     return ("valgrind", "--quiet", "--tool=callgrind", "--trace-children=yes", f"--callgrind-out-file={folder}/%p")
 
 
-def take_counts(pid: int, folder: Path) -> Counts:
-    """The counts since the last call."""
+def take_counts(pids: list[int], folder: Path) -> list[Counts]:
+    """The counts of each process since the last call."""
+    # A dump is mostly a wait for the process to notice the request.
+    with ThreadPoolExecutor() as pool:
+        return list(pool.map(lambda pid: parse(_dump(pid, folder).read_text().splitlines()), pids))
+
+
+def _dump(pid: int, folder: Path) -> Path:
     known = set(folder.glob(f"{pid}.*"))
-    subprocess.run(["callgrind_control", "--dump", str(pid)], check=True, capture_output=True)
+    subprocess.run(["vgdb", f"--pid={pid}", "dump"], check=True, capture_output=True)
     (dump,) = set(folder.glob(f"{pid}.*")) - known
-    return parse(dump.read_text().splitlines())
+    return dump
 
 
 def parse(lines: Iterable[str]) -> Counts:
