@@ -56,14 +56,28 @@ extension SessionLog {
         /// - Complexity: O(bytes).
         func hasEntries(of other: Chunk) -> Bool { first == other.first && ends == other.ends && bytes == other.bytes }
 
-        func append(_ encoded: [UInt8], hash: StateHash) {
-            // Most chunks of short conversations stay open, so doubling would waste a third of their memory.
+        /// - Parameter following: the bytes of the entries that follow in the same write.
+        func append(_ encoded: [UInt8], hash: StateHash, following: Int = 0) {
+            // Most chunks of short conversations stay open, so doubling would waste a third of their memory. Growing once
+            // for a whole write leaves fewer holes in the heap.
             let needed: Int = bytes.count + encoded.count
-            if needed > bytes.capacity { bytes.reserveCapacity(needed + bytes.count / 8) }
+            if needed > bytes.capacity {
+                bytes.reserveCapacity(
+                    max(needed + min(following, Int(Chunk.usualBytes)), bytes.count + bytes.count / 8))
+            }
             bytes.append(contentsOf: encoded)
             ends.append(bytes.count)
             self.hash += hash
             isClosed = Chunk.isLast(next - 1, byteCount: encoded.count)
+            if isClosed { releaseSpareCapacity() }
+        }
+
+        func releaseSpareCapacity() {
+            guard bytes.capacity - bytes.count > 64 + bytes.count / 64 else { return }
+            var fitted: [UInt8] = []
+            fitted.reserveCapacity(bytes.count)
+            fitted += bytes
+            bytes = fitted
         }
 
         /// The bytes of an entry.

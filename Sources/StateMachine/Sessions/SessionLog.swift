@@ -55,11 +55,13 @@ struct SessionLog: Sendable {
     }
 
     /// Adds an entry at the end.
-    /// - Parameter encoded: what ``SessionEntry/encode(timestamp:)`` made.
+    /// - Parameters:
+    ///   - encoded: what ``SessionEntry/encode(timestamp:)`` made.
+    ///   - following: the bytes of the entries that follow in the same write.
     /// - Returns: its index and its hash.
     /// - Complexity: O(bytes), and a copy of a chunk if another log shares it.
     @discardableResult
-    mutating func append(_ encoded: [UInt8]) -> (index: UInt64, hash: StateHash) {
+    mutating func append(_ encoded: [UInt8], following: Int = 0) -> (index: UInt64, hash: StateHash) {
         let hash = StateHash.sessionEntry(encoded, index: next)
         let last = chunks.count - 1
         if last < 0 || chunks[last].isClosed {
@@ -67,7 +69,7 @@ struct SessionLog: Sendable {
         } else if !isKnownUniquelyReferenced(&chunks[last]) {
             chunks[last] = chunks[last].copy()
         }
-        chunks[chunks.count - 1].append(encoded, hash: hash)
+        chunks[chunks.count - 1].append(encoded, hash: hash, following: following)
         entriesHash += hash
         defer { next += 1 }
         return (next, hash)

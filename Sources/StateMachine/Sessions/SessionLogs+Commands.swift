@@ -1,3 +1,5 @@
+import Bytes
+
 // The commands of session logs. Each change is recorded in the history.
 
 extension SessionLogs {
@@ -47,8 +49,11 @@ extension SessionLogs {
                 (header.epoch, header.isTruncated) = (moment.revision, true)
                 details.append(.truncation(next: index))
             }
-            for message in write.messages {
-                details.append(log.append(SessionEntry(message).encode(timestamp: moment.timestamp), sharing: &chunks))
+            let entries: [[UInt8]] = write.messages.map { SessionEntry($0).encode(timestamp: moment.timestamp) }
+            var following: Int = entries.byteCount
+            for entry in entries {
+                following -= entry.count
+                details.append(log.append(entry, following: following, sharing: &chunks))
             }
             if state != header.state || write.ttl ?? header.ttl != header.ttl || isCreated && details.isEmpty {
                 (header.state, header.ttl) = (state, write.ttl ?? header.ttl)

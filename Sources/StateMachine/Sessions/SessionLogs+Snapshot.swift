@@ -92,6 +92,7 @@ extension SessionLogs {
                 throw .malformed("a session log ends at \(finished.log.next), not at \(finished.next)")
             }
             last = nil
+            finished.log.openChunk?.releaseSpareCapacity()
             logs.put(finished.name, finished.log)
         }
 

@@ -80,8 +80,8 @@ struct SessionLogs: Sendable {
 // Changes of a log that keep the shared chunks counted.
 extension SessionLog {
     /// - Returns: the entry, as the history refers to it.
-    mutating func append(_ encoded: [UInt8], sharing shared: inout SessionChunks) -> ChangeDetail {
-        let (index, hash): (UInt64, StateHash) = append(encoded)
+    mutating func append(_ encoded: [UInt8], following: Int = 0, sharing shared: inout SessionChunks) -> ChangeDetail {
+        let (index, hash): (UInt64, StateHash) = append(encoded, following: following)
         if openChunk == nil { replaceChunk(at: chunks.count - 1, by: shared.add(chunks[chunks.count - 1])) }
         return .entry(index: index, hash: hash.low)
     }
