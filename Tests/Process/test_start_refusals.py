@@ -60,3 +60,10 @@ def test_a_directory_in_use_names_its_holder(programs, node):
     status, message = run(programs.raftd, "--http-port", *free_ports(1), "--session-db-path", node.data)
     assert status == 1
     assert f"{node.data}/sessions is in use by " in message and str(node.process.pid) in message
+
+
+def test_a_node_does_not_start_empty_inside_the_directory_of_another(programs, node):
+    own = node.data / "sessions"
+    status, message = run(programs.raftd, "--http-port", *free_ports(1), "--data-dir", own)
+    assert status == 64 and f"set --data-dir to {node.data}" in message
+    assert not (own / "sessions").exists()

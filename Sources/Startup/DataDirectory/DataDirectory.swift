@@ -40,7 +40,10 @@ public final class DataDirectory {
             throw StartFailure("\(variable) Correct or unset it; \(path) was not created", status: .usage)
         }
         // discarded: `DataFolder` explains a path that cannot be examined
-        if (try? Self.hasData(at: path)) == false { try PendingRestore.check(beside: path, options) }
+        if (try? Self.hasData(at: path)) == false {
+            try Self.checkNesting(of: path)
+            try PendingRestore.check(beside: path, options)
+        }
         let folder = try DataFolder(making: path)
         let isMember = options.cluster != nil
         // Another process may briefly test a member's lock; the last standalone node may still be stopping.
@@ -66,6 +69,17 @@ public final class DataDirectory {
 
     static func hasData(at path: String) throws(StartFailure) -> Bool {
         try DiskFailure.atStart { () throws(DiskFailure) in try PrivateFolder.exists("\(path)/\(FormatFile.path)") }
+    }
+
+    /// Rejects a `--data-dir` that names a node's own directory: the node would start empty inside its data.
+    private static func checkNesting(of path: String) throws(StartFailure) {
+        let given: String = PrivateFolder.parent(of: path)
+        // discarded: `DataFolder` explains a path that cannot be examined
+        let exists: (String) -> Bool = { (try? PrivateFolder.exists("\(given)/\($0)")) == true }
+        guard exists(FormatFile.path), exists(SegmentedLog.directory) else { return }
+        throw StartFailure(
+            "\(given) is the directory of one node, and this node would start empty inside it: set --data-dir to \(PrivateFolder.parent(of: given))",
+            status: .usage)
     }
 
     /// Refuses to create a directory while a recovery is unfinished: the node would start empty under a known id.

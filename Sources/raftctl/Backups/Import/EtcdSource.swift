@@ -4,6 +4,7 @@ import Console
 import EtcdImport
 import Raft
 import StateMachine
+import Storage
 
 /// A file of etcd as the source of a restore. Creating it runs all checks and prints the warnings.
 struct EtcdSource: RestoreSource {
@@ -66,7 +67,8 @@ struct EtcdSource: RestoreSource {
             history at etcd revision \(keyspace.revision); the state takes \(Printable.size(UInt64(state.contentBytes)))
             """)
         guard let node else { return }
-        Console.say("start raftd with --node-id \(node.id) --advertise-addr \(node.address) on \(node.path)")
+        let directory: String = PrivateFolder.parent(of: node.path)
+        Console.say("start raftd with --node-id \(node.id) --advertise-addr \(node.address) --data-dir \(directory)")
         let condition: String = requiresTokens ? " and --cluster-ca, or add them with `raftctl join`" : ""
         Console.say("start the other nodes on empty directories, with --join \(node.address)\(condition)")
         if requiresTokens {
