@@ -1,7 +1,7 @@
 import Bytes
 
 extension SessionLog {
-    /// A run of entries, their bytes side by side: to free a log of a million entries is to free a few thousand of these.
+    /// A run of entries, their bytes side by side: a log of a million entries has a few thousand of these.
     ///
     /// Unchecked: a chunk is written only by the log that alone refers to it, and only read once it is shared.
     final class Chunk: @unchecked Sendable {
@@ -21,70 +21,49 @@ extension SessionLog {
         }
 
         let first: UInt64
-        private var bytes: [UInt8]
-        /// The end of each entry.
-        private var ends: [Int]
+        private var entries: PackedEntries
         private(set) var hash: StateHash
         /// True if it takes no more entries.
         private(set) var isClosed = false
 
         init(first: UInt64) {
             self.first = first
-            bytes = []
-            ends = []
+            entries = PackedEntries()
             hash = .zero
         }
 
         private init(copying chunk: Chunk) {
             first = chunk.first
-            bytes = chunk.bytes
-            ends = chunk.ends
+            entries = chunk.entries
             hash = chunk.hash
             isClosed = chunk.isClosed
         }
 
-        var next: UInt64 { first + UInt64(ends.count) }
+        var next: UInt64 { first + UInt64(entries.count) }
         /// Names its contents.
         var key: [UInt8] {
             KeyOrder.key(of: first) + KeyOrder.key(of: next) + KeyOrder.key(of: hash.high) + KeyOrder.key(of: hash.low)
         }
         /// About how many bytes its entries take.
-        var byteCount: Int { bytes.count + ends.count * SessionLog.entryOverhead }
+        var byteCount: Int { entries.byteCount + entries.count * SessionLog.entryOverhead }
 
         func copy() -> Chunk { Chunk(copying: self) }
 
         /// - Complexity: O(bytes).
-        func hasEntries(of other: Chunk) -> Bool { first == other.first && ends == other.ends && bytes == other.bytes }
+        func hasEntries(of other: Chunk) -> Bool { first == other.first && entries.elementsEqual(other.entries) }
 
         /// - Parameter following: the bytes of the entries that follow in the same write.
         func append(_ encoded: [UInt8], hash: StateHash, following: Int = 0) {
-            // Most chunks of short conversations stay open, so doubling would waste a third of their memory. Growing once
-            // for a whole write leaves fewer holes in the heap.
-            let needed: Int = bytes.count + encoded.count
-            if needed > bytes.capacity {
-                bytes.reserveCapacity(
-                    max(needed + min(following, Int(Chunk.usualBytes)), bytes.count + bytes.count / 8))
-            }
-            bytes.append(contentsOf: encoded)
-            ends.append(bytes.count)
+            entries.append(encoded, following: following)
             self.hash += hash
             isClosed = Chunk.isLast(next - 1, byteCount: encoded.count)
             if isClosed { releaseSpareCapacity() }
         }
 
-        func releaseSpareCapacity() {
-            guard bytes.capacity - bytes.count > 64 + bytes.count / 64 else { return }
-            var fitted: [UInt8] = []
-            fitted.reserveCapacity(bytes.count)
-            fitted += bytes
-            bytes = fitted
-        }
+        func releaseSpareCapacity() { entries.releaseSpareCapacity() }
 
         /// The bytes of an entry.
-        subscript(index: UInt64) -> ArraySlice<UInt8> {
-            let place = Int(index - first)
-            return bytes[(place == 0 ? 0 : ends[place - 1])..<ends[place]]
-        }
+        subscript(index: UInt64) -> ArraySlice<UInt8> { entries[Int(index - first)] }
 
         /// A chunk of some of the entries.
         func slice(_ indexes: Range<UInt64>) -> Chunk {
