@@ -88,18 +88,18 @@ private struct Fields {
 
     mutating func flag(_ name: String) throws(APIError) -> Bool {
         guard let value = take(name), !value.isNull else { return false }
-        guard let flag = value.bool else { throw Fields.wrong(name, "is neither true nor false") }
+        guard let flag = value.bool else { throw Fields.wrong(name, "must be true or false") }
         return flag
     }
 
     func requireNoOther() throws(APIError) {
         guard let other = rest.members.first else { return }
-        throw .badRequest("invalid_field", "the field \(Printable.text(other.key)) is unknown here")
+        throw .badRequest("invalid_field", "unknown field \(Printable.text(other.key))")
     }
 
     private mutating func text(_ name: String) throws(APIError) -> String {
         guard let value = take(name) else { throw Fields.wrong(name, "is missing") }
-        guard let text = value.string else { throw Fields.wrong(name, "is not a string") }
+        guard let text = value.string else { throw Fields.wrong(name, "must be a string") }
         return text
     }
 

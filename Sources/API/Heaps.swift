@@ -22,7 +22,7 @@ enum Heaps {
         var tags: [HeapTag] = []
         for text in request.parameters.all("tag") {
             guard let equals = text.firstIndex(of: UInt8(ascii: "=")) else {
-                throw .badRequest("invalid_query", "a tag is `tag=key=value`")
+                throw .badRequest("invalid_query", "a tag must be given as `tag=key=value`")
             }
             let tag = HeapTag(key: Array(text[..<equals]), value: Array(text[(equals + 1)...]))
             if let refusal = HeapTag.refusal(key: tag.key, value: tag.value) {
@@ -30,7 +30,7 @@ enum Heaps {
             }
             if !tags.contains(tag) { tags.append(tag) }
             guard tags.count <= maxQueryTags else {
-                throw .badRequest("invalid_query", "a query names at most \(maxQueryTags) tags")
+                throw .badRequest("invalid_query", "a query may have at most \(maxQueryTags) tags")
             }
         }
         let list = try request.flag("contents") == true ? HeapQuery.withContents : HeapQuery.heaps

@@ -41,10 +41,11 @@ enum KeyValue {
 
     static func deleteAll(_ request: APIRequest) throws(APIError) -> APICall {
         guard let prefix = request.parameters.first("prefix") else {
-            throw .badRequest("invalid_query", "prefix=TEXT says which keys go; `prefix=` alone means all")
+            throw .badRequest(
+                "invalid_query", "give prefix=TEXT to select the keys to delete; an empty `prefix=` selects all")
         }
         guard prefix.count <= Key.maximumCount else {
-            throw .badRequest("invalid_key", "no key has the \(prefix.count) bytes of this prefix")
+            throw .badRequest("invalid_key", "the prefix has \(prefix.count) bytes, which is longer than any key")
         }
         let retryKey = try request.idempotencyKey(path: path + prefix)
         return APICall(.write(.deleteAll(prefix: prefix), key: retryKey)) { answer in
@@ -66,7 +67,7 @@ enum KeyValue {
             return APICall(.read(query, consistency), level)
         }
         guard delimiter == nil else {
-            throw .badRequest("invalid_query", "delimiter shows keys without their values: leave out values=true")
+            throw .badRequest("invalid_query", "delimiter lists keys without their values: omit values=true")
         }
         let query = Query.list(prefix: prefix, startAfter: startAfter, limit: limit, maxBytes: PageLimit.maxBytes)
         return APICall(.read(query, consistency), page)
@@ -75,7 +76,7 @@ enum KeyValue {
     private static func delimiter(_ request: APIRequest) throws(APIError) -> UInt8? {
         guard let text = request.parameters.first("delimiter") else { return nil }
         guard text.count == 1, text[0] < 0x80 else {
-            throw .badRequest("invalid_query", "delimiter is one ASCII character, such as /")
+            throw .badRequest("invalid_query", "delimiter must be one ASCII character, such as /")
         }
         return text[0]
     }
@@ -83,7 +84,7 @@ enum KeyValue {
     /// The key: all that follows `/v1/kv/`, percent-decoded once.
     private static func key(_ request: APIRequest) throws(APIError) -> [UInt8] {
         guard let key = request.chosenPart.flatMap(RequestTarget.percentDecoded) else {
-            throw .badRequest("invalid_key", "the key is not well percent-encoded")
+            throw .badRequest("invalid_key", "the key has invalid percent-encoding")
         }
         try APIError.unlessRead("invalid_key") { try Key.validate(key) }
         return key

@@ -29,13 +29,13 @@ public struct OriginValidator: Sendable {
         guard isOwn(host: OriginValidator.host(of: authority)) else {
             throw APIError(
                 .misdirectedRequest, "host_not_allowed",
-                "a browser may not reach this node as `\(authority)`; --allowed-hosts lists more names")
+                "browsers may not access this node as `\(authority)`; add the name to --allowed-hosts")
         }
         guard let origin else { return }
         guard origin.lowercased() == "\(scheme)://\(authority.lowercased())" || origins.contains(origin) else {
             throw APIError(
                 .forbidden, "origin_not_allowed",
-                "pages of `\(origin)` may not call this node; --allowed-origins lists those that may")
+                "the origin `\(origin)` may not call this node; add it to --allowed-origins")
         }
     }
 

@@ -31,7 +31,8 @@ public enum PeerPath: String, CaseIterable, Sendable {
     public func message(in request: HTTPRequest) throws(APIError) -> PeerRequest {
         guard request.headers.first("content-type", isIgnoringCase: PeerPath.contentType) else {
             throw APIError(
-                .unsupportedMediaType, "unsupported_media_type", "only nodes talk here, in \(PeerPath.contentType)")
+                .unsupportedMediaType, "unsupported_media_type",
+                "this path is for traffic between nodes, and requires \(PeerPath.contentType)")
         }
         let message = try APIError.unlessRead("invalid_frame") { try PeerCodec.decodeRequest(request.body) }
         guard PeerPath(message.body) == self else {

@@ -67,7 +67,8 @@ public enum SessionWrites {
     static func trim(_ request: APIRequest) throws(APIError) -> APICall {
         guard let index = try request.number("before") else {
             throw .badRequest(
-                "invalid_query", "before=INDEX says which entries go; to delete the session, leave out /entries")
+                "invalid_query",
+                "give before=INDEX to select the entries to delete; to delete the session, omit /entries")
         }
         return try write(.trim(before: index), request, "/entries?before=\(index)")
     }
@@ -107,11 +108,11 @@ public enum SessionWrites {
         case .appendedToEmpty(let revision): return written(.outcome(.session(.appended(index: 0, revision: revision))))
         case .headMismatch(let head):
             let known = head.map { "is `\(String(decoding: $0, as: UTF8.self))`" } ?? "does not exist: it is empty"
-            let message = "the latest entry's output_heap \(known); read what it did, then go on from there"
+            let message = "the latest entry's output_heap \(known); read that entry, then continue from it"
             return .json(
                 .preconditionFailed, .error(message, code: "head_mismatch") { $0.pair("head", optional: head) })
         case .indexMismatch(let next):
-            let message = "the next entry has the index \(next); read what was added, then go on from there"
+            let message = "the next entry has the index \(next); read what was added, then continue from there"
             return .json(
                 .preconditionFailed, .error(message, code: "index_mismatch") { $0.pair("next_index", next) })
         case .forked, .targetExists, .sourceEmpty, .entryMissing:

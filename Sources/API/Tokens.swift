@@ -29,7 +29,7 @@ enum Tokens {
         let name = try name(try APIError.unlessRead("invalid_body") { try arguments.requiredText("name") })
         let isAnonymous = name == AccessToken.anonymousName
         if isAnonymous, arguments.contains("id") || arguments.contains("sha256") {
-            throw .badRequest("invalid_body", "`anonymous` has no secret: it holds for requests without a token")
+            throw .badRequest("invalid_body", "`anonymous` has no secret: it applies to requests without a token")
         }
         let rules = try AccessRules(
             read: try texts("read", arguments), write: try texts("write", arguments),
@@ -58,7 +58,7 @@ enum Tokens {
     static func open(_ request: APIRequest) throws(APIError) -> APICall {
         guard request.parameters.first("confirm") == Array("open".utf8) else {
             throw .badRequest(
-                "invalid_query", "this deletes all tokens and lets everybody in: say so with ?confirm=open")
+                "invalid_query", "this deletes all tokens and disables authentication: confirm with ?confirm=open")
         }
         return APICall(.write(.token(.open))) { changed($0, []) }
     }
@@ -72,10 +72,11 @@ enum Tokens {
     /// The rule of node ids, so that a name can stand in paths and log lines as it is.
     private static func name(_ text: [UInt8]) throws(APIError) -> [UInt8] {
         guard NodeName.isValid(String(decoding: text, as: UTF8.self)) else {
-            throw .badRequest("invalid_name", "a token's name has \(NodeName.rule)")
+            throw .badRequest("invalid_name", "a token's name must have \(NodeName.rule)")
         }
         guard text != Array(Caller.nodeOperator.name.utf8) else {
-            throw .badRequest("invalid_name", "`\(Caller.nodeOperator.name)` is who sends a node's operator-token")
+            throw .badRequest(
+                "invalid_name", "the name `\(Caller.nodeOperator.name)` is reserved for a node's operator-token")
         }
         return text
     }
@@ -83,10 +84,10 @@ enum Tokens {
     private static func secret(_ arguments: Arguments) throws(APIError) -> AccessToken.Secret {
         try APIError.unlessRead("invalid_body") {
             let id = Hex.decode(String(decoding: try arguments.requiredText("id"), as: UTF8.self))
-            guard let id, id.count == 8 else { throw ArgumentFailure("id", "is 16 hexadecimal digits") }
+            guard let id, id.count == 8 else { throw ArgumentFailure("id", "must be 16 hexadecimal digits") }
             let digest = Hex.decode(String(decoding: try arguments.requiredText("sha256"), as: UTF8.self))
             guard let digest, digest.count == 32 else {
-                throw ArgumentFailure("sha256", "is the SHA-256 of the token in 64 hexadecimal digits")
+                throw ArgumentFailure("sha256", "must be the SHA-256 of the token in 64 hexadecimal digits")
             }
             return AccessToken.Secret(id: id.reduce(0) { $0 << 8 | UInt64($1) }, digest: digest)
         }
@@ -95,20 +96,20 @@ enum Tokens {
     private static func texts(_ name: String, _ arguments: Arguments) throws(APIError) -> [String] {
         guard let value = arguments.value(name) else { return [] }
         guard let elements = value.array, case let texts = elements.compactMap(\.string), texts.count == elements.count
-        else { throw .badRequest("invalid_body", "`\(name)` is no list of texts") }
+        else { throw .badRequest("invalid_body", "`\(name)` must be an array of strings") }
         return texts
     }
 
     private static func flag(_ name: String, _ arguments: Arguments) throws(APIError) -> Bool {
         guard let value = arguments.value(name) else { return false }
-        guard let flag = value.bool else { throw .badRequest("invalid_body", "`\(name)` is neither true nor false") }
+        guard let flag = value.bool else { throw .badRequest("invalid_body", "`\(name)` must be true or false") }
         return flag
     }
 
     private static func seconds(_ name: String, _ arguments: Arguments) throws(APIError) -> UInt64? {
         guard let value = arguments.value(name) else { return nil }
         guard let seconds = value.uint64, seconds <= maximumSeconds else {
-            throw .badRequest("invalid_body", "`\(name)` is a number of seconds, at most \(maximumSeconds)")
+            throw .badRequest("invalid_body", "`\(name)` must be a number of seconds, at most \(maximumSeconds)")
         }
         return seconds
     }
@@ -124,11 +125,11 @@ enum Tokens {
         case .exists:
             return .error(
                 .conflict, code: "token_exists",
-                message: "there is such a token with another secret: rotate it, or revoke it first")
+                message: "a token with this name and a different secret exists: rotate it, or revoke it first")
         case .unknown: return Absence(.token, name).response("there is no such token")
         case .full:
             return .error(
-                .conflict, code: "too_many_tokens", message: "there are too many tokens, or rules: revoke some")
+                .conflict, code: "too_many_tokens", message: "there are too many tokens or rules: revoke some")
         }
     }
 

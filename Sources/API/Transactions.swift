@@ -27,7 +27,8 @@ public enum Transactions {
         let counts = [transaction.compare.count, transaction.then.count, transaction.otherwise.count]
         guard counts.allSatisfy({ $0 <= maxCount }) else {
             throw .tooLarge(
-                "compare, then and else hold \(counts[0]), \(counts[1]) and \(counts[2]); each may hold \(maxCount)")
+                "compare, then and else have \(counts[0]), \(counts[1]) and \(counts[2]) elements; the limit for each is \(maxCount)"
+            )
         }
         for branch in [transaction.then, transaction.otherwise] { try checkValues(branch, request) }
         let (bytes, allowed) = (transaction.byteCount, maxContentSize(request.maxValueSize))
@@ -51,7 +52,7 @@ public enum Transactions {
         var keys = Set<[UInt8]>()
         for operation in branch where !keys.insert(operation.key).inserted {
             let key = String(decoding: operation.key, as: UTF8.self)
-            throw .badRequest("duplicate_key", "the key `\(key)` stands twice in one branch")
+            throw .badRequest("duplicate_key", "the key `\(key)` appears twice in one branch")
         }
     }
 

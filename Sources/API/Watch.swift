@@ -52,7 +52,7 @@ public final class Watch: EventSource {
         guard let value = request.parameters.first("from_revision") else { return .now }
         let text = String(decoding: value, as: UTF8.self)
         guard let revision = Decimal.number(text) else {
-            throw .badRequest("invalid_query", "from_revision is a revision, not `\(text)`")
+            throw .badRequest("invalid_query", "from_revision must be a revision number, not `\(text)`")
         }
         return .after(.endOf(revision: revision == 0 ? 0 : revision - 1))
     }
@@ -67,12 +67,12 @@ public final class Watch: EventSource {
     public static func neverReached(_ position: EventPosition, revision: UInt64) -> APIError {
         APIError(
             .gone, "never_reached",
-            "Last-Event-ID is \(position), and this store has only come to revision \(revision): read the present state, then watch anew"
+            "Last-Event-ID is \(position), but the store is only at revision \(revision): read the current state, then start a new watch"
         )
     }
 
     static func belowFloor(_ floor: UInt64, revision: UInt64) -> [UInt8] {
-        let message = "changes are kept from revision \(floor) on; read the present state, then watch from its revision"
+        let message = "changes are kept from revision \(floor) on; read the current state, then watch from its revision"
         return .error(message, code: "below_floor") { json in
             json.pair("floor", floor)
             json.pair("revision", revision)
@@ -193,7 +193,8 @@ public final class Watch: EventSource {
         switch reason {
         case .clientIsTooSlow:
             ServerSentEvents.error(
-                .error("the client has taken nothing for too long; go on after the last event", code: "too_slow"))
+                .error("the client has not read the stream for too long; resume after the last event", code: "too_slow")
+            )
         case .isForbidden:
             ServerSentEvents.error(.error("the token was revoked, or has expired", code: "unauthorized"))
         case .unavailable(let reason): ServerSentEvents.error(.error(reason, code: "unavailable"))

@@ -47,7 +47,7 @@ public struct JSONParser {
         parser.skipWhiteSpace()
         let value = try parser.parseValue()
         parser.skipWhiteSpace()
-        guard parser.peek == nil else { throw parser.failure("something follows the document") }
+        guard parser.peek == nil else { throw parser.failure("unexpected data after the document") }
         return value
     }
 
@@ -59,7 +59,7 @@ public struct JSONParser {
     // MARK: - Values
 
     private mutating func parseValue() throws(Failure) -> JSONValue {
-        guard let first = peek else { throw failure("the document ends where a value should stand") }
+        guard let first = peek else { throw failure("unexpected end of the document") }
         valueCount += 1
         guard valueCount <= maxValues else { throw failure("the limit of \(maxValues) values is exceeded") }
         switch first {
@@ -70,13 +70,13 @@ public struct JSONParser {
         case UInt8(ascii: "t"): return try parseWord("true", as: .bool(true))
         case UInt8(ascii: "f"): return try parseWord("false", as: .bool(false))
         case UInt8(ascii: "n"): return try parseWord("null", as: .null)
-        default: throw failure("no value begins like this")
+        default: throw failure("unexpected character")
         }
     }
 
     private mutating func parseWord(_ word: StaticString, as value: JSONValue) throws(Failure) -> JSONValue {
         let text = word.description.utf8
-        guard bytes[position...].starts(with: text) else { throw failure("no value begins like this") }
+        guard bytes[position...].starts(with: text) else { throw failure("unexpected character") }
         position += text.count
         return value
     }
@@ -104,7 +104,7 @@ public struct JSONParser {
             elements.append(try parseValue())
             skipWhiteSpace()
             if consume(UInt8(ascii: "]")) { return elements }
-            guard consume(UInt8(ascii: ",")) else { throw failure("a comma or ] should stand here") }
+            guard consume(UInt8(ascii: ",")) else { throw failure("expected a comma or ]") }
             skipWhiteSpace()
         }
     }
@@ -116,16 +116,16 @@ public struct JSONParser {
         if consume(UInt8(ascii: "}")) { return JSONObject() }
         while true {
             let keyOffset = position
-            guard peek == UInt8(ascii: "\"") else { throw failure("a key in quotes should stand here") }
+            guard peek == UInt8(ascii: "\"") else { throw failure("expected a quoted key") }
             let key = try parseString()
-            guard keys.insert(key) else { throw Failure(offset: keyOffset, reason: "a key stands twice in one object") }
+            guard keys.insert(key) else { throw Failure(offset: keyOffset, reason: "duplicate key in an object") }
             skipWhiteSpace()
-            guard consume(UInt8(ascii: ":")) else { throw failure("a colon should stand here") }
+            guard consume(UInt8(ascii: ":")) else { throw failure("expected a colon") }
             skipWhiteSpace()
             members.append(JSONObject.Member(key: key, value: try parseValue()))
             skipWhiteSpace()
             if consume(UInt8(ascii: "}")) { return JSONObject(distinct: members) }
-            guard consume(UInt8(ascii: ",")) else { throw failure("a comma or } should stand here") }
+            guard consume(UInt8(ascii: ",")) else { throw failure("expected a comma or }") }
             skipWhiteSpace()
         }
     }
@@ -182,18 +182,18 @@ extension JSONParser {
 
     private func text(_ content: ArraySlice<UInt8>, from opening: Int) throws(Failure) -> String {
         guard let text = UTF8Text.string(content) else {
-            throw Failure(offset: opening, reason: "a string is not UTF-8")
+            throw Failure(offset: opening, reason: "a string is not valid UTF-8")
         }
         return text
     }
 
     /// Reads an escape, which must be next because plain bytes and the closing quote are not.
     private mutating func parseEscape(into content: inout [UInt8]) throws(Failure) {
-        guard let byte = peek else { throw failure("the document ends inside a string") }
-        guard byte == UInt8(ascii: "\\") else { throw failure("a control character in a string is not escaped") }
+        guard let byte = peek else { throw failure("unterminated string") }
+        guard byte == UInt8(ascii: "\\") else { throw failure("unescaped control character in a string") }
         let start = position
         position += 1
-        guard let letter = peek else { throw failure("the document ends inside a string") }
+        guard let letter = peek else { throw failure("unterminated string") }
         position += 1
         switch letter {
         case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): content.append(letter)
@@ -203,7 +203,7 @@ extension JSONParser {
         case UInt8(ascii: "r"): content.append(0x0D)
         case UInt8(ascii: "t"): content.append(0x09)
         case UInt8(ascii: "u"): content.append(contentsOf: try parseScalar(from: start).utf8)
-        default: throw Failure(offset: start, reason: "no such escape")
+        default: throw Failure(offset: start, reason: "invalid escape sequence")
         }
     }
 
@@ -213,16 +213,16 @@ extension JSONParser {
         var code = UInt32(first)
         if UTF16.isLeadSurrogate(first) {
             guard consume(UInt8(ascii: "\\")), consume(UInt8(ascii: "u")) else {
-                throw Failure(offset: start, reason: "a surrogate stands alone")
+                throw Failure(offset: start, reason: "unpaired surrogate")
             }
             let second = try parseFourDigits()
             guard UTF16.isTrailSurrogate(second) else {
-                throw Failure(offset: start, reason: "a surrogate stands alone")
+                throw Failure(offset: start, reason: "unpaired surrogate")
             }
             code = 0x10000 + (UInt32(first & 0x3FF) << 10 | UInt32(second & 0x3FF))
         }
         guard let scalar = Unicode.Scalar(code) else {
-            throw Failure(offset: start, reason: "a surrogate stands alone")
+            throw Failure(offset: start, reason: "unpaired surrogate")
         }
         return scalar
     }
@@ -231,7 +231,7 @@ extension JSONParser {
         var value: UInt16 = 0
         for _ in 0..<4 {
             guard let byte = peek, let digit = Hex.value(ofDigit: byte) else {
-                throw failure("four hexadecimal digits should stand after \\u")
+                throw failure("expected four hexadecimal digits after \\u")
             }
             value = value << 4 | UInt16(digit)
             position += 1
@@ -268,7 +268,7 @@ extension JSONParser {
     /// - Returns: their value, or nil if it exceeds 64 bits.
     private mutating func parseWhole() throws(Failure) -> UInt64? {
         if consume(UInt8(ascii: "0")) {
-            if digit != nil { throw failure("a number begins with a zero") }
+            if digit != nil { throw failure("a number has a leading zero") }
             return 0
         }
         let start = position
@@ -291,7 +291,7 @@ extension JSONParser {
 
     /// Passes over one digit or more.
     private mutating func skipDigits() throws(Failure) {
-        guard digit != nil else { throw failure("a digit should stand here") }
+        guard digit != nil else { throw failure("expected a digit") }
         while digit != nil { position += 1 }
     }
 

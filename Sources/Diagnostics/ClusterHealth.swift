@@ -105,7 +105,7 @@ public struct ClusterHealth {
     private var membersTrouble: Trouble? {
         let silent = members.filter(\.isSilent)
         guard isMember else {
-            let cure = node.status.isRemoved ? "Ask another node" : "What it waits for stands in its log"
+            let cure = node.status.isRemoved ? "Query another node" : "Check its log to see what it is waiting for"
             return Trouble(.critical, "\(node.status.reason).", cure: cure)
         }
         guard let leaderID else {
@@ -137,7 +137,7 @@ public struct ClusterHealth {
 
     // MARK: The verdict
 
-    /// One or two sentences, such as `DEGRADED for 4 min: node3 is silent. Writes go on; one more loss stops them.`
+    /// One or two sentences, such as `DEGRADED for 4 min: node3 is unreachable. Writes continue; …`
     var verdict: String {
         guard let worst = troubles.first else { return "Healthy. \(tolerated)" }
         let duration = worst == membersTrouble ? silenceDuration.map { " for \($0)" } ?? "" : ""
@@ -145,13 +145,10 @@ public struct ClusterHealth {
     }
 
     private var tolerated: String {
-        let numbers = ["None", "One", "Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"]
-        let voters = members.count(where: \.isVoter)
-        guard voters > 1 else { return "It is the only voter." }
-        let (lost, all) = (
-            faultTolerance(leaderID), voters < numbers.count ? numbers[voters].lowercased() : "\(voters)"
-        )
-        return "\(lost < numbers.count ? numbers[lost] : "\(lost)") of \(all) voters may fail."
+        guard members.count(where: \.isVoter) > 1 else { return "Single voter: no fault tolerance." }
+        let count: Int = faultTolerance(leaderID)
+        guard count > 0 else { return "Cannot tolerate the loss of a voter." }
+        return "Tolerates the loss of \(count) node\(count == 1 ? "" : "s")."
     }
 
     /// The time for which nobody has led, or else for which the members that are silent have been so.

@@ -52,7 +52,7 @@ public struct MemberReport {
     /// - Parameter progress: how far it is, in words.
     public static func document(starting nodeID: String, progress: String) -> JSONValue {
         let trouble = Trouble(
-            .degraded, "\(nodeID) is starting: \(progress).", cure: "Wait: it takes its place by itself")
+            .degraded, "\(nodeID) is starting: \(progress).", cure: "Wait: it rejoins the cluster automatically")
         return [
             "node_id": .string(nodeID), "role": "starting", "version": .string(Version.current),
             "troubles": [trouble.document],

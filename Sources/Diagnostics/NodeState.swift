@@ -76,10 +76,11 @@ public struct NodeState {
         guard !status.isRemoved, status.clusterID != .none,
             let member = status.configuration.member(named: status.nodeID)
         else {
-            return Check(name: name, failure: status.isRemoved ? "taken out" : "no member of a cluster yet")
+            return Check(
+                name: name, failure: status.isRemoved ? "removed from the cluster" : "not a member of a cluster yet")
         }
         guard member.isToBePromoted else { return Check(name: name, note: member.isLearner ? "learner" : "voter") }
-        return Check(name: name, failure: "it has no vote yet and gets one when it has caught up with the leader")
+        return Check(name: name, failure: "not a voter yet: it is promoted when it has caught up with the leader")
     }
 
     private var leaderTrouble: String? {

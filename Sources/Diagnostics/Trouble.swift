@@ -40,45 +40,47 @@ extension Trouble {
     ///   - names: of the members that do not answer, at least one.
     ///   - faultTolerance: how many voters may be lost beside them; `nil` if writes fail for another reason.
     public static func silent(_ names: [String], faultTolerance: Int?) -> Trouble {
-        let rest = faultTolerance.map { " Writes go on; \(prospect($0))." } ?? ""
+        let rest = faultTolerance.map { " Writes continue; \(prospect($0))." } ?? ""
         let (it, its) = names.count == 1 ? ("it", "its disk") : ("them", "a disk")
         return Trouble(
-            .degraded, "\(list(names)) \(names.count == 1 ? "is" : "are") silent.\(rest)",
-            cure: "Start \(it); if \(its) is lost: raftctl replace \(names.count == 1 ? names[0] : "NODE")")
+            .degraded, "\(list(names)) \(names.count == 1 ? "is" : "are") unreachable.\(rest)",
+            cure: "Restart \(it); if \(its) is lost, run raftctl replace \(names.count == 1 ? names[0] : "NODE")")
     }
 
     /// - Parameters:
     ///   - names: of the members whose places wait for an empty node, at least one.
     ///   - faultTolerance: how many voters may be lost beside them.
     public static func vacant(_ names: [String], faultTolerance: Int) -> Trouble {
-        let places = names.count == 1 ? "the place of \(names[0]) waits" : "the places of \(list(names)) wait"
+        let places = names.count == 1 ? "the slot of \(names[0]) is waiting" : "the slots of \(list(names)) are waiting"
         return Trouble(
-            .degraded, "\(places) for an empty node. Writes go on; \(prospect(faultTolerance)).",
-            cure: "Start it there; if it runs on its old directory, stop it and move that away first")
+            .degraded, "\(places) for an empty node. Writes continue; \(prospect(faultTolerance)).",
+            cure:
+                "Start the node with an empty data directory; if it is running on its old one, stop it and move that away first"
+        )
     }
 
     private static func prospect(_ faultTolerance: Int) -> String {
-        let more = "\(faultTolerance) more voter\(faultTolerance == 1 ? "" : "s") may be lost"
-        return faultTolerance == 0 ? "one more loss stops them" : more
+        let more = "the cluster tolerates the loss of \(faultTolerance) more voter\(faultTolerance == 1 ? "" : "s")"
+        return faultTolerance == 0 ? "one more failure will stop them" : more
     }
 
     /// - Parameters:
     ///   - nodeID: the node that hears no leader. One that is cut off may be the only one.
     ///   - silent: the voters that it does not reach.
     public static func noLeader(heardBy nodeID: String, silent: [String]) -> Trouble {
-        let reason = silent.isEmpty ? "" : ": \(list(silent)) \(silent.count == 1 ? "is" : "are") silent"
+        let reason = silent.isEmpty ? "" : ": \(list(silent)) \(silent.count == 1 ? "is" : "are") unreachable"
         let cure =
             silent.isEmpty
             ? """
-            An election takes less than a second: if this stays, see that the others reach the cluster port of \(nodeID), or raise \
-            --election-timeout-min and -max above the time of a sync
+            An election takes less than a second. If this persists, check that the other members can reach the \
+            cluster port of \(nodeID), or raise --election-timeout-min and -max above the fsync latency
             """
             : """
-            Start the silent members, or mend the network to them; if a majority of the disks is lost for good: \
-            docs/operations/runbook.md, "When the majority is lost for good"
+            Restart the unreachable members, or restore connectivity; if a majority of the disks is permanently lost, \
+            see docs/operations/runbook.md, "When the majority is lost for good"
             """
         return Trouble(
-            .critical, "\(nodeID) hears no leader\(reason). No writes and no fresh reads.", cure: cure)
+            .critical, "\(nodeID) has no leader\(reason). Writes and linearizable reads fail.", cure: cure)
     }
 
     /// - Parameters:
@@ -86,10 +88,10 @@ extension Trouble {
     ///   - reason: whom its entries do not reach, and why.
     public static func unconfirmed(_ name: String, reason: String) -> Trouble {
         Trouble(
-            .critical, "\(name) leads, but its entries are not confirmed: \(reason). Writes fail.",
+            .critical, "\(name) is the leader, but its entries are not acknowledged: \(reason). Writes fail.",
             cure: """
-                Mend what it names, such as a certificate, a host name or a firewall: connections that were open last, and new ones fail. Nothing that \
-                was acknowledged is lost
+                Fix the reported cause, such as a certificate, a host name or a firewall: existing connections still \
+                work, but new ones fail. No acknowledged write is lost
                 """)
     }
 
@@ -99,13 +101,14 @@ extension Trouble {
     ///   - isAlone: true if none of the listed nodes was found in this cluster.
     public static func otherClusters(_ names: [String], than cluster: String, isAlone: Bool) -> Trouble {
         let belong = names.count == 1 ? "belongs to another cluster" : "belong to other clusters"
-        let consequence = isAlone ? " Each cluster takes writes that the others never see." : ""
+        let consequence = isAlone ? " Each cluster accepts writes that the others never see." : ""
         return Trouble(
             isAlone ? .critical : .degraded,
             "\(list(names)), listed in --peers, \(belong) than this node, which is in \(cluster).\(consequence)",
             cure: """
-                Find out which cluster has your data, and keep that one. Stop the other nodes, move their directories away, and start them with --join and \
-                the address of a node that stays; if they are no members here, take them off --peers
+                Find out which cluster has your data, and keep that one. Stop the other nodes, move their data \
+                directories away, and start them with --join and the address of a remaining node; if they should not \
+                be members, remove them from --peers
                 """)
     }
 
@@ -115,15 +118,15 @@ extension Trouble {
     public static func tooOld(_ name: String, at address: String, release: String, needed: String) -> Trouble {
         Trouble(
             .degraded, "\(name) at \(address) runs raftd \(release), which cannot read the log of this cluster.",
-            cure: "Upgrade it to \(needed) or later, and start it on an empty directory")
+            cure: "Upgrade it to \(needed) or later, and start it with an empty data directory")
     }
 
     /// The explanation of a node that hears no leader.
     /// - Parameter reason: what came of its attempts to reach the others.
     public static func unready(_ nodeID: String, reason: String) -> Trouble {
         Trouble(
-            .critical, "\(nodeID) says: \(reason).",
-            cure: "Mend what it names, such as a certificate or an address, before you take a member for lost")
+            .critical, "\(nodeID) reports: \(reason).",
+            cure: "Fix the reported cause, such as a certificate or an address, before you treat a member as lost")
     }
 
     /// - Parameter cluster: the one that the node at the member's address belongs to.
@@ -131,8 +134,9 @@ extension Trouble {
         Trouble(
             .degraded, "the node at the address of \(name) belongs to another cluster, \(cluster).",
             cure: """
-                First see which of the two has your data, and keep that directory. Then stop the other one; move its directory away if it is \
-                to be a member here, and correct the addresses if it is not
+                Find out which of the two clusters has your data, and keep that directory. Then stop the other node. \
+                If it should be a member of this cluster, move its data directory away; otherwise correct the \
+                addresses
                 """)
     }
 
@@ -141,9 +145,9 @@ extension Trouble {
         Trouble(
             .critical,
             """
-            two nodes run as \(name), at \(addresses.joined(separator: " and ")), on copies of one data directory. A vote given twice can cost \
-            acknowledged writes.
-            """, cure: "Stop the copy at once, and never start it again")
+            two nodes are running as \(name), at \(addresses.joined(separator: " and ")), on copies of one data \
+            directory. A double vote can lose acknowledged writes.
+            """, cure: "Stop the copy immediately, and never start it again")
     }
 
     /// - Parameters:
@@ -151,23 +155,25 @@ extension Trouble {
     ///   - faultTolerance: how many voters may be lost meanwhile; `nil` if writes fail for another reason.
     public static func behind(_ name: String, entries: UInt64, bytes: UInt64?, faultTolerance: Int?) -> Trouble {
         let size = bytes.map { " (\($0 >> 20) MiB)" } ?? ""
-        let rest = faultTolerance.map { " Writes go on; \(prospect($0))." } ?? ""
+        let rest = faultTolerance.map { " Writes continue; \(prospect($0))." } ?? ""
         return Trouble(
             .degraded, "\(name) is \(entries) entries\(size) behind.\(rest)",
-            cure: "It catches up if its disk and its link are faster than the load; stop no other voter meanwhile")
+            cure:
+                "It catches up if its disk and network are faster than the write load; do not stop another voter until then"
+        )
     }
 
     // MARK: States
 
     public static func corrupt(_ name: String) -> Trouble {
         Trouble(
-            .degraded, "the state of \(name) is not what the majority has: it serves no reads.",
-            cure: "Stop it, move its directory away, run raftctl replace \(name), and start it again")
+            .degraded, "the state of \(name) differs from the majority's: it serves no reads.",
+            cure: "Stop it, move its data directory away, run raftctl replace \(name), and start it again")
     }
 
     public static var statesDiffer: Trouble {
         Trouble(
-            .critical, "the states of the members differ, and no majority tells who is right.",
+            .critical, "the states of the members differ, and no majority agrees on one.",
             cure: "Compare backups of each member: docs/operations/runbook.md, \"A node whose state differs\"")
     }
 
@@ -177,23 +183,23 @@ extension Trouble {
         let isFull = percent >= 99
         return Trouble(
             isFull ? .critical : .degraded,
-            "the state takes \(percent) % of --max-state-size\(isFull ? ": writes that add much are refused" : "").",
-            cure: "Delete what is not needed, or raise --max-state-size on every member")
+            "the state uses \(percent) % of --max-state-size\(isFull ? ": writes that exceed the limit are rejected" : "").",
+            cure: "Delete unneeded data, or raise --max-state-size on every member")
     }
 
     // MARK: Disks
 
     public static func diskFull(_ name: String) -> Trouble {
         Trouble(
-            .degraded, "the disk of \(name) is full. Nothing is lost, and it takes no writes.",
-            cure: "Free some space there; it goes on by itself")
+            .degraded, "the disk of \(name) is full. No data is lost, but the node accepts no writes.",
+            cure: "Free up disk space; writes resume automatically")
     }
 
     /// - Parameter mebibytes: the space that is left.
     public static func diskFills(_ name: String, mebibytes: UInt64) -> Trouble {
         Trouble(
             .degraded, "the disk of \(name) has only \(mebibytes) MiB left.",
-            cure: "Free some space there, before it takes no more writes")
+            cure: "Free up disk space before the node stops accepting writes")
     }
 
     /// - Parameter reserved: the inodes that heap contents leave to the log.
@@ -201,34 +207,34 @@ extension Trouble {
         Trouble(
             .degraded,
             "the disk of \(name) has only \(free) inodes left. It stores no heap contents below \(reserved).",
-            cure: "Delete heaps or other files there, or grow the file system: each small heap takes one inode")
+            cure: "Delete heaps or other files on that disk, or grow the file system: each small heap uses one inode")
     }
 
     /// - Parameter names: of the voters whose disks are full, so many that no majority is left.
     public static func noSpace(_ names: [String]) -> Trouble {
         Trouble(
-            .critical, "no majority has disk space: the disks of \(list(names)) are full. Writes are refused.",
-            cure: "Free some space there; it goes on by itself")
+            .critical, "no majority has disk space: the disks of \(list(names)) are full. Writes are rejected.",
+            cure: "Free up disk space; writes resume automatically")
     }
 
     public static func diskHangs(_ name: String) -> Trouble {
-        Trouble(.degraded, "the disk of \(name) hangs.", cure: slowDiskCure)
+        Trouble(.degraded, "the disk of \(name) is stalled.", cure: slowDiskCure)
     }
 
     public static func diskSlow(_ name: String, milliseconds: UInt64) -> Trouble {
         Trouble(
-            .degraded, "the disk of \(name) is slow: it took \(milliseconds) ms to sync the log.",
+            .degraded, "the disk of \(name) is slow: an fsync of the log took \(milliseconds) ms.",
             cure: slowDiskCure)
     }
 
     private static let slowDiskCure =
-        "Look at what else uses that disk, or move the data to another; if the node leads: raftctl transfer NODE"
+        "Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE"
 
     /// - Parameter reason: why no snapshot can be written.
     public static func notCompacted(_ name: String, reason: String) -> Trouble {
         Trouble(
             .degraded, "\(name) cannot compact its log: \(reason).",
-            cure: "Free some space there: the log grows until a snapshot can be written")
+            cure: "Free up disk space: the log grows until a snapshot can be written")
     }
 
     // MARK: Contents of heaps
@@ -237,24 +243,25 @@ extension Trouble {
     public static func lacksContents(_ name: String, missing: UInt64) -> Trouble {
         Trouble(
             .degraded,
-            "\(name) lacks \(Printable.size(missing)) of heap contents and fetches them. Until then they are on the others alone.",
-            cure: "Wait, and take no other member away")
+            "\(name) is missing \(Printable.size(missing)) of heap contents and is fetching them. Until then, only other members have them.",
+            cure: "Wait, and do not stop or remove another member")
     }
 
     /// - Parameter missing: in bytes.
     public static func noRoomForContents(_ name: String, missing: UInt64, reason: String) -> Trouble {
         Trouble(
             .degraded,
-            "\(name) has no room for heap contents (\(reason)): \(Printable.size(missing)) are on the others alone.",
+            "\(name) has no space for heap contents (\(reason)): \(Printable.size(missing)) are stored only on other members.",
             cure: roomCure)
     }
 
     /// - Parameter percent: the part of `--max-contents-size` that heaps take.
     public static func contentsFill(_ name: String, percent: Int) -> Trouble {
-        Trouble(.degraded, "heap contents take \(percent) % of --max-contents-size on \(name).", cure: roomCure)
+        Trouble(.degraded, "heap contents use \(percent) % of --max-contents-size on \(name).", cure: roomCure)
     }
 
-    private static let roomCure = "Delete heaps, give it space, or raise its --max-contents-size; it goes on by itself"
+    private static let roomCure =
+        "Delete heaps, add disk space, or raise its --max-contents-size; the node resumes automatically"
 
     /// - Parameters:
     ///   - heaps: their names; none for the heap that a client has asked for.
@@ -262,11 +269,11 @@ extension Trouble {
     public static func contentsLost(of heaps: [String], silent: [String]) -> Trouble {
         let names = (heaps.prefix(10).map(Printable.text) + (heaps.count > 10 ? ["…"] : [])).joined(separator: ", ")
         let subject = heaps.isEmpty ? "this heap" : "\(heaps.count) heap\(heaps.count == 1 ? "" : "s") (\(names))"
-        let last = "copy the files of a backup into contents/ of any member, write the heaps again, or delete them"
+        let last = "copy the files of a backup into contents/ of any member, rewrite the heaps, or delete them"
         return Trouble(
-            .critical, "contents of \(subject) are on no member that answers.",
+            .critical, "contents of \(subject) are on no reachable member.",
             cure: silent.isEmpty
-                ? "To mend it, \(last)" : "Start \(list(silent)); if that does not bring them back, \(last)")
+                ? "To fix this, \(last)" : "Restart \(list(silent)); if that does not bring them back, \(last)")
     }
 
     // MARK: Backups

@@ -94,7 +94,7 @@ public final class EtcdCall {
         releasePart()
         guard method.shape == .bidirectional else {
             if method.shape == .unary { server.untrack(self) }
-            return isHandling ? finish(EtcdError(.internal, "this call takes one request")) : handle(message)
+            return isHandling ? finish(EtcdError(.internal, "this call accepts only one request")) : handle(message)
         }
         // One that need not wait needs no room: leases are renewed while others fill the budget.
         let mustWait = isHandling || !isWritable || !waiting.isEmpty
@@ -111,7 +111,7 @@ public final class EtcdCall {
     public func receiveEnd() {
         hasAllRequests = true
         guard awaitsBytesSince == nil else {
-            return finish(EtcdError(.internal, "the call has ended before its request was whole"))
+            return finish(EtcdError(.internal, "the call ended before its request was complete"))
         }
         if method.shape == .bidirectional { proceed() }
     }

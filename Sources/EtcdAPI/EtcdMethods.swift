@@ -93,10 +93,10 @@ public final class EtcdMethod: @unchecked Sendable {
         EtcdMethod("Cluster/MemberPromote", ["cluster/member/promote"], EtcdServer.promoteMember, for: .administrator),
         EtcdMethod(
             "Cluster/MemberAdd", ["cluster/member/add"],
-            refusing: "raftd adds a member when it asks: start the node with --join"),
+            refusing: "raftd adds a member when that node requests it: start the node with --join"),
         EtcdMethod(
             "Cluster/MemberUpdate", ["cluster/member/update"],
-            refusing: "a member of raftd tells its address itself: start it with --advertise-addr"),
+            refusing: "a raftd member advertises its own address: start it with --advertise-addr"),
 
         EtcdMethod("Maintenance/Status", ["maintenance/status"], EtcdServer.status, isLocal: always),
         EtcdMethod("Maintenance/Alarm", ["maintenance/alarm"], EtcdServer.alarm),
@@ -110,7 +110,7 @@ public final class EtcdMethod: @unchecked Sendable {
             "Maintenance/MoveLeader", ["maintenance/transfer-leadership"], EtcdServer.moveLeader, for: .administrator),
         EtcdMethod(
             "Maintenance/Downgrade", ["maintenance/downgrade"],
-            refusing: "raftd has no downgrade: restore a backup of the older release"),
+            refusing: "raftd does not support downgrades: restore a backup of the older release"),
 
         EtcdMethod(
             "Auth/Authenticate", ["auth/authenticate"], EtcdServer.authenticate, for: .everybody, isLocal: always),
@@ -128,9 +128,9 @@ public final class EtcdMethod: @unchecked Sendable {
     ]
 
     private static let users = EtcdMethod(
-        "Auth/", [], refusing: "raftd has tokens in place of users and roles: use raftctl token")
+        "Auth/", [], refusing: "raftd uses tokens instead of users and roles: use raftctl token")
     private static let unknown = EtcdMethod(
-        "", [], refusing: "raftd does not know this call: docs/etcd/compatibility.md lists those that it serves")
+        "", [], refusing: "raftd does not implement this call: docs/etcd/compatibility.md lists the supported calls")
     private static let byPath = Dictionary(
         uniqueKeysWithValues: all.flatMap { method in method.paths.map { ($0, method) } })
 

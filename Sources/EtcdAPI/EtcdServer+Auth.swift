@@ -53,7 +53,7 @@ extension EtcdServer {
             guard isCurrent else { return nil }
             throw .unknownToken
         } catch {
-            replica.audit(.refused("a call of etcd's API: \(error.reason?.message ?? "")"))
+            replica.audit(.refused("etcd API call: \(error.reason?.message ?? "")"))
             guard case .none = credentials.authorization else { throw .invalidToken }
             throw credentials.commonName == nil ? .userEmpty : .permissionDenied
         }

@@ -35,7 +35,7 @@ extension EtcdServer {
         guard member.isLearner else { throw .notLearner }
         throw EtcdError(
             .failedPrecondition,
-            "raftd promotes a learner itself once it has caught up, unless it has joined as one for good")
+            "raftd promotes a learner automatically once it has caught up, unless it joined as a permanent learner")
     }
 
     func moveLeader(_ request: MoveLeaderRequest, _ call: EtcdCall) throws(EtcdError) {

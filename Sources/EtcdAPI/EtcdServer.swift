@@ -191,7 +191,7 @@ public final class EtcdServer {
             if call.hasClientLeft || milliseconds(since: call.begunAt) >= call.timeoutMilliseconds ?? .max {
                 call.finish(.deadlineExceeded)
             } else if let since = call.awaitsBytesSince, milliseconds(since: since) >= EtcdServer.silenceMilliseconds {
-                call.finish(EtcdError(.deadlineExceeded, "the rest of the request has not come: send it again"))
+                call.finish(EtcdError(.deadlineExceeded, "the rest of the request did not arrive: send it again"))
             } else if call.requiresLeader, isLeaderless {
                 call.finish(.noLeader)
             }

@@ -10,7 +10,7 @@ public enum GRPC {
         Array($0.utf8)
     }
     private static let compressed: EtcdError = EtcdError(
-        .unimplemented, "grpc: compressed messages are not taken: switch compression off")
+        .unimplemented, "grpc: compressed messages are not supported: disable compression")
 
     /// True for `application/grpc`, alone or with a suffix such as `+proto`.
     public static func isContentType(_ value: [UInt8]?) -> Bool {

@@ -49,7 +49,7 @@ public struct MCPEndpoint: Sendable {
         case .post: return try post(request, by: caller, hasHandshake: hasHandshake)
         case .get:
             guard MCPEndpoint.accepts(request, "text/event-stream", or: "text/*") else {
-                throw APIError(.notAcceptable, "not_acceptable", "this is a stream: Accept: text/event-stream")
+                throw APIError(.notAcceptable, "not_acceptable", "this is a stream: send Accept: text/event-stream")
             }
             return .session(
                 try MCPEndpoint.refusing(request, MCPEndpoint.sessionID), .stream(after: try request.lastEventID()))
@@ -62,7 +62,7 @@ public struct MCPEndpoint: Sendable {
         guard MCPEndpoint.accepts(request, "application/json", or: "application/*") else {
             throw APIError(
                 .notAcceptable, "not_acceptable",
-                "answers are JSON, streams of changes text/event-stream: Accept: application/json, text/event-stream")
+                "responses are JSON or event streams: send Accept: application/json, text/event-stream")
         }
         try request.requireJSON()
         do throws(RPCFailure) {
@@ -87,7 +87,8 @@ public struct MCPEndpoint: Sendable {
                         revision: revision, sessionLog: try request.sessionLog(), caller: caller)
                     return .request(call, revision, try handler.work(for: call, context))
                 case .notification where !hasHandshake: return .accepted
-                case .response where !hasHandshake: throw .invalidRequest("this server asks nothing of clients")
+                case .response where !hasHandshake:
+                    throw .invalidRequest("unexpected response: this server sends no requests to clients")
                 default:
                     let log = try request.sessionLog()
                     return .session(try MCPEndpoint.sessionID(request), .message(message, sessionLog: log))
@@ -113,7 +114,8 @@ public struct MCPEndpoint: Sendable {
         let values = request.headers.all(sessionHeader.lowercased())
         guard let value = values.first, values.count == 1 else {
             throw .invalidRequest(
-                "the header \(sessionHeader) must stand once: begin with initialize, and send what its answer has")
+                "the header \(sessionHeader) must appear exactly once: call initialize, and send the ID from its response"
+            )
         }
         guard let id = MCPSessionID(name: value) else { throw .noSuchSession }
         return id
@@ -135,7 +137,7 @@ extension HTTPRequest {
         let values = headers.all("x-mcp-session-id")
         guard let value = values.first else { return nil }
         guard values.count == 1, let text = HeaderText.decoded(value) else {
-            throw .headerMismatch("X-MCP-Session-Id stands more than once, or is not well encoded")
+            throw .headerMismatch("X-MCP-Session-Id appears more than once, or has invalid encoding")
         }
         let name = Array(text.utf8)
         do {

@@ -46,7 +46,7 @@ public struct MCPProtocolState: Sendable {
         do throws(RPCFailure) {
             let document = try RPCText.document(text)
             if let messages = document.array {
-                guard let agreed else { throw RPCFailure(id: nil, .invalidRequest("a message is a JSON object")) }
+                guard let agreed else { throw RPCFailure(id: nil, .invalidRequest("a message must be a JSON object")) }
                 let batch: PreparedBatch = PreparedBatch(try RPCBatch(messages, agreed)) {
                     (request, count) throws(RPCError) in
                     try work(for: request, sessionLog: named, among: count)
@@ -92,7 +92,7 @@ public struct MCPProtocolState: Sendable {
             // Clients may ping before they initialize.
             if request.method == "ping" { return .answer(.done) }
             throw .invalidParams(
-                "say first what is spoken: `initialize`, or `\(RequestMetadata.protocolVersionKey)` in the request's params._meta"
+                "the protocol version is not set: call `initialize` first, or give `\(RequestMetadata.protocolVersionKey)` in the request's params._meta"
             )
         }
         let context = RequestContext(

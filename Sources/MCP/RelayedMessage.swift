@@ -9,7 +9,8 @@ public struct RelayedMessage: Sendable {
     private static let refusalHeader = "Raftd-Refusal"
 
     public static let unknownSession = APIError(
-        .notFound, "session_not_found", "there is no such session, or its stream has ended: begin anew with GET /sse")
+        .notFound, "session_not_found",
+        "there is no such session, or its stream has closed: start a new one with GET /sse")
 
     /// The id of a session: the instance that holds its stream, and 128 random bits.
     public struct Session: Sendable, Equatable, CustomStringConvertible {
@@ -41,7 +42,7 @@ public struct RelayedMessage: Sendable {
         guard let value = QueryParameters(request.query)?.first(RelayedMessage.parameter) else {
             throw .badRequest(
                 "missing_session",
-                "the query must have `\(RelayedMessage.parameter)`: POST to the address that the event `endpoint` of GET /sse tells"
+                "the query must have `\(RelayedMessage.parameter)`: POST to the address in the `endpoint` event of GET /sse"
             )
         }
         let text = String(decoding: value, as: UTF8.self)

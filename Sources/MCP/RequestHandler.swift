@@ -37,7 +37,7 @@ public struct RequestHandler: Sendable {
         case "resources/unsubscribe" where hasHandshake: return try resources.subscribe(request.params, isOn: false)
         case "logging/setLevel" where hasHandshake:
             guard RequestHandler.logLevels.contains(request.params["level"]?.string ?? "") else {
-                throw .invalidParams("`level` is one of \(RequestHandler.logLevels.joined(separator: ", "))")
+                throw .invalidParams("`level` must be one of \(RequestHandler.logLevels.joined(separator: ", "))")
             }
             // This server sends no log messages, so the level does not matter.
             return .answer(.done)
@@ -49,7 +49,7 @@ public struct RequestHandler: Sendable {
     /// - Throws: for a missing parameter.
     public func handshake(_ request: RPCRequest) throws(RPCError) -> Handshake {
         guard let requested = request.params["protocolVersion"]?.string else {
-            throw .invalidParams("`protocolVersion` must be text")
+            throw .invalidParams("`protocolVersion` must be a string")
         }
         for name in ["capabilities", "clientInfo"] where request.params[name]?.object == nil {
             throw .invalidParams("`\(name)` must be an object")
@@ -116,7 +116,7 @@ public struct RequestHandler: Sendable {
     // MARK: Tools
 
     private func call(_ params: JSONObject, _ context: RequestContext) throws(RPCError) -> Work {
-        guard let name = params["name"]?.string else { throw .invalidParams("`name` must be text") }
+        guard let name = params["name"]?.string else { throw .invalidParams("`name` must be a string") }
         guard let tool = Tool.all.first(where: { $0.name == name }) else {
             throw .invalidParams("there is no tool `\(name.prefix(100))`")
         }
@@ -139,17 +139,19 @@ public struct RequestHandler: Sendable {
 
     private func listen(_ params: JSONObject, _ context: RequestContext) throws(RPCError) -> Subscription {
         guard let filter = params["notifications"]?.object else {
-            throw .invalidParams("`notifications` must say what to listen to")
+            throw .invalidParams("`notifications` must specify what to listen to")
         }
         guard let wanted = (filter.given("resourceSubscriptions") ?? []).array else {
-            throw .invalidParams("`resourceSubscriptions` is a list of URIs")
+            throw .invalidParams("`resourceSubscriptions` must be an array of URIs")
         }
         guard wanted.count <= Subscription.maximumURIs else {
-            throw .invalidParams("a stream tells of \(Subscription.maximumURIs) resources at most")
+            throw .invalidParams("a stream may subscribe to at most \(Subscription.maximumURIs) resources")
         }
         var uris: [String] = []
         for value in wanted {
-            guard let uri = value.string else { throw .invalidParams("`resourceSubscriptions` is a list of URIs") }
+            guard let uri = value.string else {
+                throw .invalidParams("`resourceSubscriptions` must be an array of URIs")
+            }
             try ResourceURI.checkSubscription(to: uri, context)
             if !uris.contains(uri) { uris.append(uri) }
         }

@@ -88,7 +88,8 @@ extension TCPConnection {
             if session.hasReceivedEnd, isReading { receivedEnd() }
         } catch {
             closeUnencrypted(
-                because: ReactorError(error, operation: "\(wasHandshaking ? "agree on TLS with" : "read from") \(peer)")
+                because: ReactorError(
+                    error, operation: wasHandshaking ? "TLS handshake with \(peer) failed" : "read from \(peer)")
             )
         }
     }

@@ -89,8 +89,8 @@ extension Replica {
         report(
             .warning,
             """
-            refused a message of \(header.sender), which belongs to cluster \(header.clusterID); this node is in \
-            \(raft.clusterID). Its --peers or this node's address must be wrong
+            rejected a message from \(header.sender), which belongs to cluster \(header.clusterID); this node is in \
+            \(raft.clusterID). Check its --peers and this node's address
             """)
     }
 
@@ -119,7 +119,7 @@ extension Replica {
     private func reportWiped(to sender: Identity) {
         guard !reported.isWiped else { return }
         reported.isWiped = true
-        report(.error, "\(sender) refuses this node: \(MembershipError.boundToAnother(nodeID: identity.nodeID))")
+        report(.error, "\(sender) rejects this node: \(MembershipError.boundToAnother(nodeID: identity.nodeID))")
     }
 
     func handlePeerResponse(_ response: PeerResponse, context: SendContext, now: Instant) {
@@ -156,7 +156,7 @@ extension Replica {
         case (.hello, .namesake(let address)): namesakeAnswered(response.header, at: address, now: now)
         case (.hello(let answer), .search(let address)): searchAnswered(answer, response.header, at: address, now: now)
         default:
-            sendFailed(context, .lost(reason: "gave an answer to another question"), now: now)
+            sendFailed(context, .lost(reason: "sent a response to a different request"), now: now)
         }
     }
 
@@ -182,7 +182,7 @@ extension Replica {
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
         case .administer(let id): adminSendFailed(id, now: now)
         case .leaseTime(let request):
-            answer(.failed(.unavailable(reason: "the leader did not answer: \(failure.reason)")), to: request)
+            answer(.failed(.unavailable(reason: "the leader did not respond: \(failure.reason)")), to: request)
         case .chunks(let number): chunksAnswered(number, nil, now: now)
         case .dial(let id): dialFailed(id, failure, now: now)
         }

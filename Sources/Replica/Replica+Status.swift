@@ -67,11 +67,11 @@ extension Replica {
     private func unreadiness(now: Instant) -> String? {
         if isStopping { return "shutting down" }
         if raft.isRemoved || raft.leader == nil || stateMachine.lastApplied == 0 { return unavailability(now: now) }
-        if raft.isMissingEntries { return "its disk has lost entries, which the leader sends again" }
+        if raft.isMissingEntries { return "its disk has lost entries, which the leader is sending again" }
         if let obstruction = obstruction(now: now) { return obstruction }
         if let staleness = staleness(now: now) { return staleness }
         if isAlone, let otherClusters { return otherClusters.message }
-        return isUnknownToOthers ? "it has not told the other members its release yet" : nil
+        return isUnknownToOthers ? "it has not reported its release to the other members yet" : nil
     }
 
     private func clientAddresses(of configuration: Configuration) -> [(nodeID: String, address: String)] {
@@ -90,8 +90,8 @@ extension Replica {
             let known = raft.configuration.member(of: identity.instance)?.address, known != address
         else { return nil }
         return """
-            the members look for this node at \(known), and it is at \(address): it says so to those that it reaches. \
-            If they have moved, too, give --peers with where they are
+            the members expect this node at \(known), but it is at \(address): it notifies those that it can reach. \
+            If they have moved too, give their new addresses in --peers
             """
     }
 
@@ -115,9 +115,9 @@ extension Replica {
         report(
             .info,
             raft.isLeader
-                ? "leads term \(raft.currentTerm)"
-                : leader.map { "follows \($0) in term \(raft.currentTerm)" }
-                    ?? "knows no leader in term \(raft.currentTerm)")
+                ? "leader in term \(raft.currentTerm)"
+                : leader.map { "following \($0) in term \(raft.currentTerm)" }
+                    ?? "no leader in term \(raft.currentTerm)")
     }
 }
 

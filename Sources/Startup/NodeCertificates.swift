@@ -58,7 +58,7 @@ public struct NodeCertificates: Sendable {
         let clients = try files.clientAuthority?.use { (pem) throws(TLSError) in try CertificateAuthority(pem: pem) }
         if let clients, let authority, clients.certificates.contains(where: authority.certificates.contains) {
             throw StartFailure(
-                "--client-ca has the authority of --cluster-ca, so that clients could pose as nodes: give clients another one"
+                "--client-ca contains the CA of --cluster-ca, so clients could impersonate nodes: use a separate CA for clients"
             )
         }
         switch options.security.clientCertificate {
@@ -87,7 +87,7 @@ public struct NodeCertificates: Sendable {
         // An authority that was renewed stands there twice, under one name.
         let issuers = authority.certificates.filter { $0.subject == key.certificate.issuer }.map(\.notAfter)
         if let last = issuers.max(), last < end {
-            expiries.append(Expiry(port: "cluster", subject: "the authority in --cluster-ca", time: last))
+            expiries.append(Expiry(port: "cluster", subject: "the CA in --cluster-ca", time: last))
         } else {
             expiries.append(Expiry(port: "cluster", subject: "the certificate of the cluster port", time: end))
         }
@@ -113,7 +113,7 @@ public struct NodeCertificates: Sendable {
 
     private static func withoutKey(_ options: SecurityOptions, _ user: String) -> StartFailure {
         StartFailure(
-            "\(options.clusterAuthority ?? "") holds no private key, so \(user) has no certificate: give --cluster-cert, or the file with the key"
+            "\(options.clusterAuthority ?? "") contains no private key, so \(user) has no certificate: give --cluster-cert, or the file with the key"
         )
     }
 
@@ -176,7 +176,7 @@ public struct NodeCertificates: Sendable {
             let names = key.certificate.names
             guard names.contains(nodeID.lowercased()) else {
                 throw StartFailure(
-                    "--cluster-cert is of \(names.joined(separator: ", ")), not of \(nodeID): give the certificate with this node's id"
+                    "--cluster-cert is for \(names.joined(separator: ", ")), not for \(nodeID): give the certificate with this node's id"
                 )
             }
             return key

@@ -55,10 +55,10 @@ extension StateMachine {
             throw .malformed("a state at \(position), which no cluster reaches")
         }
         guard configurationIndex <= position.index else {
-            throw .malformed("the configuration of index \(configurationIndex) lies behind \(position)")
+            throw .malformed("the configuration of index \(configurationIndex) is after \(position)")
         }
         guard comparison.index <= position.index else {
-            throw .malformed("the comparison at \(comparison.index) lies behind \(position)")
+            throw .malformed("the comparison at \(comparison.index) is after \(position)")
         }
         guard clock.now / LogClock.maximumStep <= position.index, clock.now <= .max >> 1 else {
             throw .malformed("\(clock.now) ms cannot have passed in \(position.index) entries")

@@ -23,10 +23,10 @@ public struct FileDirectoryImage: DirectoryImage, Sendable {
         var status = stat()
         guard lstat(fullPath(path), &status) == 0 else {
             if errno == ENOENT { return nil }
-            throw failure("look at", path)
+            throw failure("stat", path)
         }
         guard status.st_mode & S_IFMT == S_IFREG else {
-            throw DiskReadFailure(path: fullPath(path), reason: "it is no regular file")
+            throw DiskReadFailure(path: fullPath(path), reason: "it is not a regular file")
         }
         return UInt64(status.st_size)
     }

@@ -29,7 +29,7 @@ public final class OpenFile: Sendable {
     public func status(fullPath: String) throws(DiskFailure) -> stat {
         var status = stat()
         guard fstat(descriptor, &status) == 0 else {
-            throw DiskFailure(operation: "look at", path: fullPath, code: errno)
+            throw DiskFailure(operation: "stat", path: fullPath, code: errno)
         }
         return status
     }

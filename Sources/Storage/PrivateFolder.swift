@@ -10,7 +10,7 @@ public enum PrivateFolder {
     public static func make(_ path: String) throws(DiskFailure) {
         guard mkdir(path, mode) == 0 else {
             if errno == EEXIST { return }
-            throw DiskFailure(operation: "make directory", path: path, code: errno)
+            throw DiskFailure(operation: "create directory", path: path, code: errno)
         }
         try sync(parent(of: path))
     }
@@ -65,7 +65,7 @@ public enum PrivateFolder {
     ) throws(DiskFailure) {
         var status = stat()
         guard fstatat(folder.descriptor, name, &status, AT_SYMLINK_NOFOLLOW) == 0 else {
-            throw DiskFailure(operation: "look at", path: fullPath, code: errno)
+            throw DiskFailure(operation: "stat", path: fullPath, code: errno)
         }
         let result: Int32
         if status.st_mode & S_IFMT == S_IFDIR {
@@ -78,14 +78,14 @@ public enum PrivateFolder {
         } else {
             result = fchownat(folder.descriptor, name, owner.st_uid, owner.st_gid, AT_SYMLINK_NOFOLLOW)
         }
-        guard result == 0 else { throw DiskFailure(operation: "give to its owner", path: fullPath, code: errno) }
+        guard result == 0 else { throw DiskFailure(operation: "change the owner of", path: fullPath, code: errno) }
     }
 
     /// True if there is anything of this name, a link included.
     public static func exists(_ path: String) throws(DiskFailure) -> Bool {
         var status = stat()
         if lstat(path, &status) == 0 { return true }
-        guard errno == ENOENT else { throw DiskFailure(operation: "look at", path: path, code: errno) }
+        guard errno == ENOENT else { throw DiskFailure(operation: "stat", path: path, code: errno) }
         return false
     }
 

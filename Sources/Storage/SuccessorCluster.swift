@@ -86,7 +86,7 @@ public enum DirectoryRewrite {
         precondition(state.position.term <= term, "term \(term) is before the state, which is at \(state.position)")
         precondition(
             state.configuration.member(of: identity.instance)?.nodeID == identity.nodeID,
-            "\(identity.nodeID) is no member of the configuration that it shall begin with")
+            "\(identity.nodeID) is not a member of the new cluster's initial configuration")
         try PrivateFolder.make(directory)
         for name in [SegmentedLog.directory, SnapshotFile.directory] { try PrivateFolder.make("\(directory)/\(name)") }
         let executor = try DiskExecutor(directory: directory, keepsFilesOpen: false)

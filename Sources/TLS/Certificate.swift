@@ -29,7 +29,7 @@ public struct Certificate: Sendable, Equatable {
     /// - Throws: ``TLSError`` when there is none, or a damaged one.
     public static func all(inPEM bytes: [UInt8]) throws(TLSError) -> [Certificate] {
         let text = try PEMText(bytes)
-        guard !text.certificates.isEmpty else { throw TLSError("there is no certificate in it") }
+        guard !text.certificates.isEmpty else { throw TLSError("it contains no certificate") }
         return try text.certificates.map { x509 throws(TLSError) in try Certificate(x509.pointer) }
     }
 
@@ -105,7 +105,7 @@ public struct Certificate: Sendable, Equatable {
 
     private static func fingerprint(of x509: OpaquePointer) throws(TLSError) -> String {
         var digest = [UInt8](repeating: 0, count: SHA256.length)
-        try check(X509_digest(x509, EVP_sha256(), &digest, nil), "take the fingerprint of a certificate")
+        try check(X509_digest(x509, EVP_sha256(), &digest, nil), "compute the fingerprint of a certificate")
         return digest.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 }

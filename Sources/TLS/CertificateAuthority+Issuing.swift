@@ -23,10 +23,10 @@ extension CertificateAuthority {
     ///   - days: how long it is valid.
     ///   - now: the time, in seconds since 1970. It is valid from the day before: clocks differ.
     public func issue(names: [String], days: Int, now: Int64) throws(TLSError) -> CertifiedKey {
-        guard let signer else { throw TLSError("the authority has no private key, so it cannot issue certificates") }
+        guard let signer else { throw TLSError("the CA has no private key, so it cannot issue certificates") }
         guard let subject = names.first else { throw TLSError("a certificate needs a name") }
         guard (1...36500).contains(days) else {
-            throw TLSError("a certificate is valid for 1 to 36500 days, not for \(days)")
+            throw TLSError("a certificate must be valid for 1 to 36500 days, not \(days)")
         }
         let hosts = try names.map { name throws(TLSError) in
             guard let host = HostName(name) else { throw TLSError("'\(name)' is neither a DNS name nor an IP address") }

@@ -16,7 +16,7 @@ public struct CertificateAuthority: Sendable {
     /// there signs.
     public init(pem: [UInt8]) throws(TLSError) {
         let text = try PEMText(pem)
-        guard !text.certificates.isEmpty else { throw TLSError("there is no certificate in it") }
+        guard !text.certificates.isEmpty else { throw TLSError("it contains no certificate") }
         trusted = text.certificates
         revocationLists = text.revocationLists
         nextRevocationList = try revocationLists.compactMap { X509_CRL_get0_nextUpdate($0.pointer) }
@@ -35,10 +35,10 @@ public struct CertificateAuthority: Sendable {
                 continue
             }
             guard X509_check_ca(x509.pointer) > 0 else {
-                throw TLSError("the private key in it is that of \(certificate.label), which is no authority")
+                throw TLSError("its private key belongs to \(certificate.label), which is not a CA")
             }
             return CertifiedKey(certificate, x509, chain: [], key: key)
         }
-        throw TLSError("the private key in it belongs to none of its certificates")
+        throw TLSError("its private key matches none of its certificates")
     }
 }

@@ -23,7 +23,7 @@ struct CertificateDraft {
         let areTimesSet =
             ASN1_TIME_set(X509_getm_notBefore(pointer), Int(notBefore)) != nil
             && ASN1_TIME_set(X509_getm_notAfter(pointer), Int(notAfter)) != nil
-        guard areTimesSet else { throw TLSError(refused: "make a certificate for \(notBefore) to \(notAfter)") }
+        guard areTimesSet else { throw TLSError(refused: "create a certificate for \(notBefore) to \(notAfter)") }
         try check(X509_set_pubkey(pointer, key.pointer), "set the key of a certificate")
     }
 
@@ -34,8 +34,8 @@ struct CertificateDraft {
         var key: OpaquePointer?
         guard EVP_PKEY_keygen_init(context) == 1, EVP_PKEY_CTX_set_group_name(context, "P-256") == 1,
             EVP_PKEY_keygen(context, &key) == 1
-        else { throw TLSError(refused: "make a private key") }
-        return try Owned(key, "make a private key")
+        else { throw TLSError(refused: "generate a private key") }
+        return try Owned(key, "generate a private key")
     }
 
     /// A number of 128 random bits: nobody else has used it, and nobody can guess it.
@@ -44,7 +44,7 @@ struct CertificateDraft {
         defer { BN_free(number) }
         guard BN_rand(number, 128, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1,
             BN_to_ASN1_INTEGER(number, X509_get_serialNumber(x509.pointer)) != nil
-        else { throw TLSError(refused: "number a certificate") }
+        else { throw TLSError(refused: "set the serial number of a certificate") }
     }
 
     /// Adds an extension.

@@ -12,12 +12,12 @@ public struct CertifiedKey: Sendable {
     /// key may stand before or behind them.
     public init(pem: [UInt8]) throws(TLSError) {
         let text = try PEMText(pem)
-        guard let first = text.certificates.first else { throw TLSError("there is no certificate in it") }
-        guard !text.keys.isEmpty else { throw TLSError("there is no private key in it") }
+        guard let first = text.certificates.first else { throw TLSError("it contains no certificate") }
+        guard !text.keys.isEmpty else { throw TLSError("it contains no private key") }
         let certificate = try Certificate(first.pointer)
         guard let key = text.keys.first(where: { X509_check_private_key(first.pointer, $0.pointer) == 1 }) else {
             throw TLSError(
-                "the private key does not belong to the first certificate in it, that of \(certificate.label)")
+                "the private key does not match the first certificate, that of \(certificate.label)")
         }
         self.init(certificate, first, chain: Array(text.certificates.dropFirst()), key: key)
         // Whatever else could be wrong, such as a key that is too short, shows here and not when the first peer comes.

@@ -24,12 +24,12 @@ func judgeCertificate(isValid: Int32, verification: OpaquePointer?) -> Int32 {
 /// - Parameter fault: one of OpenSSL's `X509_V_ERR_` numbers.
 private func rejection(_ fault: Int32, of x509: OpaquePointer?, serverName: String?) -> TLSError {
     let reason = String(cString: X509_verify_cert_error_string(Int(fault)))
-    guard let x509 else { return TLSError("the peer's certificate is refused: \(reason)") }
+    guard let x509 else { return TLSError("the peer's certificate is rejected: \(reason)") }
     let certificate: Certificate
     do throws(TLSError) {
         certificate = try Certificate(x509)
     } catch {
-        return TLSError("the peer's certificate is refused: \(reason), and \(error)")
+        return TLSError("the peer's certificate is rejected: \(reason), and \(error)")
     }
     return TLSError("the certificate of \(certificate.label) \(predicate(fault, certificate, serverName) ?? reason)")
 }
@@ -40,7 +40,7 @@ private func predicate(_ fault: Int32, _ certificate: Certificate, _ serverName:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY,
         X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE, X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT,
         X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN, X509_V_ERR_CERT_SIGNATURE_FAILURE:
-        "is issued by \(certificate.issuer.shortened), an authority that is not trusted here"
+        "is issued by \(certificate.issuer.shortened), a CA that is not trusted here"
     case X509_V_ERR_CERT_HAS_EXPIRED: "has expired"
     case X509_V_ERR_CERT_NOT_YET_VALID: "is not valid yet: check the clocks of both sides"
     case X509_V_ERR_CERT_REVOKED: "has been revoked"

@@ -12,10 +12,10 @@ public final class TLSContext: Sendable {
         let pointer = settings.pointer
         // By code, so that no openssl.cnf weakens it.
         SSL_CTX_set_security_level(pointer, 2)
-        try check(clibssl_set_minimum_version(pointer, TLS1_2_VERSION), "set the version of TLS")
-        try check(SSL_CTX_set_cipher_list(pointer, "ECDHE+AESGCM:ECDHE+CHACHA20"), "set the ciphers of TLS")
+        try check(clibssl_set_minimum_version(pointer, TLS1_2_VERSION), "set the TLS version")
+        try check(SSL_CTX_set_cipher_list(pointer, "ECDHE+AESGCM:ECDHE+CHACHA20"), "set the TLS ciphers")
         // With TLS 1.2 a key of the certificate must be on one of these curves.
-        try check(clibssl_set_groups(pointer, "X25519:P-256:P-384:P-521"), "set the groups of TLS")
+        try check(clibssl_set_groups(pointer, "X25519:P-256:P-384:P-521"), "set the TLS groups")
         // A session that is resumed is not checked against today's authorities.
         clibssl_forget_sessions(pointer)
         SSL_CTX_set_num_tickets(pointer, 0)
@@ -53,7 +53,7 @@ public final class TLSContext: Sendable {
         let protocols = ApplicationProtocol.list
         // Unlike its neighbours it returns 0 for success.
         guard SSL_CTX_set_alpn_protos(context.settings.pointer, protocols, UInt32(protocols.count)) == 0 else {
-            throw TLSError(refused: "set the protocol over TLS")
+            throw TLSError(refused: "set the ALPN protocols")
         }
         try context.trust(authority, checksTime: checksTime)
         return context
@@ -75,7 +75,7 @@ public final class TLSContext: Sendable {
         if let authority {
             let store = SSL_CTX_get_cert_store(pointer)
             for x509 in authority.trusted {
-                try check(X509_STORE_add_cert(store, x509.pointer), "trust an authority")
+                try check(X509_STORE_add_cert(store, x509.pointer), "trust a CA")
             }
             for list in authority.revocationLists {
                 try check(X509_STORE_add_crl(store, list.pointer), "use a revocation list")
@@ -83,7 +83,7 @@ public final class TLSContext: Sendable {
             // They may name an authority between the trusted one and the peer, too.
             if !authority.revocationLists.isEmpty { flags |= X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL }
         } else {
-            try check(SSL_CTX_set_default_verify_paths(pointer), "find the authorities that the system trusts")
+            try check(SSL_CTX_set_default_verify_paths(pointer), "load the system's trusted CAs")
         }
         if !checksTime { flags |= X509_V_FLAG_NO_CHECK_TIME }
         X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(pointer), UInt(flags))

@@ -24,11 +24,11 @@ public struct TLSError: Error, Sendable, Hashable, CustomStringConvertible {
         if (1000..<1256).contains(reason) { return refusal(alert: reason - 1000) }
         return switch reason {
         case SSL_R_WRONG_VERSION_NUMBER, SSL_R_HTTP_REQUEST, SSL_R_HTTPS_PROXY_REQUEST:
-            TLSError("the peer does not speak TLS")
+            TLSError("the peer does not use TLS")
         case SSL_R_UNSUPPORTED_PROTOCOL:
-            TLSError("the peer speaks only versions of TLS before 1.2")
+            TLSError("the peer supports only TLS versions before 1.2")
         case SSL_R_NO_APPLICATION_PROTOCOL:
-            TLSError("the peer offers other protocols over TLS than HTTP/1.1")
+            TLSError("the peer does not offer HTTP/1.1 over TLS")
         default:
             TLSError("TLS failed: \(self.reason(of: code))")
         }
@@ -38,21 +38,23 @@ public struct TLSError: Error, Sendable, Hashable, CustomStringConvertible {
     private static func refusal(alert: Int32) -> TLSError {
         let text =
             switch alert {
-            case SSL_AD_UNKNOWN_CA: "the peer does not trust the authority of this side's certificate"
-            case SSL_AD_CERTIFICATE_EXPIRED: "to the peer, this side's certificate has expired or is not valid yet"
-            case SSL_AD_CERTIFICATE_REVOKED: "to the peer, this side's certificate has been revoked"
-            case SSL_AD_UNSUPPORTED_CERTIFICATE: "to the peer, this side's certificate is for another purpose"
-            case SSL_AD_BAD_CERTIFICATE: "the peer refuses this side's certificate; it may be for another name"
-            case SSL_AD_PROTOCOL_VERSION: "the peer speaks no version of TLS that this side speaks"
-            case SSL_AD_NO_APPLICATION_PROTOCOL: "the peer does not speak HTTP/1.1 over TLS"
+            case SSL_AD_UNKNOWN_CA: "the peer does not trust the CA of the local certificate"
+            case SSL_AD_CERTIFICATE_EXPIRED:
+                "the peer reports that the local certificate has expired or is not valid yet"
+            case SSL_AD_CERTIFICATE_REVOKED: "the peer reports that the local certificate has been revoked"
+            case SSL_AD_UNSUPPORTED_CERTIFICATE: "the peer reports that the local certificate is for another purpose"
+            case SSL_AD_BAD_CERTIFICATE: "the peer rejected the local certificate; it may be for another name"
+            case SSL_AD_PROTOCOL_VERSION: "the peer supports none of the local TLS versions"
+            case SSL_AD_NO_APPLICATION_PROTOCOL: "the peer does not support HTTP/1.1 over TLS"
             case 116: "the peer requires a certificate"
-            default: "the peer has ended TLS with the alert '\(String(cString: SSL_alert_desc_string_long(alert)))'"
+            default:
+                "the peer closed the TLS session with the alert '\(String(cString: SSL_alert_desc_string_long(alert)))'"
             }
         return TLSError(text, isRefusalByPeer: true)
     }
 
     private static func reason(of code: UInt) -> String {
-        guard let text = ERR_reason_error_string(code) else { return "OpenSSL's error \(code)" }
+        guard let text = ERR_reason_error_string(code) else { return "OpenSSL error \(code)" }
         return String(cString: text)
     }
 }

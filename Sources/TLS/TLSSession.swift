@@ -58,7 +58,7 @@ public final class TLSSession {
         if prefersHTTP1 {
             try check(
                 SSL_set_ex_data(ssl, TLSSession.prefersHTTP1Index, UnsafeMutableRawPointer(bitPattern: 1)),
-                "set the protocol over TLS")
+                "set the ALPN protocols")
         }
         SSL_set_accept_state(ssl)
     }
@@ -70,7 +70,7 @@ public final class TLSSession {
             X509_VERIFY_PARAM_set_hostflags(
                 parameters, UInt32(X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS))
             try check(X509_VERIFY_PARAM_set1_host(parameters, name, name.utf8.count), "expect '\(name)'")
-            try check(clibssl_set_server_name(ssl, name), "ask for '\(name)'")
+            try check(clibssl_set_server_name(ssl, name), "set the server name '\(name)'")
         case .address(let bytes):
             try check(X509_VERIFY_PARAM_set1_ip(parameters, bytes, bytes.count), "expect '\(serverName)'")
         case nil:

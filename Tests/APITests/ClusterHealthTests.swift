@@ -62,7 +62,7 @@ import Testing
     @Test func aHealthyClusterSaysHowManyMayFail() throws {
         let document = try document(Self.leader, [Seen(), Seen()])
         #expect(document["status"] == "healthy" && document["cure"] == .null && document["troubles"] == [])
-        #expect(document["verdict"] == "Healthy. One of three voters may fail.")
+        #expect(document["verdict"] == "Healthy. Tolerates the loss of 1 node.")
         #expect(document["members"]?.array?.compactMap { $0.object?["role"] } == ["leader", "follower", "follower"])
     }
 
@@ -74,8 +74,8 @@ import Testing
         #expect(document["status"] == "degraded")
         #expect(
             document["verdict"]
-                == "DEGRADED for 4 min: n3 is silent. Writes go on; one more loss stops them.")
-        #expect(document["cure"] == "Start it; if its disk is lost: raftctl replace n3")
+                == "DEGRADED for 4 min: n3 is unreachable. Writes continue; one more failure will stop them.")
+        #expect(document["cure"] == "Restart it; if its disk is lost, run raftctl replace n3")
         let member = document["members"]?.array?.last?.object
         #expect(member?["role"] == "silent" && member?["silent_for"]?.double == 251 && member?["lag"] == .null)
     }
@@ -83,7 +83,7 @@ import Testing
     @Test func aMemberThatANewLeaderHasNotHeardIsNamedAtOnce() throws {
         let document = try document(Seen(role: .leader, faultTolerance: 0), [Seen(), nil])
         #expect(document["status"] == "degraded")
-        #expect(document["cure"] == "Start it; if its disk is lost: raftctl replace n3")
+        #expect(document["cure"] == "Restart it; if its disk is lost, run raftctl replace n3")
     }
 
     @Test func whoseDiskWasReplacedIsToStartEmpty() throws {
@@ -91,7 +91,7 @@ import Testing
         let document = try document(own, [Seen(), nil])
         #expect(
             document["verdict"]
-                == "DEGRADED for 4 min: the place of n3 waits for an empty node. Writes go on; one more loss stops them."
+                == "DEGRADED for 4 min: the slot of n3 is waiting for an empty node. Writes continue; one more failure will stop them."
         )
         #expect(document["cure"]?.string?.contains("move that away") == true)
     }
@@ -121,7 +121,7 @@ import Testing
         #expect(document["status"] == "critical" && document["leader_id"] == .null)
         #expect(
             document["verdict"]
-                == "CRITICAL for 40 s: n1 hears no leader: n2 and n3 are silent. No writes and no fresh reads."
+                == "CRITICAL for 40 s: n1 has no leader: n2 and n3 are unreachable. Writes and linearizable reads fail."
         )
         #expect(document["fault_tolerance"] == 0)
     }
@@ -157,7 +157,7 @@ import Testing
         #expect(document["status"] == "degraded" && document["fault_tolerance"] == 0)
         #expect(
             document["verdict"]
-                == "DEGRADED: n2 is 3072 entries (3072 MiB) behind. Writes go on; one more loss stops them."
+                == "DEGRADED: n2 is 3072 entries (3072 MiB) behind. Writes continue; one more failure will stop them."
         )
     }
 
@@ -189,13 +189,15 @@ import Testing
         leader.silent = ["n3": 30]
         leader.faultTolerance = 0
         let document = try document(leader, [Seen(), Seen()])
-        #expect(document["verdict"] == "DEGRADED for 30 s: n3 is silent. Writes go on; one more loss stops them.")
+        #expect(
+            document["verdict"]
+                == "DEGRADED for 30 s: n3 is unreachable. Writes continue; one more failure will stop them.")
     }
 
     @Test func whoIsNoMemberLeavesTheJudgementToOthers() throws {
         let answers = [MemberReport.response(node("n2", Seen(leader: "n2"))).body, nil]
         let stranger = node("n1", Seen(leader: nil), isRemoved: true)
         let document = try #require(try ClusterHealth(stranger, answers: answers).response.json().object)
-        #expect(document["leader_id"] == .null && document["cure"] == "Ask another node")
+        #expect(document["leader_id"] == .null && document["cure"] == "Query another node")
     }
 }

@@ -81,7 +81,7 @@ import Testing
 
     @Test(arguments: [
         (false, false, "ok (voter)"), (true, false, "ok (learner)"),
-        (true, true, "failed: it has no vote yet and gets one when it has caught up with the leader"),
+        (true, true, "failed: not a voter yet: it is promoted when it has caught up with the leader"),
     ])
     func whoIsToGetAVoteIsReadyOnceItHasOne(isLearner: Bool, isToBePromoted: Bool, expected: String) throws {
         let member = Member(
@@ -95,10 +95,10 @@ import Testing
     @Test func whoIsNoMemberIsNotReadyAndServesNoClients() throws {
         let stranger = try response("GET /readyz", of: node(members: []))
         #expect(stranger.status == .serviceUnavailable)
-        #expect(stranger.text.contains("membership: failed: no member of a cluster yet\n"))
+        #expect(stranger.text.contains("membership: failed: not a member of a cluster yet\n"))
         let removed = node(isRemoved: true)
         let answer = try response("GET /readyz", of: removed)
-        #expect(answer.text.contains("membership: failed: taken out\n"))
+        #expect(answer.text.contains("membership: failed: removed from the cluster\n"))
         let status = try response("GET /raft/status", of: removed)
         #expect(try status.json().object?["client_addrs"]?.object?.members == [])
     }

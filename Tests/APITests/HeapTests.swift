@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("PUT /v1/heaps/h/tags", "[]", "invalid_body"), ("PUT /v1/heaps/h/tags", #"{"a":1}"#, "`a` is no text"),
+        ("PUT /v1/heaps/h/tags", "[]", "invalid_body"), ("PUT /v1/heaps/h/tags", #"{"a":1}"#, "`a` must be a string"),
         ("PUT /v1/heaps/h/tags", #"{"a":null}"#, "`a` is null"), ("PUT /v1/heaps/h/tags", #"{"":"v"}"#, "1 to 256"),
         ("PUT /v1/heaps/%00%FF/tags", "{}", "invalid_name"), ("GET /v1/heaps?tag=k", nil, "tag=key=value"),
         ("GET /v1/heaps?tag==v", nil, "1 to 256"), ("GET /v1/heaps?limit=1001", nil, "invalid_query"),

@@ -112,18 +112,19 @@ import Testing
     @Test(
         arguments: [
             ("PUT /v1/leases/a", #"{"owner":"w"}"#, nil, "`ttl` is missing"),
-            ("PUT /v1/leases/a", #"{"owner":"w","ttl":0.5}"#, nil, "`ttl` is a time of 1 to 86400 seconds"),
+            ("PUT /v1/leases/a", #"{"owner":"w","ttl":0.5}"#, nil, "`ttl` must be a duration of 1 to 86400 seconds"),
             ("PUT /v1/leases/a", #"{"owner":"w","ttl":5,"wait":61}"#, nil, "`wait`"),
             ("PUT /v1/leases/kv%2Fa", #"{"owner":"w","ttl":5}"#, nil, "PUT /v1/kv/KEY?ttl="),
-            ("PUT /v1/kv/a?ttl=x", nil, nil, "ttl is a time"), ("PUT /v1/kv/a?ttl=5&lease=a;1", nil, nil, "not both"),
+            ("PUT /v1/kv/a?ttl=x", nil, nil, "ttl must be a duration"),
+            ("PUT /v1/kv/a?ttl=5&lease=a;1", nil, nil, "not both"),
             ("PUT /v1/kv/a?lease=a", nil, nil, "NAME;TOKEN"), ("DELETE /v1/kv", nil, nil, "prefix=TEXT"),
             ("PUT /v1/kv/\(String(repeating: "k", count: 510))?ttl=5", nil, nil, "509 bytes"),
-            ("GET /v1/leases/a?wait=-1", nil, nil, "wait is a time"),
+            ("GET /v1/leases/a?wait=-1", nil, nil, "wait must be a duration"),
             ("PUT /v1/leases/a", #"{"ttl":5}"#, nil, "`owner` is missing"),
             ("POST /v1/leases/a/renew", "{}", nil, "`token`"), ("DELETE /v1/leases/a", nil, nil, "token=TOKEN"),
             ("DELETE /v1/kv/k", nil, "a", "NAME;TOKEN"), ("DELETE /v1/kv/k", nil, ";1", "`If-Lease`"),
-            ("GET /v1/kv/k", nil, "a;1", "is for writes"),
-            ("DELETE /v1/tokens/t", nil, "a;1", "is for writes"),
+            ("GET /v1/kv/k", nil, "a;1", "applies only to writes"),
+            ("DELETE /v1/tokens/t", nil, "a;1", "applies only to writes"),
         ] as [(String, String?, String?, String)])
     func whatIsWrongIsNamedAndChangesNothing(line: String, body: String?, lease: String?, reason: String) throws {
         var world = APIWorld()

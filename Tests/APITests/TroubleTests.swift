@@ -23,9 +23,10 @@ import Testing
 
     @Test func whoeverIsSilentIsCalledByName() {
         #expect(
-            Trouble.silent(["a"], faultTolerance: 1).message == "a is silent. Writes go on; 1 more voter may be lost.")
+            Trouble.silent(["a"], faultTolerance: 1).message
+                == "a is unreachable. Writes continue; the cluster tolerates the loss of 1 more voter.")
         let three = Trouble.silent(["a", "b", "c"], faultTolerance: 0)
-        #expect(three.message == "a, b and c are silent. Writes go on; one more loss stops them.")
-        #expect(three.cure == "Start them; if a disk is lost: raftctl replace NODE")
+        #expect(three.message == "a, b and c are unreachable. Writes continue; one more failure will stop them.")
+        #expect(three.cure == "Restart them; if a disk is lost, run raftctl replace NODE")
     }
 }

@@ -60,7 +60,7 @@ struct JSONParserTests {
     func refusesInvalidUTF8(bytes: [UInt8]) {
         for prefix in ["[\"", "[\"\\n"] {
             let document = Array(prefix.utf8) + bytes + Array("\"]".utf8)
-            #expect(throws: JSONParser.Failure(offset: 1, reason: "a string is not UTF-8")) {
+            #expect(throws: JSONParser.Failure(offset: 1, reason: "a string is not valid UTF-8")) {
                 try JSONParser.parse(document)
             }
         }

@@ -14,7 +14,7 @@ import Testing
     @Test(arguments: [
         ("{\n// a\n}", "comments: remove the one in line 2"), ("{\"a\": 1,\r\n}", "trailing commas"),
         ("[1, ]", "trailing commas"), ("{'a': 1}", "double quotes"), ("{\u{201C}a\u{201D}: 1}", "double quotes"),
-        ("{\"a\":\u{A0}1}", "non-breaking"), ("{\"a\": }", "no value"),
+        ("{\"a\":\u{A0}1}", "non-breaking"), ("{\"a\": }", "unexpected character"),
         (" ", "empty"), ("```json\n{}\n```", "Markdown"),
     ])
     func mistakesInJSONAreNamed(_ text: String, _ words: String) {

@@ -229,7 +229,7 @@ import Testing
             let answer = try Self.sent(protocolState.receive(Array(request.utf8)))
             let message = answer["error"]?.object?["message"]?.string ?? ""
             #expect(Self.code(answer) == -32602 && answer["id"] == 1)
-            #expect(message.contains("`\(uri)`") && message.contains("session:///{name} and heap:///{heap}"))
+            #expect(message.contains("`\(uri)`") && message.contains("session:///{name} or heap:///{heap}"))
         }
     }
 

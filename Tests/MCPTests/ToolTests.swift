@@ -82,7 +82,7 @@ import Testing
         #expect(list.hasPrefix(#"{"entries":[],"hint":""#) && list.contains("list_sessions"), "\(list)")
         let stale: JSONValue = ["session": "typo", "code": "", "output_heap": "h", "expected_head": "h0"]
         let text = try world.call("append_session_entry", stale)
-        #expect(text.contains("list_sessions") && !text.contains("Somebody else"), "\(text)")
+        #expect(text.contains("list_sessions") && !text.contains("Another client"), "\(text)")
         // A client's own session need not have begun.
         #expect(try world.call("list_session_snapshots") == #"{"entries":[]}"#)
     }
@@ -91,7 +91,7 @@ import Testing
         var world = ToolWorld()
         let first: JSONValue = ["key": "a/b", "value": "1", "expected_revision": 0]
         #expect(try world.call("put_key", first) == #"{"revision":1,"created":true}"#)
-        #expect(try world.call("put_key", first).contains("the key has the revision 1"))
+        #expect(try world.call("put_key", first).contains("the key is at revision 1"))
         #expect(try world.call("get_key", ["key": "a/b"]) == #"{"value":"1","revision":1}"#)
         let second: JSONValue = ["key": "a/b", "value": "2", "expected_revision": 1]
         #expect(try world.call("put_key", second) == #"{"revision":3,"created":false}"#)
@@ -116,7 +116,7 @@ import Testing
         let step: JSONValue = ["session": "s", "code": "", "output_heap": "h", "if_lease": "task-7;1"]
         #expect(try world.call("append_session_entry", step).contains(#""index":0"#))
         #expect(try world.call("release_lease", ["name": "task-7", "token": 1]) == #"{"ok":true}"#)
-        #expect(try world.call("append_session_entry", step).contains("the lease has ended"))
+        #expect(try world.call("append_session_entry", step).contains("the lease has expired or was released"))
         #expect(try world.call("get_latest_session_entry", ["session": "s", "fields": "index"]) == #"{"index":0}"#)
     }
 
@@ -181,7 +181,7 @@ import Testing
         #expect(try world.call("append_session_entry", keyed) == #"{"index":0,"revision":1,"created":true}"#)
         #expect(try world.call("append_session_entry", spelled) == #"{"index":0,"revision":1,"created":true}"#)
         let other: JSONValue = ["session": "s", "code": "2", "output_heap": "h", "idempotency_key": "k"]
-        #expect(try world.call("append_session_entry", other).contains("another call"))
+        #expect(try world.call("append_session_entry", other).contains("a different call"))
         let elsewhere: JSONValue = ["session": "t", "code": "1", "output_heap": "h", "idempotency_key": "k"]
         #expect(try world.call("append_session_entry", elsewhere) == #"{"index":0,"revision":4,"created":true}"#)
     }
@@ -195,7 +195,9 @@ import Testing
         #expect(text.contains("`h0`") && text.contains("list_session_snapshots"), "\(text)")
         world.writeAnswer = .failed(.outcomeUnknown(reason: "the leader is gone"))
         let unknown = try world.call("append_session_entry", entry)
-        #expect(unknown.hasPrefix("error: It is not known") && unknown.contains("same idempotency_key"), "\(unknown)")
+        #expect(
+            unknown.hasPrefix("error: The outcome is unknown") && unknown.contains("same idempotency_key"), "\(unknown)"
+        )
         for outcome in [Outcome.keyReused, .retryTableFull, .superseded, .heap(.tooMany)] {
             world.writeAnswer = .outcome(outcome)
             #expect(try world.call("merge_heap_tags", ["heap": "h", "tags": [:]]).hasPrefix("error: "))
@@ -207,14 +209,14 @@ import Testing
             ("append_session_entry", ["session": "s", "code": "1"], "`output_heap` is missing"),
             ("append_session_entry", ["session": "s", "output_heap": "h"], "`code` is missing"),
             ("append_session_entry", ["session": "", "code": "1", "output_heap": "h"], "`session` is empty"),
-            ("append_session_entry", ["sesion": "s", "code": "1", "output_heap": "h"], "`sesion` is not known"),
+            ("append_session_entry", ["sesion": "s", "code": "1", "output_heap": "h"], "`sesion` is unknown"),
             (
                 "append_session_entry", ["session": "s", "code": 1, "output_heap": "h"],
-                #"`code` is no text; as text it is "1""#
+                #"`code` must be a string; as a string, it is "1""#
             ),
             (
                 "append_session_entry", ["session": "s", "code": "1", "output_heap": "h", "idempotency_key": ""],
-                "`idempotency_key` has 1 to 255"
+                "`idempotency_key` must have 1 to 255"
             ),
             ("list_sessions", ["limit": 0], "`limit`"), ("list_sessions", ["limit": "seven"], "`limit`"),
             ("list_sessions", ["limit": 1.5], "`limit`"),
@@ -226,7 +228,7 @@ import Testing
             ("set_heap_tags", ["heap": "h", "tags": []], "`tags`"),
             ("set_heap_tags", ["heap": "h", "tags": "a"], "`tags`"),
             ("set_heap_tags", ["heap": "h", "tags": ["a": nil]], "`a` is null"),
-            ("merge_heap_tags", ["heap": "h", "tags": ["a": 1]], "`a` is no text"),
+            ("merge_heap_tags", ["heap": "h", "tags": ["a": 1]], "`a` must be a string"),
             ("delete_heap_tags", ["heap": "h", "keys": ","], "`keys`"),
             ("fork_session", ["from": "s"], "`to` is missing"),
         ] as [(String, JSONValue, String)])

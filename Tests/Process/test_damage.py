@@ -26,7 +26,7 @@ def test_a_torn_last_batch_is_cut(node, segments):
     end = len(segments[-1].read_bytes().rstrip(b"\0"))
     overwrite(segments[-1], end - 51, bytes(51))
     start(node)
-    assert "cut an unfinished write at offset" in node.logged
+    assert "truncated a torn write at offset" in node.logged
     assert api(node).get("key18").text.startswith("value 18 ")
     assert api(node).get("key19").status == 404
     assert api(node).put("key19", "again").status == 201

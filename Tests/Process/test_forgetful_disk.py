@@ -27,7 +27,7 @@ def test_a_follower_that_lost_its_last_write_is_told_of_and_fed(started_cluster)
     start(follower)
     # Nobody writes meanwhile.
     for node in (follower, leader):
-        wait_logged(node, f"the disk of {follower.node_id} has lost entries")
+        wait_logged(node, f"the disk of {follower.node_id} has lost acknowledged entries")
     cluster.wait_ready([follower])
     assert api(follower).get("key20", stale=True).text.startswith("tail-20-")
     assert api(follower).put("more", "value").status == 201
@@ -57,7 +57,7 @@ def test_what_no_majority_held_is_never_served(started_cluster, tmp_path):
     forgetful.wipe()
     image.rename(forgetful.directory)
     start(forgetful)
-    wait_logged(forgetful, f"the disk of {forgetful.node_id} has lost entries")
+    wait_logged(forgetful, f"the disk of {forgetful.node_id} has lost acknowledged entries")
     cluster.wait_caught_up()
     for node in cluster.nodes:
         assert api(node).get("key", stale=True).status == 404, node.node_id

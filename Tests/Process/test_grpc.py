@@ -57,7 +57,7 @@ def test_a_founder_that_is_lost_before_it_tells_its_release_is_named(new_cluster
     cluster = new_cluster("--election-timeout-min=6000", "--election-timeout-max=7000")
     lost, node, other = cluster.nodes
     start(*cluster.nodes)
-    wait_logged(other, "a majority has met")
+    wait_logged(other, "a majority is in contact")
     lost.kill()
     cluster.wait_ready([node, other])
     channel, put = connect(node), request(b"key", b"value")
@@ -81,7 +81,7 @@ def test_a_request_that_cannot_be_taken_ends_only_its_call(node, connect):
     assert channel.ask("/etcdserverpb.KV/RangeStream", put)[0] == 12
     assert channel.ask(PUT, b"\0\0\0\0\1\xff")[0] == 3
     for path in (PUT, WATCH):
-        assert channel.ask(path, put[:-1]) == (13, "the call has ended before its request was whole")
+        assert channel.ask(path, put[:-1]) == (13, "the call ended before its request was complete")
     assert api(node).get("key").status == 404
     assert channel.ask(RANGE, request(b"key")) == OK
 

@@ -16,31 +16,31 @@ def raftctl(cluster, words):
 def test_every_loss_is_named_at_once_and_mended(cluster):
     assert raftctl(cluster, "health").status == 0
     healthy = raftctl(cluster, "status")
-    assert healthy.status == 0 and healthy.output.startswith("Healthy. One of three voters may fail.\n")
+    assert healthy.status == 0 and healthy.output.startswith("Healthy. Tolerates the loss of 1 node.\n")
 
     leader, (lost, survivor) = roles(cluster)
     lost.kill()
-    news = f"{lost.node_id} is silent. Writes go on"
+    news = f"{lost.node_id} is unreachable. Writes continue"
     eventually("the loss to be named", lambda: news in raftctl(cluster, "health").output, seconds=3)
     degraded = raftctl(cluster, "status")
     assert degraded.status == 1
-    assert f"Start it; if its disk is lost: raftctl replace {lost.node_id}\n" in degraded.output
+    assert f"Restart it; if its disk is lost, run raftctl replace {lost.node_id}\n" in degraded.output
     assert f'raftd_peer_reachable{{peer="{lost.node_id}"}} 0' in api(leader).ask("GET", "/metrics").text
-    wait_logged(leader, f"{news}; one more loss stops them.")
+    wait_logged(leader, f"{news}; one more failure will stop them.")
 
     def is_critical():
         status, output = raftctl(cluster, "health")
-        return status == 2 and output.startswith("CRITICAL") and "hears no leader" in output
+        return status == 2 and output.startswith("CRITICAL") and "has no leader" in output
 
     leader.kill()
     eventually("the lack of a leader to be named", is_critical, seconds=3)
     assert raftctl(cluster, "status").status == 69
     assert "\nraftd_raft_has_leader 0\n" in api(survivor).ask("GET", "/metrics").text
-    wait_logged(survivor, " hears no leader")
+    wait_logged(survivor, " has no leader")
 
     start(leader, lost)
     eventually("the cluster to be well again", lambda: raftctl(cluster, "health").status == 0)
-    assert "hears no leader" in raftctl(cluster, "events").output
+    assert "has no leader" in raftctl(cluster, "events").output
 
 
 def test_nobody_answers_is_unknown(new_cluster):

@@ -56,7 +56,7 @@ def test_a_leader_that_is_stopped_hands_over(cluster):
     leader = cluster.wait_leader()
     api(leader).put("key", "value")
     assert leader.stop() == 0
-    assert "stops, and hands leadership to node" in leader.logged
+    assert "shutting down: transferring leadership to node" in leader.logged
     assert api(cluster.wait_leader()).get("key").text == "value"
 
 
@@ -64,7 +64,7 @@ def test_a_killed_leaders_port_tells_that_it_is_gone(cluster):
     """Nobody waits for an election time-out."""
     leader, others = roles(cluster)
     leader.kill()
-    news = f"the leader {leader.node_id} is gone: its port refuses connections"
+    news = f"the leader {leader.node_id} is down: its port refuses connections"
     # The first to notice may be elected before the other has noticed anything.
     eventually(f"a survivor to say that {news}", lambda: any(news in node.logged for node in others))
     assert api(others[0]).put("key", "value").status == 201

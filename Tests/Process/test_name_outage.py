@@ -72,7 +72,7 @@ def test_nodes_that_swap_their_ip_addresses_keep_their_names(programs, tmp_path,
         cluster.wait_caught_up()
     with cluster_at(["127.0.0.2", "127.0.0.3", "127.0.0.1"]) as cluster:
         start(*cluster.nodes)
-        wait_logged(cluster.nodes[0], "No writes and no fresh reads")
+        wait_logged(cluster.nodes[0], "Writes and linearizable reads fail")
         publish(cluster)
         cluster.wait_ready(timeout=60)
         for node in cluster.nodes:

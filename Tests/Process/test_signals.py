@@ -18,7 +18,7 @@ def test_only_what_asks_for_its_end_ends_a_node(programs, spawn, tmp_path):
         node.wait_for(sign)
         for name in HARMLESS.split():
             node.process.send_signal(Signals[f"SIG{name}"])
-    node.wait_for("read the configuration again: log level info")
+    node.wait_for("reloaded the configuration: log level info")
     assert Caller(port).ask("GET", "/livez").status == 200
     node.process.send_signal(SIGTERM)
     assert node.wait() == 0
@@ -32,9 +32,12 @@ def test_a_hang_up_reads_the_log_level_again(new_node, tmp_path):
     for text, news in [
         (
             '{"log-level": "error", "snapshot-entries": 7}',
-            "log level error, which was info; what else has changed holds from the next start\n",
+            "log level error, previously info; other changes take effect at the next start\n",
         ),
-        ('{"log-level": "loud"}', f"the configuration stays as it was: {file}: log-level loud is unknown"),
+        (
+            '{"log-level": "loud"}',
+            f"reload failed, and the configuration is unchanged: {file}: log-level loud is unknown",
+        ),
         ("{}", "log level info, which was error\n"),
     ]:
         file.write_text(text)

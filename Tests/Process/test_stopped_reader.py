@@ -31,11 +31,11 @@ def test_a_log_that_nobody_reads_stops_nothing(new_node, tmp_path, cleanup):
         node.send_signal(SIGHUP)
         with suppress(BlockingIOError):
             log.extend(os.read(pipe, 1 << 16))
-        return b"read the configuration again" in log
+        return b"reloaded the configuration" in log
 
     # There is room again, and the next line tells what is missing.
     eventually("the log to go on", goes_on)
-    assert re.search(rb"dropped \d+ lines of this log", log)
+    assert re.search(rb"dropped \d+ log lines", log)
     fill(pipe)
     assert node.stop() == 0
 

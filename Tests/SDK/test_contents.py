@@ -51,10 +51,10 @@ async def test_writes_that_are_repeated_or_refused(world: World) -> None:
         first = await call(client, "write_heap", heap=heap, text="1", idempotency_key=heap)
         assert await call(client, "write_heap", heap=heap, text="1", idempotency_key=heap) == first
         for arguments, reason in [
-            ({"text": "2", "idempotency_key": heap}, "another call"),
-            ({"text": "2", "expected_revision": 1}, f"the revision {first['revision']}"),
-            ({"text": "2", "base64": "Mg=="}, "exactly one"),
-            ({"base64": "?"}, "not Base64"),
+            ({"text": "2", "idempotency_key": heap}, "a different call"),
+            ({"text": "2", "expected_revision": 1}, f"at revision {first['revision']}"),
+            ({"text": "2", "base64": "Mg=="}, "but not both"),
+            ({"base64": "?"}, "must be Base64"),
             ({"text": "2" * ((1 << 20) + 1)}, f"PUT /v1/heaps/{heap}"),
         ]:
             assert reason in await failure(client, "write_heap", heap=heap, **arguments)

@@ -100,7 +100,7 @@ async def test_a_retry_on_another_node_happens_once(world: World) -> None:
         arguments = {"session": fresh("session"), "code": "1", "output_heap": "h", "idempotency_key": fresh("key")}
         first = await call(one, "append_session_entry", **arguments)
         assert await call(two, "append_session_entry", **arguments) == first
-        assert "another call" in await failure(two, "append_session_entry", **(arguments | {"code": "2"}))
+        assert "a different call" in await failure(two, "append_session_entry", **(arguments | {"code": "2"}))
 
 
 async def test_pages_lead_to_the_end(world: World) -> None:

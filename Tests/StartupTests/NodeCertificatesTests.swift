@@ -37,7 +37,7 @@ import Testing
     @Test func theCertificateOfAnotherNodeIsRefused() throws {
         #expect(throws: Never.self) { try certificates(["n1"], days: 1) }
         let refused = #expect(throws: StartFailure.self) { try certificates(["n2"], days: 1) }
-        #expect(refused?.message.contains("--cluster-cert is of n2, not of n1") == true)
+        #expect(refused?.message.contains("--cluster-cert is for n2, not for n1") == true)
     }
 
     @Test func theAuthorityMayEndBeforeTheCertificate() throws {

@@ -221,7 +221,7 @@ struct SnapshotTests {
 
     @Test("something else, and other versions, are called by their name", arguments: [1, 2, 3, 5] as [UInt8])
     func strangers(version: UInt8) {
-        #expect(failure(of: Array("{\"this\":\"is JSON\"}".utf8))?.reason == "this is not a snapshot of raftd")
+        #expect(failure(of: Array("{\"this\":\"is JSON\"}".utf8))?.reason == "this is not a raftd snapshot")
         var other = StateMachine().snapshot
         other[SnapshotFormat.magic.count] = version
         #expect(failure(of: other)?.reason.contains("version \(version)") == true)

@@ -55,12 +55,12 @@ import Testing
     }
 
     @Test(arguments: [
-        (pem(FixedCertificates.revoked), "there is no private key in it"),
-        (pem(FixedCertificates.key), "there is no certificate in it"),
-        (pem(""), "there is no certificate in it"),
+        (pem(FixedCertificates.revoked), "it contains no private key"),
+        (pem(FixedCertificates.key), "it contains no certificate"),
+        (pem(""), "it contains no certificate"),
         (
             pem(FixedCertificates.authority, FixedCertificates.key),
-            "the private key does not belong to the first certificate in it, that of CN=lists"
+            "the private key does not match the first certificate, that of CN=lists"
         ),
         (
             pem(FixedCertificates.revoked, FixedCertificates.encryptedKey),
@@ -80,10 +80,10 @@ import Testing
         let authority = try CertificateAuthority(pem: pem(FixedCertificates.authority))
         #expect(!authority.canIssue)
         #expect(throws: TLSError.self) { try authority.issue(names: ["a"], days: 1, now: 0) }
-        #expect(throws: TLSError("the private key in it is that of CN=revoked, which is no authority")) {
+        #expect(throws: TLSError("its private key belongs to CN=revoked, which is not a CA")) {
             try CertificateAuthority(pem: pem(FixedCertificates.revoked, FixedCertificates.key))
         }
-        #expect(throws: TLSError("the private key in it belongs to none of its certificates")) {
+        #expect(throws: TLSError("its private key matches none of its certificates")) {
             try CertificateAuthority(pem: pem(FixedCertificates.authority, FixedCertificates.key))
         }
     }

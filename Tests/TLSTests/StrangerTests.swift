@@ -24,7 +24,7 @@ import Testing
         let error = #expect(throws: TLSError.self) {
             try server.receive([22, 3, 1, 0, UInt8(message.count)] + message)
         }
-        #expect(error?.description == "the peer speaks only versions of TLS before 1.2")
+        #expect(error?.description == "the peer supports only TLS versions before 1.2")
         #expect(alert(in: server.takeOutput()) == 70)
     }
 
@@ -33,14 +33,14 @@ import Testing
     ])
     func whatIsNoTLSIsRefused(text: String) throws {
         let server = try server()
-        #expect(throws: TLSError("the peer does not speak TLS")) { try server.receive(Array(text.utf8)) }
+        #expect(throws: TLSError("the peer does not use TLS")) { try server.receive(Array(text.utf8)) }
         #expect(!server.isEstablished)
     }
 
     @Test func aClientTellsAPlainServer() throws {
         let client = try TLSSession(client: .client(trusting: nil), serverName: nil)
         try client.start()
-        #expect(throws: TLSError("the peer does not speak TLS")) {
+        #expect(throws: TLSError("the peer does not use TLS")) {
             try client.receive(Array("HTTP/1.1 400 Bad Request\r\n\r\n".utf8))
         }
     }
@@ -53,7 +53,7 @@ import Testing
         var other = offer
         other[place + 14] = UInt8(ascii: "2")
         let error = #expect(throws: TLSError.self) { try refusing.receive(other) }
-        #expect(error?.description == "the peer offers other protocols over TLS than HTTP/1.1")
+        #expect(error?.description == "the peer does not offer HTTP/1.1 over TLS")
         #expect(alert(in: refusing.takeOutput()) == 120)
 
         // The same bytes as an extension that nobody knows: now there is no offer.

@@ -29,10 +29,10 @@ import Testing
         conversation.run()
         #expect(
             conversation.clientError?.description
-                == "the certificate of CN=server.example is issued by CN=ours, an authority that is not trusted here")
+                == "the certificate of CN=server.example is issued by CN=ours, a CA that is not trusted here")
         #expect(conversation.clientError?.isRefusalByPeer == false)
         #expect(
-            conversation.serverError?.description == "the peer does not trust the authority of this side's certificate")
+            conversation.serverError?.description == "the peer does not trust the CA of the local certificate")
         #expect(conversation.serverError?.isRefusalByPeer == true)
         #expect(!conversation.client.isEstablished && !conversation.server.isEstablished)
     }

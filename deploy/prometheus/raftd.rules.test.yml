@@ -99,14 +99,14 @@ tests:
           - exp_labels: {severity: warning, job: raftd, peer: node3}
             exp_annotations:
               summary: 'node3 is unreachable from the leader of raftd'
-              cure: 'Start it; if its disk is lost: raftctl replace node3'
+              cure: 'Restart it; if its disk is lost, run raftctl replace node3'
       - eval_time: 15m
         alertname: RaftdNextLossStopsWrites
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd}
             exp_annotations:
               summary: 'A member of raftd is unreachable. Writes continue; one more failure stops them'
-              cure: 'Start it; if its disk is lost: raftctl replace NODE'
+              cure: 'Restart it; if its disk is lost, run raftctl replace NODE'
       - eval_time: 15m
         alertname: RaftdNotScraped
         exp_alerts:
@@ -122,7 +122,7 @@ tests:
             exp_annotations:
               summary: 'No node of raftd that responds has a leader: writes and linearizable reads fail'
               cure: >-
-                Start the silent members, or mend the network to them; if a majority of the disks is lost for good:
+                Restart the unreachable members, or restore connectivity; if a majority of the disks is permanently lost, see
                 docs/operations/runbook.md, "When the majority is lost for good"
       - {eval_time: 25m, alertname: RaftdNextLossStopsWrites, exp_alerts: []}
       - {eval_time: 40m, alertname: RaftdNoLeader, exp_alerts: *no_leader}
@@ -155,7 +155,7 @@ tests:
           - exp_labels: {severity: warning, job: raftd-a, instance: node2, check: replica-hash}
             exp_annotations:
               summary: 'The check "replica-hash" of node2 is failing: see its /readyz for the reason'
-              cure: 'Stop it, move its directory away, run raftctl replace node2, and start it again'
+              cure: 'Stop it, move its data directory away, run raftctl replace node2, and start it again'
 
   - name: a full disk, and a slow one
     interval: 1m
@@ -183,11 +183,11 @@ tests:
           - exp_labels: {severity: warning, job: raftd, instance: node1, check: compaction}
             exp_annotations:
               summary: 'The check "compaction" of node1 is failing: see its /readyz for the reason'
-              cure: 'Free some space there: the log grows until a snapshot can be written'
+              cure: 'Free up disk space: the log grows until a snapshot can be written'
           - exp_labels: {severity: warning, job: raftd, instance: node1, check: disk}
             exp_annotations:
               summary: 'The check "disk" of node1 is failing: see its /readyz for the reason'
-              cure: 'Free some space there; it goes on by itself'
+              cure: 'Free up disk space; writes resume automatically'
       - {eval_time: 5m, alertname: RaftdDiskFills, exp_alerts: []}
       - eval_time: 6m
         alertname: RaftdDiskFills
@@ -195,7 +195,7 @@ tests:
           - exp_labels: {severity: warning, job: raftd, instance: node1}
             exp_annotations:
               summary: 'The disk of node1 has only 100MiB left'
-              cure: 'Free some space there, before it takes no more writes'
+              cure: 'Free up disk space before the node stops accepting writes'
       - {eval_time: 4m, alertname: RaftdInodesLow, exp_alerts: []}
       - eval_time: 5m
         alertname: RaftdInodesLow
@@ -203,7 +203,7 @@ tests:
           - exp_labels: {severity: warning, job: raftd, instance: node1}
             exp_annotations:
               summary: 'The disk of node1 has only 5000 inodes left'
-              cure: 'Delete heaps or other files there, or grow the file system: each small heap takes one inode'
+              cure: 'Delete heaps or other files on that disk, or grow the file system: each small heap uses one inode'
       - {eval_time: 10m, alertname: RaftdDiskSlow, exp_alerts: []}
       - eval_time: 11m
         alertname: RaftdDiskSlow
@@ -211,7 +211,7 @@ tests:
           - exp_labels: {severity: warning, job: raftd, instance: node2}
             exp_annotations:
               summary: 'The disk of node2 is slow: p99 fsync latency is 175ms'
-              cure: 'Look at what else uses that disk, or move the data to another; if the node leads: raftctl transfer NODE'
+              cure: 'Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE'
 
   # The state of the first cluster grows by 1 % a minute from 50 %. From minute 50 on most writes are refused with 507. In the second cluster
   # a tenth of the requests fails from minute 10 on; in the third all, which are those of a load balancer.
@@ -234,7 +234,7 @@ tests:
           - exp_labels: {severity: warning, job: raftd-a}
             exp_annotations:
               summary: 'The state of raftd-a uses 96% of --max-state-size'
-              cure: 'Delete what is not needed, or raise --max-state-size on every member'
+              cure: 'Delete unneeded data, or raise --max-state-size on every member'
       - {eval_time: 54m, alertname: RaftdStateFull, exp_alerts: []}
       - eval_time: 55m
         alertname: RaftdStateFull
@@ -242,7 +242,7 @@ tests:
           - exp_labels: {severity: critical, job: raftd-a}
             exp_annotations:
               summary: 'The state of raftd-a is full: writes that grow it are rejected'
-              cure: 'Delete what is not needed, or raise --max-state-size on every member'
+              cure: 'Delete unneeded data, or raise --max-state-size on every member'
       - {eval_time: 17m, alertname: RaftdRequestsFail, exp_alerts: []}
       - eval_time: 90m
         alertname: RaftdRequestsFail
@@ -270,7 +270,7 @@ tests:
           - exp_labels: {severity: warning, job: raftd, peer: node2}
             exp_annotations:
               summary: 'node2 is 25k entries behind the leader of raftd'
-              cure: 'It catches up if its disk and its link are faster than the load; stop no other voter meanwhile'
+              cure: 'It catches up if its disk and network are faster than the write load; do not stop another voter until then'
 
   # node1 sees a new leader every other minute from the second hour on. The certificate expires at the end of day 15.
   - name: an unsteady leader, and a certificate

@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: 'No node of {{ $labels.job }} that responds has a leader: writes and linearizable reads fail'
           cure: >-
-            Start the silent members, or mend the network to them; if a majority of the disks is lost for good:
+            Restart the unreachable members, or restore connectivity; if a majority of the disks is permanently lost, see
             docs/operations/runbook.md, "When the majority is lost for good"
 
       # A member whose state is known to be wrong serves no reads: RaftdCheckFails names it. Until it is replaced it may be down, and the
@@ -49,7 +49,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The state of {{ $labels.job }} is full: writes that grow it are rejected'
-          cure: 'Delete what is not needed, or raise --max-state-size on every member'
+          cure: 'Delete unneeded data, or raise --max-state-size on every member'
 
       # A client that hangs up is no failure: the answer that it would have got counts. The least rate leaves out load balancers that ask a
       # node for /readyz while it is not ready. The 507 of a full state has an alert of its own.
@@ -77,7 +77,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A member of {{ $labels.job }} is unreachable. Writes continue; one more failure stops them'
-          cure: 'Start it; if its disk is lost: raftctl replace NODE'
+          cure: 'Restart it; if its disk is lost, run raftctl replace NODE'
 
       - alert: RaftdMemberSilent
         expr: last_over_time(min by (job, peer) (raftd_peer_reachable)[2m:15s]) == 0
@@ -85,7 +85,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.peer }} is unreachable from the leader of {{ $labels.job }}'
-          cure: 'Start it; if its disk is lost: raftctl replace {{ $labels.peer }}'
+          cure: 'Restart it; if its disk is lost, run raftctl replace {{ $labels.peer }}'
 
       - alert: RaftdNotScraped
         expr: up{job=~"raftd.*"} == 0
@@ -103,11 +103,11 @@ groups:
           summary: 'The check "{{ $labels.check }}" of {{ $labels.instance }} is failing: see its /readyz for the reason'
           cure: >-
             {{ if eq $labels.check "disk" -}}
-            Free some space there; it goes on by itself
+            Free up disk space; writes resume automatically
             {{- else if eq $labels.check "compaction" -}}
-            Free some space there: the log grows until a snapshot can be written
+            Free up disk space: the log grows until a snapshot can be written
             {{- else -}}
-            Stop it, move its directory away, run raftctl replace {{ $labels.instance }}, and start it again
+            Stop it, move its data directory away, run raftctl replace {{ $labels.instance }}, and start it again
             {{- end }}
 
       # Four segments of --segment-size 64MiB.
@@ -117,7 +117,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B left'
-          cure: 'Free some space there, before it takes no more writes'
+          cure: 'Free up disk space before the node stops accepting writes'
 
       - alert: RaftdInodesLow
         expr: raftd_disk_free_inodes < 10000 and raftd_disk_free_inodes < raftd_disk_inodes / 10
@@ -125,7 +125,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} has only {{ $value }} inodes left'
-          cure: 'Delete heaps or other files there, or grow the file system: each small heap takes one inode'
+          cure: 'Delete heaps or other files on that disk, or grow the file system: each small heap uses one inode'
 
       - alert: RaftdDiskSlow
         expr: histogram_quantile(0.99, rate(raftd_log_sync_seconds_bucket[5m])) > 0.1
@@ -133,7 +133,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} is slow: p99 fsync latency is {{ $value | humanizeDuration }}'
-          cure: 'Look at what else uses that disk, or move the data to another; if the node leads: raftctl transfer NODE'
+          cure: 'Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE'
 
       - alert: RaftdStateNearLimit
         expr: max by (job) (raftd_state_size_bytes / raftd_state_limit_bytes) > 0.8
@@ -141,7 +141,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The state of {{ $labels.job }} uses {{ $value | humanizePercentage }} of --max-state-size'
-          cure: 'Delete what is not needed, or raise --max-state-size on every member'
+          cure: 'Delete unneeded data, or raise --max-state-size on every member'
 
       # A silent member is ever further behind, and has its own alert.
       - alert: RaftdMemberBehind
@@ -153,7 +153,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.peer }} is {{ $value | humanize }} entries behind the leader of {{ $labels.job }}'
-          cure: 'It catches up if its disk and its link are faster than the load; stop no other voter meanwhile'
+          cure: 'It catches up if its disk and network are faster than the write load; do not stop another voter until then'
 
       # In a rolling restart of five nodes each sees six at most.
       - alert: RaftdLeaderUnsteady

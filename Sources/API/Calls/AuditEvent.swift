@@ -42,7 +42,7 @@ extension TokenCommand {
         case .create(let name, _, _, _, _): "create the token \(String(decoding: name, as: UTF8.self))"
         case .rotate(let name, _, _): "rotate the token \(String(decoding: name, as: UTF8.self))"
         case .revoke(let name): "revoke the token \(String(decoding: name, as: UTF8.self))"
-        case .open: "delete all tokens and let everybody in"
+        case .open: "delete all tokens and disable authentication"
         }
     }
 }

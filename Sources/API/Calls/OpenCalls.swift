@@ -46,8 +46,8 @@ public final class OpenCalls {
             switch self {
             case .tokenRevoked: "the token was revoked, or its rules were changed, while the request waited"
             case .stateCorrupt(let reason): reason
-            case .nodeRemoved: "this node was removed from its cluster; ask another one"
-            case .nodeStopping: "this node is shutting down; ask another one"
+            case .nodeRemoved: "this node was removed from its cluster; use another node"
+            case .nodeStopping: "this node is shutting down; use another node"
             }
         }
     }
@@ -160,10 +160,10 @@ public final class OpenCalls {
     private func limit(of quota: Quota) -> (count: Int, subject: String) {
         switch quota {
         case .streams: (max(1, connections / 2), "streams are open")
-        case .waits: (max(1, connections / 2), "requests wait")
+        case .waits: (max(1, connections / 2), "requests are waiting")
         // A quarter of the connections is always left for short requests and health checks.
         case .streamsAndWaits: (max(1, connections - (connections + 3) / 4), "streams and waiting requests are open")
-        case .backups: (OpenCalls.maximumBackups, "backups are being taken")
+        case .backups: (OpenCalls.maximumBackups, "backups are running")
         case .authenticatedCalls: (100_000, "calls are open")
         case .unauthenticatedCalls: (10_000, "unauthenticated calls are open")
         }
@@ -173,7 +173,7 @@ public final class OpenCalls {
         for quota in quotas {
             let (count, subject) = limit(of: quota)
             guard counts[quota.rawValue] >= count else { continue }
-            throw .limitReached(reason: "\(count) \(subject) on this node, which is the limit; ask another one")
+            throw .limitReached(reason: "\(count) \(subject) on this node, which is the limit; use another node")
         }
     }
 

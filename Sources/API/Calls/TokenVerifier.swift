@@ -76,16 +76,16 @@ public final class TokenVerifier {
                     token.isValid(at: wallClock())
                 else {
                     throw .unauthorized(
-                        "the certificate is of `\(Printable.text(name))`, and no token has that name: create one")
+                        "the certificate is for `\(Printable.text(name))`, but no token has that name: create one")
                 }
                 return .caller(Caller(token, .certificate))
             }
             guard let token = replica.stateMachine.token(named: AccessToken.anonymousName),
                 token.isValid(at: wallClock())
-            else { throw .unauthorized("this cluster wants a token: send `Authorization: Bearer TOKEN`") }
+            else { throw .unauthorized("this cluster requires a token: send `Authorization: Bearer TOKEN`") }
             return .caller(Caller(token, .anonymous))
         case .invalid where isClosed:
-            throw .unauthorized("the Authorization header has no token of raftd", isInvalidToken: true)
+            throw .unauthorized("the Authorization header does not contain a raftd token", isInvalidToken: true)
         case .none, .invalid: return .caller(.anybody)
         }
     }

@@ -75,11 +75,11 @@ enum ChunkReads {
     static func get(_ request: APIRequest) throws(APIError) -> APICall {
         let name = try request.name()
         guard let id = Chunk.ID(hex: String(decoding: name, as: UTF8.self)) else {
-            throw .badRequest("invalid_name", "a chunk is named by 64 hexadecimal digits")
+            throw .badRequest("invalid_name", "a chunk ID must be 64 hexadecimal digits")
         }
         return APICall(.contents(.read(id))) { answer in
             if case .failed(.chunkMissing) = answer {
-                return Absence(.chunk, name).response("no member that answers has this chunk")
+                return Absence(.chunk, name).response("no reachable member has this chunk")
             }
             guard case .bytes(let bytes) = answer else { return answer.refusal }
             return HTTPResponse(.ok, contentType: "application/octet-stream", body: bytes)

@@ -22,17 +22,19 @@ public struct UploadCall: Sendable {
         let headers = request.http.headers
         guard !headers.contains("content-range") else {
             throw .badRequest(
-                "invalid_request", "contents are written whole: write parts as heaps, and join them with compose")
+                "invalid_request",
+                "partial writes are not supported: write the parts as heaps, and join them with compose")
         }
         guard headers.all("content-encoding").allSatisfy({ $0.lowercased() == "identity" }) else {
             throw APIError(
                 .unsupportedMediaType, "unsupported_media_type",
-                "contents are kept as they come: leave out Content-Encoding, and name the format in Content-Type")
+                "contents are stored as sent: omit Content-Encoding, and give the format in Content-Type")
         }
         let type = Array(headers.firstBytes("content-type") ?? [])
         guard Manifest.isType(type) else {
             throw .badRequest(
-                "invalid_request", "Content-Type is at most \(Manifest.maximumTypeCount) printable ASCII characters")
+                "invalid_request",
+                "Content-Type must be at most \(Manifest.maximumTypeCount) printable ASCII characters")
         }
         let heap = try request.name()
         self.heap = heap
@@ -57,7 +59,7 @@ public struct UploadCall: Sendable {
         guard let other = expected.first(where: { $0 != digest() }) else { return }
         throw .badRequest(
             "digest_mismatch",
-            "the body has the SHA-256 \(digest()), and the header says \(other). Nothing was changed; send it again")
+            "the body has the SHA-256 \(digest()), but the header says \(other). Nothing was changed; send it again")
     }
 
     /// The response if the condition fails already, so that the body need not be sent. A repeated request has its first outcome instead.
@@ -82,7 +84,8 @@ public struct UploadCall: Sendable {
             $0.count == 2 ? Base64.decode(String($0[1])).flatMap(ContentDigest.init(bytes:)) : nil
         }
         guard members.isEmpty || !known.isEmpty && digests.count == known.count else {
-            throw .badRequest("invalid_digest", "Repr-Digest is sha-256=:BASE64:, with 32 bytes between the colons")
+            throw .badRequest(
+                "invalid_digest", "Repr-Digest must be sha-256=:BASE64:, with 32 bytes between the colons")
         }
         return digests
     }
@@ -120,12 +123,12 @@ enum ContentsWrites {
 
     private static func parts(_ object: JSONObject) throws(ArgumentFailure) -> [[UInt8]] {
         if let other = object.members.first(where: { $0.key != "parts" }) {
-            throw ArgumentFailure(other.key, "is unknown here; there is only `parts`")
+            throw ArgumentFailure(other.key, "is unknown; the only field is `parts`")
         }
         let values = object["parts"]?.array ?? []
         let names = values.compactMap(\.string)
         guard (1...ContentsCommand.maximumParts).contains(values.count), names.count == values.count else {
-            throw ArgumentFailure("parts", "is a list of 1 to \(ContentsCommand.maximumParts) names of heaps")
+            throw ArgumentFailure("parts", "must be an array of 1 to \(ContentsCommand.maximumParts) heap names")
         }
         return try names.map { (name) throws(ArgumentFailure) in try Arguments.checkedName(Array(name.utf8), "parts") }
     }

@@ -17,7 +17,7 @@ public struct Arguments {
     /// - Throws: if there is a member that `allowed` does not name.
     public init(_ object: JSONObject, allowed: [String], readsTexts: Bool = false) throws(ArgumentFailure) {
         if let other = object.members.first(where: { !allowed.contains($0.key) }) {
-            throw ArgumentFailure(other.key, "is not known here; there may be \(allowed.joined(separator: ", "))")
+            throw ArgumentFailure(other.key, "is unknown; expected one of \(allowed.joined(separator: ", "))")
         }
         self.object = object
         self.readsTexts = readsTexts
@@ -38,8 +38,8 @@ public struct Arguments {
         guard let value = object[name], !value.isNull else { return nil }
         guard let text = value.string else {
             let quoted = JSONValue.string(String(decoding: value.encoded, as: UTF8.self)).encoded
-            let example = quoted.count <= 80 ? "; as text it is \(String(decoding: quoted, as: UTF8.self))" : ""
-            throw ArgumentFailure(name, "is no text\(example)")
+            let example = quoted.count <= 80 ? "; as a string, it is \(String(decoding: quoted, as: UTF8.self))" : ""
+            throw ArgumentFailure(name, "must be a string\(example)")
         }
         return Array(text.utf8)
     }
@@ -48,7 +48,7 @@ public struct Arguments {
     public func index(_ name: String) throws(ArgumentFailure) -> UInt64? {
         guard let value = value(name) else { return nil }
         guard let index = value.wholeNumber else {
-            throw ArgumentFailure(name, "is the index of an entry, such as 17")
+            throw ArgumentFailure(name, "must be an entry index, such as 17")
         }
         return index
     }

@@ -12,7 +12,7 @@ extension SessionCommand.Action {
         var meta: [UInt8]?
         if let value = arguments.value("meta") {
             guard value.object != nil else {
-                throw ArgumentFailure("meta", #"is no JSON object, such as {"status":"ok"}"#)
+                throw ArgumentFailure("meta", #"must be a JSON object, such as {"status":"ok"}"#)
             }
             meta = value.encoded
         }
@@ -64,7 +64,7 @@ public enum SessionOrder: String, CaseIterable, Sendable {
     /// - Throws: for any other text than the two.
     public init(_ text: [UInt8]) throws(ArgumentFailure) {
         guard let order = SessionOrder(rawValue: String(decoding: text, as: UTF8.self)) else {
-            throw ArgumentFailure("order", "is `asc`, for the oldest first, or `desc`, for the newest first")
+            throw ArgumentFailure("order", "must be `asc` (oldest first) or `desc` (newest first)")
         }
         self = order
     }

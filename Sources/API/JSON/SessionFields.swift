@@ -31,7 +31,7 @@ public struct SessionFields: Sendable {
             let name = String(decoding: part, as: UTF8.self).filter { $0 != " " }
             guard let field = Field(rawValue: name) else {
                 let known = Field.allCases.map(\.rawValue).joined(separator: ", ")
-                throw ArgumentFailure("fields", "names `\(name)`; there are \(known)")
+                throw ArgumentFailure("fields", "has the unknown field `\(name)`; expected one of \(known)")
             }
             chosen.append(field)
         }

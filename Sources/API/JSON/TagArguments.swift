@@ -5,7 +5,7 @@ public import StateMachine
 public enum TagArguments {
     /// The tags of the member `tags`, ascending by key.
     static func tags(_ value: JSONValue) throws(ArgumentFailure) -> [HeapTag] {
-        guard let object = value.object else { throw ArgumentFailure("tags", "is no object of text values") }
+        guard let object = value.object else { throw ArgumentFailure("tags", "must be an object with string values") }
         return try tags(object)
     }
 
@@ -16,7 +16,7 @@ public enum TagArguments {
         for change in try changes(object) {
             guard let value = change.value else {
                 throw ArgumentFailure(
-                    String(decoding: change.key, as: UTF8.self), "is null; only a merge takes tags away")
+                    String(decoding: change.key, as: UTF8.self), "is null; only a merge can remove tags")
             }
             tags.append(HeapTag(key: change.key, value: value))
         }
@@ -31,7 +31,7 @@ public enum TagArguments {
         for member in object.members {
             let key = Array(member.key.utf8)
             guard member.value.isNull || member.value.string != nil else {
-                throw ArgumentFailure(member.key, "is no text: tags map text to text")
+                throw ArgumentFailure(member.key, "must be a string: tag keys and values are strings")
             }
             let value = member.value.string.map { Array($0.utf8) }
             if let refusal = HeapTag.refusal(key: key, value: value) { throw ArgumentFailure(member.key, refusal) }
@@ -46,10 +46,11 @@ public enum TagArguments {
     /// - Parameter argument: the name of the argument that lists the tags.
     public static func checkChangeCount(_ count: Int, of argument: String) throws(ArgumentFailure) {
         guard count > maximumChanges else { return }
-        throw ArgumentFailure(argument, "names \(count) tags, and the limit for one request is \(maximumChanges)")
+        throw ArgumentFailure(argument, "has \(count) tags, and the limit for one request is \(maximumChanges)")
     }
 
     public static let tooMany = """
-        would make more tags than a heap may have: at most \(HeapTag.maximumCount), of \(HeapTag.maximumBytes) bytes together
+        would exceed the tag limit of a heap: at most \(HeapTag.maximumCount) tags, of \(HeapTag.maximumBytes) bytes \
+        in total
         """
 }

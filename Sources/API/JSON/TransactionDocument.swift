@@ -26,9 +26,10 @@ public struct TransactionDocument {
 
     /// - Throws: 400 unless `value` is an object whose members are all in `members`.
     private init(_ value: JSONValue, _ place: String, members: [String]) throws(APIError) {
-        guard let object = value.object else { throw .invalid("\(place) is no object") }
+        guard let object = value.object else { throw .invalid("\(place) must be an object") }
         if let other = object.members.first(where: { !members.contains($0.key) }) {
-            throw .invalid("\(place) has a member `\(other.key)`; it may have \(members.joined(separator: ", "))")
+            throw .invalid(
+                "\(place) has the unknown field `\(other.key)`; expected one of \(members.joined(separator: ", "))")
         }
         self.object = object
         self.place = place
@@ -38,7 +39,7 @@ public struct TransactionDocument {
         _ name: String, _ read: (TransactionDocument) throws(APIError) -> Element
     ) throws(APIError) -> [Element] {
         guard let value = object[name] else { return [] }
-        guard let array = value.array else { throw .invalid("`\(name)` is no array") }
+        guard let array = value.array else { throw .invalid("`\(name)` must be an array") }
         var elements: [Element] = []
         for (index, value) in array.enumerated() {
             let members =
@@ -50,22 +51,22 @@ public struct TransactionDocument {
 
     private func comparison() throws(APIError) -> Comparison {
         guard object.members.count == 2 else {
-            throw .invalid("\(place) has a key and one of value, value_base64, revision, exists")
+            throw .invalid("\(place) needs a key and exactly one of value, value_base64, revision, exists")
         }
         let key = try key()
         if let value = object["revision"] {
-            guard let revision = value.uint64 else { throw .invalid("\(place).revision is no revision") }
+            guard let revision = value.uint64 else { throw .invalid("\(place).revision must be a revision number") }
             return Comparison(key: key, .revision(revision))
         }
         if let value = object["exists"] {
-            guard let exists = value.bool else { throw .invalid("\(place).exists is neither true nor false") }
+            guard let exists = value.bool else { throw .invalid("\(place).exists must be true or false") }
             return Comparison(key: key, .exists(exists))
         }
         return Comparison(key: key, .value(try value()))
     }
 
     private func operation() throws(APIError) -> TransactionOperation {
-        guard object.members.count == 1 else { throw .invalid("\(place) is one of put, delete, get") }
+        guard object.members.count == 1 else { throw .invalid("\(place) must have exactly one of put, delete, get") }
         if let put = object["put"] {
             let put = try TransactionDocument(put, "\(place).put", members: ["key", "value", "value_base64"])
             return .put(key: try put.key(), value: try put.value())
@@ -77,7 +78,9 @@ public struct TransactionDocument {
     }
 
     private func key() throws(APIError) -> [UInt8] {
-        guard let key = object["key"]?.string.map({ Array($0.utf8) }) else { throw .invalid("\(place).key is no text") }
+        guard let key = object["key"]?.string.map({ Array($0.utf8) }) else {
+            throw .invalid("\(place).key must be a string")
+        }
         try APIError.unlessRead("invalid_key", "\(place).key: ") { try Key.validate(key) }
         return key
     }
@@ -86,15 +89,15 @@ public struct TransactionDocument {
         switch (object["value"], object["value_base64"]) {
         case (let text?, nil):
             guard let text = text.string else {
-                throw .invalid("\(place).value is no text; other bytes go into value_base64")
+                throw .invalid("\(place).value must be a string; use value_base64 for binary data")
             }
             return Array(text.utf8)
         case (nil, let encoded?):
             guard let text = encoded.string, let bytes = Base64.decode(text) else {
-                throw .invalid("\(place).value_base64 is not base 64 with padding")
+                throw .invalid("\(place).value_base64 must be Base64 with padding")
             }
             return bytes
-        default: throw .invalid("\(place) has one of value and value_base64")
+        default: throw .invalid("\(place) needs either `value` or `value_base64`")
         }
     }
 }

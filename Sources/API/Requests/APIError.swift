@@ -25,7 +25,7 @@ public struct APIError: Error {
     /// - Parameter allowed: the methods of the path, in the format of the `Allow` header.
     public static func methodNotAllowed(_ allowed: String) -> APIError {
         APIError(
-            .methodNotAllowed, "method_not_allowed", "this path takes \(allowed)", [HTTPHeader("Allow", allowed)])
+            .methodNotAllowed, "method_not_allowed", "this path allows only \(allowed)", [HTTPHeader("Allow", allowed)])
     }
 
     public static func overloaded(_ reason: String) -> APIError { .unavailable(reason, "overloaded") }

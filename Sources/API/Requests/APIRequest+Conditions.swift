@@ -17,14 +17,15 @@ extension APIRequest {
             return condition
         }
         guard case .any = tags, case .none = condition else {
-            throw .badRequest("invalid_precondition", "\(http.methodText) takes either If-Match or `If-None-Match: *`")
+            throw .badRequest(
+                "invalid_precondition", "\(http.methodText) accepts either If-Match or `If-None-Match: *`")
         }
         return .absent
     }
 
     func deleteCondition() throws(APIError) -> Condition {
         guard !http.headers.contains("if-none-match") else {
-            throw .badRequest("invalid_precondition", "DELETE takes If-Match only")
+            throw .badRequest("invalid_precondition", "DELETE accepts If-Match only")
         }
         return try ifMatch()
     }

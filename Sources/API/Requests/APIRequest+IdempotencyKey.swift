@@ -17,7 +17,7 @@ extension APIRequest {
         guard http.headers.all("idempotency-key").count == 1, let key = APIRequest.key(in: line) else {
             throw .badRequest(
                 "invalid_idempotency_key",
-                "Idempotency-Key is 1 to \(APIRequest.longestKey) visible ASCII characters, in quotes or without, and stands once"
+                "Idempotency-Key must be 1 to \(APIRequest.longestKey) visible ASCII characters, optionally quoted, and must appear only once"
             )
         }
         // Neither a method nor a key contains a space, so scopes cannot collide.

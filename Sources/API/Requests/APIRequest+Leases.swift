@@ -13,7 +13,8 @@ extension APIRequest {
         guard let (claim, ends) = try lease() else { return call }
         guard case .write(let operation, let key) = call.question, operation.mayBeUnderLease else {
             throw .badRequest(
-                "invalid_lease", "\(ends ? "End-Lease" : "If-Lease") is for writes of keys, sessions, heaps and leases")
+                "invalid_lease",
+                "\(ends ? "End-Lease" : "If-Lease") applies only to writes of keys, sessions, heaps and leases")
         }
         return APICall(.write(.underLease(claim, ends: ends, operation), key: key), wait: call.wait, call.respond)
     }
@@ -27,7 +28,8 @@ extension APIRequest {
         let (needed, ended) = (http.headers.first("if-lease"), http.headers.first("end-lease"))
         guard let text = ended ?? needed else { return nil }
         guard needed == nil || ended == nil else {
-            throw .badRequest("invalid_lease", "a write has either If-Lease or End-Lease, which says the same and more")
+            throw .badRequest(
+                "invalid_lease", "give either If-Lease or End-Lease, not both: End-Lease implies If-Lease")
         }
         let header = ended == nil ? "If-Lease" : "End-Lease"
         return (try APIError.unlessRead("invalid_lease") { try LeaseClaim(header, text) }, ended != nil)
@@ -42,10 +44,11 @@ extension APIRequest {
         let milliseconds = try time("ttl", within: Lease.seconds)
         guard claim != nil || milliseconds != nil else { return operation }
         guard claim == nil || milliseconds == nil else {
-            throw .badRequest("invalid_query", "a key ends after a time (ttl) or with a lease, not both")
+            throw .badRequest("invalid_query", "a key may have a ttl or a lease, not both")
         }
         guard (operation.writtenKeys() ?? []).allSatisfy({ $0.count <= Key.maximumExpiringCount }) else {
-            throw .badRequest("invalid_key", "a key that ends may have \(Key.maximumExpiringCount) bytes")
+            throw .badRequest(
+                "invalid_key", "a key with a ttl or a lease may have at most \(Key.maximumExpiringCount) bytes")
         }
         return .expiring(claim.map(KeyExpiry.with) ?? .after(milliseconds: milliseconds ?? 0), operation)
     }

@@ -25,7 +25,7 @@ public struct APIRequest: Sendable {
     /// - Throws: 400 for an invalid name.
     func name() throws(APIError) -> [UInt8] {
         guard let name = chosenPart.map(RequestTarget.percentDecoded) ?? parameters.first("name") else {
-            throw .badRequest("invalid_name", "the name is not well percent-encoded")
+            throw .badRequest("invalid_name", "the name has invalid percent-encoding")
         }
         try APIError.unlessRead("invalid_name", "the name ") { try Name.validate(name) }
         return name
@@ -40,7 +40,8 @@ public struct APIRequest: Sendable {
         switch String(decoding: value, as: UTF8.self) {
         case "linearizable": return .linearizable
         case "stale": return .stale
-        case let other: throw .badRequest("invalid_query", "consistency is `linearizable` or `stale`, not `\(other)`")
+        case let other:
+            throw .badRequest("invalid_query", "consistency must be `linearizable` or `stale`, not `\(other)`")
         }
     }
 
@@ -50,7 +51,7 @@ public struct APIRequest: Sendable {
         guard let value = parameters.first("limit") else { return PageLimit.standard }
         guard let limit = Decimal.number(String(decoding: value, as: UTF8.self)),
             PageLimit.range.contains(Int(clamping: limit))
-        else { throw .badRequest("invalid_query", "limit is a number from 1 to \(PageLimit.range.upperBound)") }
+        else { throw .badRequest("invalid_query", "limit must be a number from 1 to \(PageLimit.range.upperBound)") }
         return Int(limit)
     }
 
@@ -59,7 +60,7 @@ public struct APIRequest: Sendable {
     func number(_ name: String) throws(APIError) -> UInt64? {
         guard let value = parameters.first(name) else { return nil }
         guard let number = Decimal.number(String(decoding: value, as: UTF8.self)) else {
-            throw .badRequest("invalid_query", "\(name) is a whole number")
+            throw .badRequest("invalid_query", "\(name) must be a whole number")
         }
         return number
     }
@@ -70,7 +71,7 @@ public struct APIRequest: Sendable {
         case nil: return nil
         case "true": return true
         case "false": return false
-        default: throw .badRequest("invalid_query", "\(name) is true or false")
+        default: throw .badRequest("invalid_query", "\(name) must be true or false")
         }
     }
 
@@ -81,7 +82,7 @@ public struct APIRequest: Sendable {
         let seconds = Double(String(decoding: value, as: UTF8.self)) ?? .nan
         guard seconds >= Double(range.lowerBound), seconds <= Double(range.upperBound) else {
             throw .badRequest(
-                "invalid_query", "\(name) is a time of \(range.lowerBound) to \(range.upperBound) seconds")
+                "invalid_query", "\(name) must be a duration of \(range.lowerBound) to \(range.upperBound) seconds")
         }
         return UInt64(seconds * 1000)
     }
@@ -103,7 +104,7 @@ public struct APIRequest: Sendable {
         _ code: String, maxDepth: Int = 64, maxValues: Int = .max, _ read: (JSONObject) throws -> Value
     ) throws(APIError) -> Value {
         guard let object = try json(maxDepth: maxDepth, maxValues: maxValues).object else {
-            throw .badRequest("invalid_body", "the body is no JSON object")
+            throw .badRequest("invalid_body", "the body must be a JSON object")
         }
         return try APIError.unlessRead(code) { try read(object) }
     }
@@ -123,7 +124,8 @@ extension HTTPRequest {
     public func lastEventID() throws(APIError) -> EventPosition? {
         guard let id = headers.first("last-event-id"), !id.isEmpty else { return nil }
         guard let position = EventPosition(id: id) else {
-            throw .badRequest("invalid_event_id", "Last-Event-ID is REVISION.N as the events have it, not `\(id)`")
+            throw .badRequest(
+                "invalid_event_id", "Last-Event-ID must be an event ID of the form REVISION.N, not `\(id)`")
         }
         return position
     }
@@ -134,7 +136,7 @@ extension HTTPRequest {
         guard contentType[...].mediaType == "application/json" else {
             throw APIError(
                 .unsupportedMediaType, "unsupported_media_type",
-                "the body must be JSON and say so: Content-Type: application/json")
+                "the body must be JSON, sent with Content-Type: application/json")
         }
     }
 }

@@ -48,23 +48,23 @@ extension AccessRules.Scope {
             let resource = AccessRules.Resource.allCases.first(where: { $0.description == parts[0] })
         else {
             throw invalid(
-                text, "it begins with kv/, sessions/, heaps/ or leases/, or is `*`; `metrics` may only be read")
+                text, "it must begin with kv/, sessions/, heaps/ or leases/, or be `*`; `metrics` is read-only")
         }
         let isPrefix = parts[1].hasSuffix("*")
         guard !parts[1].dropLast().contains("*") else {
-            throw invalid(text, "`*` stands at the end only; write %2A for one that belongs to a name")
+            throw invalid(text, "`*` is allowed only at the end; write %2A for a literal one")
         }
         guard let name = RequestTarget.percentDecoded(Array(parts[1].utf8.dropLast(isPrefix ? 1 : 0))[...]) else {
-            throw invalid(text, "it is not well percent-encoded")
+            throw invalid(text, "it has invalid percent-encoding")
         }
-        guard isPrefix || !name.isEmpty else { throw invalid(text, "it names nothing; `\(text)*` is all of them") }
+        guard isPrefix || !name.isEmpty else { throw invalid(text, "it has no name; use `\(text)*` to match all") }
         guard name.count <= Key.maximumCount else {
-            throw invalid(text, "a name has at most \(Key.maximumCount) bytes")
+            throw invalid(text, "a name may have at most \(Key.maximumCount) bytes")
         }
         return [AccessRules.Scope(resource: resource, name: name, isPrefix: isPrefix)]
     }
 
     private static func invalid(_ text: String, _ reason: String) -> APIError {
-        .badRequest("invalid_rule", "`\(Printable.text(text))` is no rule: \(reason)")
+        .badRequest("invalid_rule", "`\(Printable.text(text))` is not a valid rule: \(reason)")
     }
 }

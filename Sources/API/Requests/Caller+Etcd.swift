@@ -18,7 +18,7 @@ extension Caller {
     /// Leases have no names to go by: they are for whoever may write some key. The keys that end with one are judged apart.
     public func requireEtcdLeases() throws(Forbidden) {
         guard rules.isAdministrator || rules.write.contains(where: { $0.resource == .keys }) else {
-            throw forbidden("have leases for keys")
+            throw forbidden("use leases for keys")
         }
     }
 

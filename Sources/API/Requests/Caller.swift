@@ -45,7 +45,7 @@ public struct Forbidden: Error, Sendable, CustomStringConvertible {
     public let description: String
 
     static let firstToken = Forbidden(
-        description: "the first token takes this node's operator-token, which lies in its data directory")
+        description: "creating the first token requires this node's operator-token, a file in its data directory")
 }
 
 extension APIError {
@@ -57,7 +57,7 @@ extension APIError {
         return APIError(.unauthorized, "unauthorized", message, [HTTPHeader("WWW-Authenticate", challenge)])
     }
 
-    public static let unknownToken = unauthorized("the token is unknown here, or was revoked", isInvalidToken: true)
+    public static let unknownToken = unauthorized("the token is unknown, or was revoked", isInvalidToken: true)
 }
 
 // MARK: - The permission that each request to the replica needs
@@ -79,7 +79,7 @@ extension Caller {
             return question
         case .read(let query, let consistency): return .read(try admit(query), consistency)
         // A digest is no permission.
-        case .contents: throw forbidden("handle chunks")
+        case .contents: throw forbidden("access chunks")
         }
     }
 

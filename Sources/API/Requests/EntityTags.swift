@@ -22,7 +22,8 @@ enum EntityTags: Equatable {
         var tags: [Tag] = []
         while let tag = EntityTags.readTag(&rest) { tags.append(tag) }
         guard rest.isEmpty, !tags.isEmpty else {
-            throw .badRequest("invalid_precondition", "\(header) is `*` or a list of quoted entity tags, not `\(text)`")
+            throw .badRequest(
+                "invalid_precondition", "\(header) must be `*` or a list of quoted entity tags, not `\(text)`")
         }
         self = .list(tags)
     }

@@ -41,30 +41,32 @@ extension APIError {
                 )
             case .superseded:
                 APIError(
-                    .gatewayTimeout, "outcome_unknown", "an earlier copy of the write was answered already")
+                    .gatewayTimeout, "outcome_unknown", "an earlier attempt of this write already received its response"
+                )
             case .invalid(let reason):
                 APIError(
                     .internalServerError, "invalid_command",
-                    "the write cannot be carried out: \(reason)")
+                    "the write cannot be applied: \(reason)")
             case .keyReused:
                 APIError(
                     .unprocessableContent, "idempotency_key_reused",
-                    "another request had this Idempotency-Key on this path within ten minutes; take a new one")
+                    "this Idempotency-Key was used for a different request on this path within ten minutes; use a new key"
+                )
             case .retryTableFull:
                 APIError(
                     .serviceUnavailable, "retry_table_full",
-                    "too many idempotency keys are kept now; the write did not happen",
+                    "too many idempotency keys are stored; the write was not applied",
                     [HTTPHeader("Retry-After", "60")])
             case .leaseLost:
                 APIError(
                     .preconditionFailed, "lease_lost",
-                    "the lease has ended, and somebody else may hold it; nothing was changed")
+                    "the lease has expired or was released, and another owner may hold it; nothing was changed")
             case .heap(.tooMany):
                 APIError(.unprocessableContent, "too_many_tags", "this \(TagArguments.tooMany)")
             case .lease(.tooManyKeys):
                 APIError(
                     .conflict, "too_many_keys",
-                    "at most \(Lease.maximumKeys) keys may end with one lease; take another one for more")
+                    "at most \(Lease.maximumKeys) keys may be attached to one lease; acquire another lease for more")
             case .put, .delete, .deletedAll, .transaction, .session, .heap, .contents, .etcd, .mcpSession, .token,
                 .lease, .backup, .noted:
                 .unexpectedAnswer
@@ -73,7 +75,7 @@ extension APIError {
 
     /// An answer that does not fit the request, which is a bug in this program.
     private static let unexpectedAnswer = APIError(
-        .internalServerError, "internal", "the request was answered with something else")
+        .internalServerError, "internal", "the request produced an unexpected result")
 }
 
 extension HTTPHeader {

@@ -65,7 +65,7 @@ private struct JSONFieldReader: FieldVisitor {
 
     mutating func field<Value: FieldValue>(_ number: Int, _ name: StaticString, _ values: inout [Value]) {
         guard isNamed(name) else { return }
-        guard let elements = member.value.array else { return failure = MalformedMessage("\(name): it is no list") }
+        guard let elements = member.value.array else { return failure = MalformedMessage("\(name): expected an array") }
         values = elements.compactMap { read($0) }
     }
 
@@ -95,7 +95,7 @@ private struct JSONFieldReader: FieldVisitor {
 extension Message {
     public init(json: JSONValue) throws(MalformedMessage) {
         self.init()
-        guard let object = json.object else { throw MalformedMessage("it is no object") }
+        guard let object = json.object else { throw MalformedMessage("expected an object") }
         for member in object.members where !member.value.isNull {
             var reader = JSONFieldReader(member: member)
             visit(&reader)

@@ -20,7 +20,7 @@ extension Scalar where Self: FixedWidthInteger {
             case .string(let text): Self(text)
             default: nil
             }
-        guard let number else { throw MalformedMessage("it is no integer from \(Self.min) to \(Self.max)") }
+        guard let number else { throw MalformedMessage("expected an integer from \(Self.min) to \(Self.max)") }
         self = number
     }
 
@@ -42,7 +42,7 @@ extension Bool: Scalar {
     public func write(to writer: inout ProtobufWriter) { writer.output.appendVarint(self ? 1 : 0) }
 
     public init(json: JSONValue) throws(MalformedMessage) {
-        guard let flag = json.bool else { throw MalformedMessage("it is neither true nor false") }
+        guard let flag = json.bool else { throw MalformedMessage("expected true or false") }
         self = flag
     }
 
@@ -88,7 +88,7 @@ extension String: Scalar {
     public func write(to writer: inout ProtobufWriter) { writer.output.append(utf8: self) }
 
     public init(json: JSONValue) throws(MalformedMessage) {
-        guard let text = json.string else { throw MalformedMessage("it is no string") }
+        guard let text = json.string else { throw MalformedMessage("expected a string") }
         self = text
     }
 
@@ -118,7 +118,7 @@ extension Enumeration {
         let number =
             json.string.flatMap { Self.names.firstIndex(of: $0) ?? Int($0) } ?? json.uint64.map { Int(clamping: $0) }
         guard let known = number.flatMap({ Self(rawValue: $0) ?? Self.other }) else {
-            throw MalformedMessage("it is none of \(Self.names.joined(separator: ", "))")
+            throw MalformedMessage("expected one of \(Self.names.joined(separator: ", "))")
         }
         self = known
     }

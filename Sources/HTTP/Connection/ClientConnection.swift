@@ -62,7 +62,7 @@ public struct ClientConnection {
         var offset = 0
         do throws(HTTPParseError) {
             while isOpen, offset < bytes.count || !parser.isIdle {
-                guard let first = pending.first else { throw .badRequest("the server answers what nobody asked") }
+                guard let first = pending.first else { throw .badRequest("the server sent an unsolicited response") }
                 let answer = try parser.next(
                     bytes, from: &offset, isHead: first.isHead, isBounded: !first.takesParts)
                 guard let answer else {

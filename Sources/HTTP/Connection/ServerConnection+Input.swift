@@ -27,7 +27,7 @@ extension ServerConnection {
         guard input == .open else { return }
         if isReadingParts {
             // discarded: the handler learns of it when the connection closes
-            _ = reject(.badRequest("the request's body ends before its length"))
+            _ = reject(.badRequest("the request body is shorter than its declared length"))
         } else {
             input = .ended
         }

@@ -20,7 +20,7 @@ public struct HTTPClientRequest: Sendable {
         precondition(method != .other && method != .connect, "a client sends methods that it knows")
         assert(
             target.utf8.first == UInt8(ascii: "/") && target.allBytes(satisfy: ASCII.isVisible),
-            "\(target) is no target in origin form"
+            "\(target) is not a target in origin form"
         )
         self.method = method
         self.target = target

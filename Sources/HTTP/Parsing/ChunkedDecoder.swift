@@ -58,7 +58,9 @@ struct ChunkedDecoder {
         case .chunkExtension:
             if byte == ASCII.carriageReturn { return state = .sizeLineFeed }
             extensionBytes += 1
-            guard ASCII.isFieldContent(byte) else { throw .badRequest("a chunk extension holds a control character") }
+            guard ASCII.isFieldContent(byte) else {
+                throw .badRequest("a chunk extension contains a control character")
+            }
             guard extensionBytes <= extensionLimit else {
                 throw .badRequest("more than \(extensionLimit) bytes of chunk extensions")
             }

@@ -26,7 +26,7 @@ enum HeaderFieldParser {
         let valueStart = position
         while ASCII.isFieldContent(bytes[position]) { position += 1 }
         guard bytes[position] == ASCII.carriageReturn, bytes[position + 1] == ASCII.lineFeed else {
-            throw .badRequest("a header value holds a control character")
+            throw .badRequest("a header value contains a control character")
         }
         var valueEnd = position
         while valueEnd > valueStart, ASCII.isBlank(bytes[valueEnd - 1]) { valueEnd -= 1 }
@@ -39,8 +39,8 @@ enum HeaderFieldParser {
 
     private static func reason(forByte byte: UInt8, inNameAt isFirst: Bool) -> String {
         switch (byte, isFirst) {
-        case (ASCII.space, true), (ASCII.tab, true): "a header line is folded, which RFC 9112 has abolished"
-        case (ASCII.space, false), (ASCII.tab, false): "a blank stands in a header name or before its colon"
+        case (ASCII.space, true), (ASCII.tab, true): "a header line is folded, which RFC 9112 forbids"
+        case (ASCII.space, false), (ASCII.tab, false): "whitespace in a header name or before its colon"
         default: "a header line has no valid name and colon"
         }
     }

@@ -33,7 +33,7 @@ struct MessageFraming {
             }
         }
         guard contentLength == nil || !isChunked else {
-            throw .badRequest("Content-Length and Transfer-Encoding exclude each other")
+            throw .badRequest("Content-Length and Transfer-Encoding are mutually exclusive")
         }
     }
 
@@ -71,9 +71,9 @@ struct MessageFraming {
         let codings = list(bytes, value)
         guard !codings.dropLast().contains(where: { bytes.equalsIgnoringCase("chunked", in: $0) }), !codings.isEmpty
         else {
-            throw .badRequest("chunked may stand once, and last, in Transfer-Encoding")
+            throw .badRequest("chunked must appear once, and last, in Transfer-Encoding")
         }
-        throw HTTPParseError(.notImplemented, "of the transfer codings only chunked is understood")
+        throw HTTPParseError(.notImplemented, "chunked is the only supported transfer coding")
     }
 
     /// The elements of a comma-separated list, trimmed and without empty ones (RFC 9110, section 5.6.1).

@@ -18,7 +18,7 @@ struct MultiplexedHead {
     init(_ fields: [(name: [UInt8], value: [UInt8])]) throws(HTTPParseError) {
         for (name, value) in fields {
             guard value.allSatisfy(ASCII.isFieldContent) else {
-                throw .badRequest("a header value holds a control character")
+                throw .badRequest("a header value contains a control character")
             }
             if name.first == UInt8(ascii: ":") { try addPseudoField(name, value) } else { try addField(name, value) }
         }

@@ -66,7 +66,7 @@ public struct MultiplexedRequestReader {
 
     public mutating func receiveEnd() throws(HTTPParseError) {
         guard receivedBytes >= declaredBytes ?? 0 else {
-            throw .badRequest("the request's body ends before its length")
+            throw .badRequest("the request body is shorter than its declared length")
         }
         hasEnded = true
     }

@@ -19,7 +19,7 @@ enum RequestHead {
             throw .badRequest("Host is missing")
         }
         guard line.version == .http11 || !framing.isChunked else {
-            throw .badRequest("HTTP/1.0 has no Transfer-Encoding")
+            throw .badRequest("HTTP/1.0 does not support Transfer-Encoding")
         }
         let target = try RequestTarget.split(bytes, line.target, method: line.method)
         let request = HTTPRequest(
@@ -76,7 +76,7 @@ private struct RequestLine {
         guard let version = try HTTPVersion(bytes, at: start, endsIn: ASCII.carriageReturn) else {
             throw .badRequest("the request line does not end in an HTTP version")
         }
-        guard bytes[start + 9] == ASCII.lineFeed else { throw .badRequest("the request line holds a bare CR") }
+        guard bytes[start + 9] == ASCII.lineFeed else { throw .badRequest("the request line contains a bare CR") }
         return version
     }
 }
@@ -89,7 +89,9 @@ extension RequestTarget {
     static func split(
         _ bytes: [UInt8], _ target: Range<Int>, method: HTTPMethod
     ) throws(HTTPParseError) -> (path: Range<Int>, query: Range<Int>?, authority: Range<Int>?) {
-        guard method != .connect else { throw HTTPParseError(.notImplemented, "CONNECT is for proxies") }
+        guard method != .connect else {
+            throw HTTPParseError(.notImplemented, "CONNECT is not supported: this server is not a proxy")
+        }
         if bytes[target.lowerBound] == UInt8(ascii: "/") {
             let (path, query) = try splitQuery(bytes, target)
             return (path, query, nil)
@@ -123,7 +125,7 @@ extension RequestTarget {
         _ bytes: [UInt8], _ range: Range<Int>
     ) throws(HTTPParseError) -> (path: Range<Int>, query: Range<Int>?) {
         guard !bytes[range].contains(UInt8(ascii: "#")) else {
-            throw .badRequest("a fragment stands in the request target")
+            throw .badRequest("the request target contains a fragment")
         }
         guard let mark = bytes[range].firstIndex(of: UInt8(ascii: "?")) else { return (range, nil) }
         return (range.lowerBound..<mark, mark + 1..<range.upperBound)
@@ -141,7 +143,7 @@ extension HTTPVersion {
         switch (bytes[start + 5], bytes[start + 7]) {
         case (UInt8(ascii: "1"), UInt8(ascii: "1")): self = .http11
         case (UInt8(ascii: "1"), UInt8(ascii: "0")): self = .http10
-        default: throw HTTPParseError(.versionNotSupported, "HTTP/1.1 and HTTP/1.0 are spoken here")
+        default: throw HTTPParseError(.versionNotSupported, "only HTTP/1.1 and HTTP/1.0 are supported")
         }
     }
 }

@@ -162,7 +162,7 @@ public struct RequestParser {
     private func waitsForContinue(_ request: HTTPRequest, _ framing: MessageFraming) throws(HTTPParseError) -> Bool {
         guard request.version == .http11, let expectation = framing.expectation else { return false }
         guard request.headers.bytes.equalsIgnoringCase("100-continue", in: expectation) else {
-            throw HTTPParseError(.expectationFailed, "the only expectation that can be met is 100-continue")
+            throw HTTPParseError(.expectationFailed, "the only supported expectation is 100-continue")
         }
         return true
     }

@@ -75,12 +75,12 @@ public struct ResponseParser {
     /// - Throws: if a response is cut off.
     public mutating func end() throws(HTTPParseError) -> HTTPClientResponse? {
         if case .bodyUntilEnd = state { return finish() }
-        guard isIdle else { throw .badRequest("the connection ended in the middle of an answer") }
+        guard isIdle else { throw .badRequest("the connection closed in the middle of a response") }
         return nil
     }
 
     private var tooLarge: HTTPParseError {
-        HTTPParseError(.contentTooLarge, "the answer's body is larger than \(limits.bodyBytes) bytes")
+        HTTPParseError(.contentTooLarge, "the response body is larger than \(limits.bodyBytes) bytes")
     }
 
     private mutating func finishHead(isHead: Bool) throws(HTTPParseError) -> HTTPClientResponse? {
@@ -91,7 +91,7 @@ public struct ResponseParser {
         let headers = HTTPHeaders(bytes: head.bytes, fields: fields)
         let framing = try MessageFraming(headers)
         if status.hundreds == 1 {
-            guard status.code != 101 else { throw .badRequest("the server switches protocols, which nobody asked for") }
+            guard status.code != 101 else { throw .badRequest("the server switched protocols unexpectedly") }
             return nil
         }
         let response = HTTPClientResponse(status: status, headers: headers, keepAlive: framing.keepsAlive(version))
@@ -122,17 +122,17 @@ public struct ResponseParser {
         _ bytes: [UInt8], from start: Int
     ) throws(HTTPParseError) -> (version: HTTPVersion, status: HTTPStatus, end: Int) {
         guard let version = try HTTPVersion(bytes, at: start, endsIn: ASCII.space) else {
-            throw .badRequest("the answer does not start with an HTTP version")
+            throw .badRequest("the response does not start with an HTTP version")
         }
         let digits = bytes[(start + 9)...].prefix(3)
         let code = digits.reduce(0) { $0 * 10 + Int($1) - 0x30 }
         guard digits.allSatisfy(ASCII.isDigit), (100...599).contains(code) else {
-            throw .badRequest("the answer has no valid status")
+            throw .badRequest("the response has no valid status")
         }
         var position = start + 12
         if bytes[position] == ASCII.space { while ASCII.isFieldContent(bytes[position]) { position += 1 } }
         guard bytes[position] == ASCII.carriageReturn, bytes[position + 1] == ASCII.lineFeed else {
-            throw .badRequest("the status line holds a control character")
+            throw .badRequest("the status line contains a control character")
         }
         return (version, HTTPStatus(UInt16(code)), position + 2)
     }

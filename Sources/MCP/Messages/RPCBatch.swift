@@ -18,10 +18,12 @@ public struct RPCBatch: Sendable {
     public init(_ messages: [JSONValue], _ revision: ProtocolRevision) throws(RPCFailure) {
         guard revision == .march2025 else {
             throw RPCFailure(
-                id: nil, .invalidRequest("a message is a JSON object: revision \(revision.rawValue) has no batches"))
+                id: nil,
+                .invalidRequest(
+                    "a message must be a JSON object: revision \(revision.rawValue) does not support batches"))
         }
         guard (1...RPCBatch.maximumCount).contains(messages.count) else {
-            throw RPCFailure(id: nil, .invalidRequest("a batch has 1 to \(RPCBatch.maximumCount) messages"))
+            throw RPCFailure(id: nil, .invalidRequest("a batch must have 1 to \(RPCBatch.maximumCount) messages"))
         }
         var items: [Item] = []
         for message in messages {

@@ -11,7 +11,7 @@ public enum RPCMessage: Sendable {
     /// - Throws: the error for a malformed message, with its id if that is readable.
     public init(_ value: JSONValue) throws(RPCFailure) {
         guard let object = value.object else {
-            throw RPCFailure(id: nil, .invalidRequest("a message is a JSON object"))
+            throw RPCFailure(id: nil, .invalidRequest("a message must be a JSON object"))
         }
         let id = object["id"].flatMap(RPCID.init)
         guard object["jsonrpc"]?.string == "2.0" else {
@@ -22,7 +22,7 @@ public enum RPCMessage: Sendable {
             return
         }
         guard let method = object["method"]?.string else {
-            throw RPCFailure(id: id, .invalidRequest("`method` must be text"))
+            throw RPCFailure(id: id, .invalidRequest("`method` must be a string"))
         }
         let params = object.given("params") ?? .object(JSONObject())
         // Some clients send a notification with the id `null`.
@@ -33,7 +33,8 @@ public enum RPCMessage: Sendable {
         }
         guard let id else {
             throw RPCFailure(
-                id: nil, .invalidRequest("`id` must be text of at most \(RPCID.maximumCount) bytes, or a whole number"))
+                id: nil,
+                .invalidRequest("`id` must be a string of at most \(RPCID.maximumCount) bytes, or a whole number"))
         }
         guard let params = params.object else {
             throw RPCFailure(id: id, .invalidRequest("`params` must be an object"))
@@ -109,27 +110,28 @@ public struct RPCError: Error, Sendable, Equatable {
     public static func parseError(_ message: String) -> RPCError { RPCError(-32700, message) }
     public static func invalidRequest(_ message: String) -> RPCError { RPCError(-32600, message) }
     public static func methodNotFound(_ method: String) -> RPCError {
-        RPCError(-32601, "the method `\(method.prefix(100))` does not exist here")
+        RPCError(-32601, "the method `\(method.prefix(100))` does not exist")
     }
     public static func invalidParams(_ message: String) -> RPCError { RPCError(-32602, message) }
     public static func headerMismatch(_ message: String) -> RPCError { RPCError(-32020, message) }
 
     /// The session has ended or never existed; the client must initialize again.
     public static let noSuchSession = RPCError(
-        -32600, "there is no such session, or no more: begin anew with initialize", data: ["code": "session_not_found"])
+        -32600, "the session does not exist or has expired: start a new one with initialize",
+        data: ["code": "session_not_found"])
 
     /// The request was executed, but its response exceeds the size limit.
     public static func answerTooLong(_ count: Int) -> RPCError {
         RPCError(
             -32603,
-            "the answer has \(count) bytes, more than a client takes here as one: ask for less, or for it alone over Streamable HTTP",
+            "the response has \(count) bytes, which exceeds the limit for one message: request less, or send the request on its own over Streamable HTTP",
             data: ["code": "answer_too_long"])
     }
 
-    static let foreignCursor = invalidParams("`cursor` is none that this server gave")
+    static let foreignCursor = invalidParams("`cursor` was not issued by this server")
 
     /// The replica's answer does not fit the request, which is a bug in this program.
-    public static let unrelatedAnswer = RPCError(-32603, "the request was answered with something else")
+    public static let unrelatedAnswer = RPCError(-32603, "the request produced an unexpected result")
 
     // Revision 2026-07-28 keeps -32768 to -32000 for itself and JSON-RPC, so errors of this server have other codes there: the HTTP status
     // that says the same, times -100.

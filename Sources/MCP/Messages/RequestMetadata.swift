@@ -30,7 +30,7 @@ public struct RequestMetadata: Sendable {
         }
         let version = request.meta[RequestMetadata.protocolVersionKey]?.string
         if let headers { try RequestMetadata.check(request, version, headers) }
-        guard let version else { throw .invalidParams("`\(RequestMetadata.protocolVersionKey)` must be text") }
+        guard let version else { throw .invalidParams("`\(RequestMetadata.protocolVersionKey)` must be a string") }
         guard let revision = ProtocolRevision(rawValue: version), !revision.hasHandshake else {
             throw .unsupportedVersion(version)
         }
@@ -41,18 +41,18 @@ public struct RequestMetadata: Sendable {
         _ request: RPCRequest, _ version: String?, _ headers: (String) -> [String]
     ) throws(RPCError) {
         for name in routingHeaders where headers(name).count > 1 {
-            throw .headerMismatch("the header \(name) stands more than once")
+            throw .headerMismatch("the header \(name) appears more than once")
         }
         guard let header = headers("mcp-protocol-version").first, header == version else {
-            throw .headerMismatch("the header MCP-Protocol-Version does not say what the request's _meta says")
+            throw .headerMismatch("the header MCP-Protocol-Version does not match the request's _meta")
         }
         guard headers("mcp-method").first == request.method else {
-            throw .headerMismatch("the header Mcp-Method does not say what the request's `method` says")
+            throw .headerMismatch("the header Mcp-Method does not match the request's `method`")
         }
         if let parameter = namedBy[request.method], let value = request.params[parameter], !value.isNull {
             let header = headers("mcp-name").first.flatMap(HeaderText.decoded)
             guard let header, let value = value.string, header.utf8.elementsEqual(value.utf8) else {
-                throw .headerMismatch("the header Mcp-Name does not say what the request's `\(parameter)` says")
+                throw .headerMismatch("the header Mcp-Name does not match the request's `\(parameter)`")
             }
         }
     }

@@ -40,7 +40,7 @@ struct Implementation: Sendable {
 
 /// The position in a list, in the form in which clients return it.
 enum Cursor {
-    static let invalid = ArgumentFailure("cursor", "is none that this server gave: pass next_cursor back as it is")
+    static let invalid = ArgumentFailure("cursor", "was not issued by this server: pass next_cursor back unchanged")
 
     static func encode(_ place: [UInt8]) -> String { Base64.encode(place) }
 

@@ -132,7 +132,8 @@ struct ResourceRequests {
     func subscribe(_ params: JSONObject, isOn: Bool) throws(RPCError) -> Work {
         let uri = try uri(params)
         guard (1...MCPSessionCommand.maximumURICount).contains(uri.utf8.count) else {
-            throw .invalidParams("`uri` has 1 to \(MCPSessionCommand.maximumURICount) bytes, not \(uri.utf8.count)")
+            throw .invalidParams(
+                "`uri` must have 1 to \(MCPSessionCommand.maximumURICount) bytes, not \(uri.utf8.count)")
         }
         if isOn { try ResourceURI.checkSubscription(to: uri, context) }
         return .subscribe(Array(uri.utf8), isOn: isOn)
@@ -141,13 +142,13 @@ struct ResourceRequests {
     // MARK: Parameters
 
     private func uri(_ params: JSONObject) throws(RPCError) -> String {
-        guard let uri = params["uri"]?.string else { throw .invalidParams("`uri` must be text") }
+        guard let uri = params["uri"]?.string else { throw .invalidParams("`uri` must be a string") }
         return uri
     }
 
     private func cursor(_ params: JSONObject) throws(RPCError) -> String? {
         guard let value = params.given("cursor") else { return nil }
-        guard let cursor = value.string else { throw .invalidParams("`cursor` must be text") }
+        guard let cursor = value.string else { throw .invalidParams("`cursor` must be a string") }
         return cursor
     }
 }

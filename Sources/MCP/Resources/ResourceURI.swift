@@ -42,8 +42,8 @@ public enum ResourceURI {
         }
         throw .invalidParams(
             """
-            nothing would ever be told of `\(uri.prefix(100))`: there are session:///{name} and heap:///{heap}, each by its own name, \
-            percent-encoded; that others came or went is told as notifications/resources/list_changed
+            cannot subscribe to `\(uri.prefix(100))`: use session:///{name} or heap:///{heap} with one \
+            percent-encoded name; created and deleted resources are reported as notifications/resources/list_changed
             """)
     }
 }

@@ -18,11 +18,13 @@ enum ContentsTools {
         let limit = min(call.maxValueSize, Int(maximumLength))
         guard bytes.count <= limit else {
             throw ArgumentFailure(
-                argument, "is too long: it may have \(limit) bytes; more goes by HTTP, PUT \(path(of: heap))")
+                argument, "is too long: the limit is \(limit) bytes; for more, use HTTP: PUT \(path(of: heap))")
         }
         let type =
             try call.arguments.text("mime_type") ?? (argument == "text" ? Array("text/plain; charset=utf-8".utf8) : [])
-        guard Manifest.isType(type) else { throw ArgumentFailure("mime_type", "is no media type, such as image/png") }
+        guard Manifest.isType(type) else {
+            throw ArgumentFailure("mime_type", "must be a media type, such as image/png")
+        }
         let operation = Operation.contents(.put(heap: heap, Manifest(type: type), try call.condition()))
         return try call.write(operation, on: heap, contents: bytes) { answer, result in
             switch answer {
@@ -33,8 +35,8 @@ enum ContentsTools {
                     json.pair("digest", optional: digest?.description)
                 }
             case .outcome(.contents(.conditionFailed(let current))):
-                let state = current.map { "the contents have the revision \($0)" } ?? "the heap has no contents"
-                return result.failed("Nothing was done: \(state). Read it again, and decide anew.")
+                let state = current.map { "the contents are at revision \($0)" } ?? "the heap has no contents"
+                return result.failed("Nothing was done: \(state). Read it again before you retry.")
             default: return result.failure(answer)
             }
         }
@@ -46,10 +48,10 @@ enum ContentsTools {
         case (nil, let encoded?):
             // Many encoders break their lines.
             guard let bytes = Base64.decode(encoded.filter { $0 > UInt8(ascii: " ") }) else {
-                throw ArgumentFailure("base64", "is not Base64 with its padding")
+                throw ArgumentFailure("base64", "must be Base64 with padding")
             }
             return ("base64", bytes)
-        default: throw ArgumentFailure("text", "or `base64` has the contents: give exactly one of them")
+        default: throw ArgumentFailure("text", "or `base64` must be given, but not both")
         }
     }
 
@@ -58,12 +60,12 @@ enum ContentsTools {
         let offset = min(try call.arguments.index("offset") ?? 0, .max - maximumLength)
         let length = try call.arguments.index("length") ?? usualLength
         guard (1...maximumLength).contains(length) else {
-            throw ArgumentFailure("length", "is 1 to \(maximumLength) bytes")
+            throw ArgumentFailure("length", "must be 1 to \(maximumLength) bytes")
         }
         return call.read(.excerpt(ExcerptQuery(heap: heap, range: offset..<offset + length))) { answer, result in
             guard case .excerpt(let bytes, let found) = answer else { return result.failure(answer) }
             guard let stored = found.contents else {
-                return result.failed("The heap has no contents; write_heap gives it some.")
+                return result.failed("The heap has no contents. Use write_heap to store them.")
             }
             let text = text(in: bytes, isCut: offset + length < stored.manifest.size)
             let end = offset + UInt64((text ?? bytes).count)

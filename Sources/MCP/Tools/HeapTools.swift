@@ -42,7 +42,7 @@ enum HeapTools {
             if let refusal = HeapTag.refusal(key: key, value: nil) { throw ArgumentFailure("keys", refusal) }
             keys.insert(key)
         }
-        guard !keys.isEmpty else { throw ArgumentFailure("keys", "names no key; leave it out to delete all tags") }
+        guard !keys.isEmpty else { throw ArgumentFailure("keys", "has no keys; omit it to delete all tags") }
         let ascending = keys.sorted { $0.lexicographicallyPrecedes($1) }
         return try write(.merge(ascending.map { TagChange(key: $0, value: nil) }), call)
     }

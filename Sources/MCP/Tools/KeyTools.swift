@@ -11,7 +11,7 @@ enum KeyTools {
             guard case .value(let found) = answer else { return result.failure(answer) }
             guard let found else {
                 return result.failed(
-                    "There is no key `\(String(decoding: key, as: UTF8.self))`. list_keys shows those that there are.")
+                    "There is no key `\(String(decoding: key, as: UTF8.self))`. list_keys shows the existing keys.")
             }
             return result.done { json in
                 json.pair(value: found.value)
@@ -40,7 +40,7 @@ enum KeyTools {
     static func put(_ call: ToolCall) throws(ArgumentFailure) -> Work {
         let (key, value) = (try key(call), try call.arguments.requiredText("value"))
         guard value.count <= call.maxValueSize else {
-            throw ArgumentFailure("value", "is too long: it may have \(call.maxValueSize) bytes (--max-value-size)")
+            throw ArgumentFailure("value", "is too long: the limit is \(call.maxValueSize) bytes (--max-value-size)")
         }
         let operation = Operation.put(key: key, value: value, condition: try call.condition())
         return try call.write(operation, on: key) { answer, result in
@@ -62,8 +62,8 @@ enum KeyTools {
 
     private static func failure(_ answer: Answer, _ result: ToolResult) -> Reply {
         guard case .outcome(.preconditionFailed(let current)) = answer else { return result.failure(answer) }
-        let state = current.map { "the key has the revision \($0)" } ?? "there is no such key"
-        return result.failed("Nothing was done: \(state). Read it again, and decide anew.")
+        let state = current.map { "the key is at revision \($0)" } ?? "there is no such key"
+        return result.failed("Nothing was done: \(state). Read it again before you retry.")
     }
 
     private static func key(_ call: ToolCall) throws(ArgumentFailure) -> [UInt8] {

@@ -8,7 +8,7 @@ enum LeaseTools {
     static func get(_ call: ToolCall) throws(ArgumentFailure) -> Work {
         call.read(.lease(.get(name: try call.arguments.requiredName("name")))) { answer, result in
             guard case .lease(.lease(let lease)) = answer else { return result.failure(answer) }
-            guard let lease else { return result.failed("Nobody holds this lease: acquire_lease takes it.") }
+            guard let lease else { return result.failed("Nobody holds this lease. Use acquire_lease to acquire it.") }
             return result.done { $0.pairs(of: lease) }
         }
     }
@@ -23,9 +23,9 @@ enum LeaseTools {
             case .outcome(.lease(.held(let lease))):
                 result.failed(
                     """
-                    Nothing was done: `\(String(decoding: lease.owner, as: UTF8.self))` holds this lease. It ends when its owner \
-                    releases it, or about \(lease.milliseconds / 1000) seconds after the last renewal. Take other work, or try again \
-                    then.
+                    Nothing was done: `\(String(decoding: lease.owner, as: UTF8.self))` holds this lease until it \
+                    releases it, or until the lease expires about \(lease.milliseconds / 1000) seconds after the last \
+                    renewal. Do other work, or retry then.
                     """)
             default: result.failure(answer)
             }

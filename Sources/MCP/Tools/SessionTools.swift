@@ -66,8 +66,8 @@ enum SessionTools {
 
     private static func noEntries(_ session: [UInt8]) -> String {
         """
-        There is no entry in a session `\(String(decoding: session, as: UTF8.self))`. list_sessions shows the names of all that \
-        there are; a new one begins with its first append_session_entry.
+        The session `\(String(decoding: session, as: UTF8.self))` has no entries. list_sessions shows the existing \
+        sessions; append_session_entry creates a new one.
         """
     }
 
@@ -102,8 +102,8 @@ enum SessionTools {
     }
 
     private static let othersWentOn = """
-        Somebody else went on first. See what they did with list_session_snapshots, then go on from the latest heap, or fork the \
-        session at the step that you know.
+        Another client appended first. Read its entries with list_session_snapshots, then continue from the latest \
+        heap, or fork the session at the last step that you know.
         """
 
     static func fork(_ call: ToolCall) throws(ArgumentFailure) -> Work {

@@ -34,7 +34,7 @@ struct ToolCall {
         }
         let ends = arguments.value("end_lease")?.bool ?? false
         guard claim != nil || !ends else {
-            throw ArgumentFailure("end_lease", "is true, but `if_lease` does not say which lease ends")
+            throw ArgumentFailure("end_lease", "is true, but `if_lease` does not name the lease to release")
         }
         let guarded = claim.map { Operation.underLease($0, ends: ends, operation) } ?? operation
         let question: ClientRequest.Body =
@@ -46,7 +46,8 @@ struct ToolCall {
     private func retryKey(_ operation: Operation, _ target: [UInt8]) throws(ArgumentFailure) -> IdempotencyKey? {
         guard let key = try arguments.text("idempotency_key") else { return nil }
         guard (1...ToolCall.maximumKeyCount).contains(key.count) else {
-            throw ArgumentFailure("idempotency_key", "has 1 to \(ToolCall.maximumKeyCount) bytes, not \(key.count)")
+            throw ArgumentFailure(
+                "idempotency_key", "must have 1 to \(ToolCall.maximumKeyCount) bytes, not \(key.count)")
         }
         var hash = FNV1a()
         hash.add(Command(operation).encode())
@@ -66,7 +67,8 @@ struct ToolCall {
     func limit() throws(ArgumentFailure) -> Int {
         guard let value = arguments.value("limit") else { return PageLimit.standard }
         guard let limit = value.double.flatMap({ Int(exactly: $0) }), PageLimit.range.contains(limit) else {
-            throw ArgumentFailure("limit", "is a whole number from 1 to \(PageLimit.range.upperBound), such as 100")
+            throw ArgumentFailure(
+                "limit", "must be a whole number from 1 to \(PageLimit.range.upperBound), such as 100")
         }
         return limit
     }
@@ -104,7 +106,7 @@ struct ToolCall {
 
     func object(_ name: String) throws(ArgumentFailure) -> JSONObject {
         guard let value = arguments.value(name) else { throw ArgumentFailure(name, "is missing") }
-        guard let object = value.object else { throw ArgumentFailure(name, "is no object of text values") }
+        guard let object = value.object else { throw ArgumentFailure(name, "must be an object with string values") }
         return object
     }
 }

@@ -22,23 +22,23 @@ struct ToolResult: Sendable {
         case .failed(.outcomeUnknown(let reason)):
             failed(
                 """
-                It is not known whether this happened: \(reason). Call again with the same arguments and the same \
-                idempotency_key; without a key, read first what is there.
+                The outcome is unknown: \(reason). Retry with the same arguments and the same idempotency_key; \
+                without a key, read the current state first.
                 """)
         case .outcome(.superseded):
-            failed("It is not known whether this happened: an earlier copy was answered already. Read what is there.")
+            failed("The outcome is unknown: an earlier attempt already received its response. Read the current state.")
         case .outcome(.keyReused):
             failed(
-                "This idempotency_key was used for another call a short time ago. Nothing was done; take a new key.")
+                "This idempotency_key was recently used for a different call. Nothing was done; use a new key.")
         case .outcome(.retryTableFull):
-            failed("Too many idempotency keys are kept now. Nothing was done; try again in a minute.")
+            failed("Too many idempotency keys are stored. Nothing was done; try again in a minute.")
         case .outcome(.heap(.tooMany)):
             failed("Nothing was changed: this \(TagArguments.tooMany). Delete some first.")
         case .outcome(.leaseLost):
             failed(
                 """
-                Nothing was done: the lease has ended, and somebody else may hold it. Stop the work that it stands for; to go on, \
-                acquire it again with acquire_lease.
+                Nothing was done: the lease has expired or was released, and another owner may hold it. Stop the work \
+                that it protects; to continue, acquire it again with acquire_lease.
                 """)
         case .outcome(.session(let outcome)) where outcome.rejection != nil:
             failed("Nothing was changed: \(outcome.rejection ?? "").")
@@ -51,7 +51,7 @@ struct ToolResult: Sendable {
     /// The cluster has refused the call.
     func refused(_ error: RPCError) -> Reply {
         let isPassing = [["code": "unavailable"], ["code": "overloaded"]].contains(error.data)
-        return failed("Nothing was done: \(error.message).\(isPassing ? " Call again later." : "")")
+        return failed("Nothing was done: \(error.message).\(isPassing ? " Retry later." : "")")
     }
 
     private func content(_ text: [UInt8], structured: [UInt8]?, isError: Bool) -> [UInt8] {

@@ -56,7 +56,8 @@ final class HeapDownload {
         }
         share.onTurn = advance
         share.onEviction = evict
-        share.onRejection = { [self] _ in fail(.overloaded("too many downloads run at this node; retry later")) }
+        share.onRejection = { [self] _ in fail(.overloaded("too many downloads are running on this node; retry later"))
+        }
         handle.onClose(end)
         advance()
     }
@@ -115,7 +116,7 @@ final class HeapDownload {
     private func take(_ event: ResponseStream.Event) {
         switch event {
         case .writable: advance()
-        case .stalled: fail(.overloaded("the client takes nothing"))
+        case .stalled: fail(.overloaded("the client is not reading the response"))
         // The client may have closed only its sending side, and the server allows time to finish.
         case .clientEnded, .serverStops: break
         case .closed: end()

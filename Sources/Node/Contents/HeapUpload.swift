@@ -60,10 +60,10 @@ final class HeapUpload {
         share.onEviction = evict
         share.onRejection = { [self] rejection in
             guard rejection == .tooSlow else {
-                return end(APIError.overloaded("too many uploads run at this node; retry later").response)
+                return end(APIError.overloaded("too many uploads are running on this node; retry later").response)
             }
             let message =
-                "too many slow uploads run at this node, and this one has stalled longest; nothing was changed"
+                "too many slow uploads are running on this node, and this one has stalled longest; nothing was changed"
             end(.error(.requestTimeout, code: "too_slow", message: message))
         }
         handle.onClose { [self] in end(nil) }
@@ -158,7 +158,7 @@ final class HeapUpload {
             switch result {
             case .done(let bytes): next(bytes)
             case .failed(let reason):
-                end(APIError.overloaded("this node cannot buffer a slow upload (\(reason)); ask another one").response)
+                end(APIError.overloaded("this node cannot buffer a slow upload (\(reason)); use another node").response)
             }
         }
     }

@@ -34,7 +34,7 @@ final class ConfigurationReload {
     func take(_ launch: Launch) {
         switch launch {
         case .run(let read): use(read)
-        case .refuse(let failure): log.logger.error("the configuration stays as it was: \(failure)")
+        case .refuse(let failure): log.logger.error("reload failed, and the configuration is unchanged: \(failure)")
         // Impossible, since the arguments are those that have started a node.
         case .check, .recover, .print: break
         }
@@ -44,10 +44,10 @@ final class ConfigurationReload {
         let old = log.level
         var rest = read
         rest.logLevel = options.logLevel
-        let others = rest == options ? "" : "; what else has changed holds from the next start"
+        let others = rest == options ? "" : "; other changes take effect at the next start"
         // Log the change at the lower of both levels, so that it is written.
         log.level = min(old, read.logLevel)
-        log.logger.info("read the configuration again: log level \(read.logLevel), which was \(old)\(others)")
+        log.logger.info("reloaded the configuration: log level \(read.logLevel), previously \(old)\(others)")
         log.level = read.logLevel
     }
 

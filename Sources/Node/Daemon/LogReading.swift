@@ -60,7 +60,7 @@ struct LogReading {
         }
         if let torn = start.tornTail {
             logger.warning(
-                "\(torn.path): cut an unfinished write at offset \(torn.offset); nothing of it was acknowledged")
+                "\(torn.path): truncated a torn write at offset \(torn.offset); none of it was acknowledged")
         }
         let milliseconds = (loop.nowNanoseconds - startedAt) / 1_000_000
         logger.info("recovered \(start.commitIndex) committed entries in \(milliseconds) ms")

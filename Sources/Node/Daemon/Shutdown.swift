@@ -38,10 +38,10 @@ final class Shutdown {
     }
 
     private func signalled() {
-        guard !isUnderWay else { runtime.driver.stopAtOnce("stopped at once by a second signal") }
+        guard !isUnderWay else { runtime.driver.stopAtOnce("stopped immediately by a second signal") }
         guard wait == nil, waitMilliseconds > 0 else { return stop() }
         runtime.driver.isStopping = true
-        runtime.driver.log.logger.info("stopping in \(waitMilliseconds) ms: /readyz says so already")
+        runtime.driver.log.logger.info("stopping in \(waitMilliseconds) ms: /readyz already returns 503")
         let wait = Timer(on: runtime.driver.loop) { [weak self] in self?.stop() }
         wait.start(afterMilliseconds: waitMilliseconds)
         self.wait = wait
@@ -70,7 +70,8 @@ final class Shutdown {
         notifier?.stopping()
         runtime.driver.log.logger.info("stopping")
         let deadline = Timer(on: runtime.driver.loop) { [runtime] in
-            runtime.driver.stopAtOnce("not stopped within \(Shutdown.deadlineMilliseconds) ms; ended as it was")
+            runtime.driver.stopAtOnce(
+                "shutdown did not finish within \(Shutdown.deadlineMilliseconds) ms; exiting anyway")
         }
         deadline.start(afterMilliseconds: Shutdown.deadlineMilliseconds)
         // It also ends a loop that has nothing to do but to wait for a file or a name server that hangs.

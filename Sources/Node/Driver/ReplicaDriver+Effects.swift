@@ -108,7 +108,7 @@ extension ReplicaDriver {
 
     /// Ends the process. A failed sync must not be retried, since the kernel may have dropped the unwritten pages.
     private func stop(after failure: DiskFailure) -> Never {
-        let cure = failure.isOutOfSpace ? "free some space" : "mend the disk"
+        let cure = failure.isOutOfSpace ? "free up disk space" : "fix the disk"
         stopAtOnce("\(failure). The node stops: \(cure), then start it again")
     }
 

@@ -90,7 +90,7 @@ final class ReplicaDriver: ReplicaAccess {
         }
         disk.onDirectoryGone = { [unowned self] in
             stopAtOnce(
-                "\(disk.image.directory) was removed, and with it all that this node had. The node stops: run raftctl replace \(replica.identity.nodeID), and start it again"
+                "\(disk.image.directory) was removed, with all of this node's data. The node stops: run raftctl replace \(replica.identity.nodeID), and start it again"
             )
         }
     }

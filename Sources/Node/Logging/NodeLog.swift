@@ -20,7 +20,7 @@ final class NodeLog: Sendable {
     init(level: Logger.Level, format: LogFormat, descriptor: Int32 = STDERR_FILENO) {
         self.format = format
         let output = LineOutput(descriptor: descriptor) { count in
-            LogLine(level: .warning, message: "dropped \(count) lines of this log, which found no room")
+            LogLine(level: .warning, message: "dropped \(count) log lines because the log buffer was full")
                 .bytes(as: format)
         }
         state = Mutex(State(level: level, output: output))

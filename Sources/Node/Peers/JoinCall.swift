@@ -33,7 +33,7 @@ struct JoinCall {
             if response.status == .ok { return .accepted }
             if response.status == .notFound, code(of: response) == "not_found" {
                 return .refused(
-                    message: "this port is for clients: give the port for nodes, which is --cluster-port", isFinal: true
+                    message: "this is a client port: give the member's --cluster-port", isFinal: true
                 )
             }
             let isFinal = response.status == .badRequest || response.status == .conflict
@@ -42,7 +42,7 @@ struct JoinCall {
     }
 
     private static func message(of response: HTTPClientResponse) -> String {
-        member("error", of: response) ?? "it answered \(response.status.code)"
+        member("error", of: response) ?? "it responded with status \(response.status.code)"
     }
 
     private static func code(of response: HTTPClientResponse) -> String? { member("code", of: response) }

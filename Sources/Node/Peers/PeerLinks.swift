@@ -47,7 +47,7 @@ final class PeerLinks {
 
     func send(_ request: PeerRequest, to address: String, _ channel: Channel, _ context: SendContext) {
         guard let client = client(for: Key(address: address, lane: .channel(channel))) else {
-            onInput?(.sendFailed(context, .notSent(reason: "\(address) is no address")))
+            onInput?(.sendFailed(context, .notSent(reason: "\(address) is not a valid address")))
             return
         }
         let message = HTTPClientRequest(
@@ -66,7 +66,7 @@ final class PeerLinks {
     func requestJoin(at address: String, _ call: JoinCall, completion: @escaping (JoinAnswer) -> Void) {
         let key = Key(address: address, lane: .join)
         guard let client = client(for: key) else {
-            return completion(.unreachable(reason: "\(address) is no address"))
+            return completion(.unreachable(reason: "\(address) is not a valid address"))
         }
         client.send(call.request, timeoutMilliseconds: timeout(of: .join)) { [weak self] result in
             self?.clients.removeValue(forKey: key)?.close()
@@ -94,7 +94,7 @@ final class PeerLinks {
             case .failure(let error):
                 let refused = APIError(
                     .gatewayTimeout, "outcome_unknown",
-                    "the node that holds the stream did not answer, and may have the message: \(error)")
+                    "the node that holds the stream did not respond, and may have received the message: \(error)")
                 completion(message.response(to: refused))
             }
         }
@@ -166,7 +166,7 @@ final class PeerLinks {
             guard response.status == .ok else {
                 let line = response.body.prefix(200).prefix { $0 != UInt8(ascii: "\n") }
                 let text = Printable.text(String(decoding: line, as: UTF8.self))
-                return .sendFailed(context, .lost(reason: "answered \(response.status.code): \(text)"))
+                return .sendFailed(context, .lost(reason: "responded with status \(response.status.code): \(text)"))
             }
             do {
                 let answer = try PeerCodec.decodeResponse(response.body)
@@ -174,11 +174,11 @@ final class PeerLinks {
                 guard names.isEmpty || names.contains(sender.lowercased()) else {
                     return .sendFailed(
                         context,
-                        .lost(reason: "\(sender) answers with a certificate of \(names.joined(separator: ", "))"))
+                        .lost(reason: "\(sender) presented a certificate for \(names.joined(separator: ", "))"))
                 }
                 return .peerResponse(answer, context)
             } catch {
-                return .sendFailed(context, .lost(reason: "answered what cannot be read: \(error)"))
+                return .sendFailed(context, .lost(reason: "sent an invalid response: \(error)"))
             }
         }
     }

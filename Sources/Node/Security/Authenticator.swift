@@ -53,7 +53,8 @@ final class Authenticator {
     private func requireNode(_ isNode: Bool) throws(APIError) {
         guard isNode || !wantsCertificates else {
             throw APIError(
-                .forbidden, "no_certificate", "only nodes talk here, with a certificate of the cluster's authority")
+                .forbidden, "no_certificate",
+                "this path is for traffic between nodes, and requires a certificate from the cluster CA")
         }
     }
 
@@ -83,7 +84,8 @@ final class Authenticator {
             else { return nil }
             // So that it is known when it comes again, if there is such a token.
             tokens.inquire { _ in }
-            throw .unauthorized("the token is unknown here: if it was just created, ask again", isInvalidToken: true)
+            throw .unauthorized(
+                "the token is unknown on this node: if it was just created, retry", isInvalidToken: true)
         } catch {
             return error.parseError
         }
@@ -97,7 +99,7 @@ final class Authenticator {
         else { return }
         throw APIError(
             .forbidden, "wrong_certificate",
-            "the certificate is of \(client.certificateNames.joined(separator: ", ")), not of \(sender.nodeID)")
+            "the certificate is for \(client.certificateNames.joined(separator: ", ")), not for \(sender.nodeID)")
     }
 
     /// Checks an operator's request.
@@ -107,7 +109,7 @@ final class Authenticator {
         if case .join(let nodeID, _, _) = change, client.certificateNames.contains(nodeID.lowercased()) { return }
         throw APIError(
             .forbidden, "wrong_certificate",
-            "a node may add only itself, and the certificate is of \(client.certificateNames.joined(separator: ", "))")
+            "a node may add only itself, and the certificate is for \(client.certificateNames.joined(separator: ", "))")
     }
 }
 

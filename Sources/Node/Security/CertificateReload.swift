@@ -85,7 +85,9 @@ final class CertificateReload {
             logger.info("new connections use new certificates")
         case .failure(let failure):
             // The same line each minute would tell nothing new.
-            if failure != lastFailure { logger.warning("the certificates stay as they were: \(failure)") }
+            if failure != lastFailure {
+                logger.warning("reload failed, and the certificates are unchanged: \(failure)")
+            }
             lastFailure = failure
         }
     }
@@ -100,12 +102,12 @@ final class CertificateReload {
             let days = (expiry.time - now) / 86_400
             logger.log(
                 level: days < Self.errorDays ? .error : .warning,
-                "\(expiry.subject) \(expiry.time <= now ? "has expired" : "expires in \(days) days"): replace its file, which is read again by itself"
+                "\(expiry.subject) \(expiry.time <= now ? "has expired" : "expires in \(days) days"): replace its file, which is reloaded automatically"
             )
         }
         guard isListOld else { return }
         logger.warning(
-            "a revocation list in --cluster-ca is out of date: whom it names is refused as before, but who was revoked since is not. Replace it in that file, which is read again by itself"
+            "a revocation list in --cluster-ca is out of date: the certificates that it lists are still rejected, but those revoked since are not. Replace it in that file, which is reloaded automatically"
         )
     }
 }

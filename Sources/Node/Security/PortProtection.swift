@@ -6,7 +6,7 @@ import Startup
 enum PortProtection {
     /// The answer to a client that speaks HTTP at a port with TLS.
     static let tlsHint: [UInt8] = {
-        let text = "This port speaks TLS: begin the address with https://\n"
+        let text = "This port requires TLS: begin the address with https://\n"
         var answer: [UInt8] = []
         ResponseEncoder.append(
             HTTPResponse(.badRequest, contentType: "text/plain", body: Array(text.utf8)), isHead: false,
@@ -25,8 +25,8 @@ enum PortProtection {
             return .error(
                 .forbidden, code: "private_only",
                 message: """
-                    this port asks for no proof of who you are, so it serves private networks only, and \(address.ip) is in none: \
-                    create a token (for the cluster port: give --cluster-ca), or start the node with --insecure
+                    this port has no authentication, so it serves private networks only, and \(address.ip) is not in \
+                    one: create a token (for the cluster port: give --cluster-ca), or start the node with --insecure
                     """)
         }
     }

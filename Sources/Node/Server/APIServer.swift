@@ -298,7 +298,7 @@ final class APIServer {
         else { return }
         throw APIError(
             .conflict, "cluster_port_open",
-            "whoever reaches the cluster port could pose as a node, and needs no token for that: first start all nodes with --cluster-ca"
+            "anyone who can reach the cluster port could impersonate a node without a token: first start all nodes with --cluster-ca"
         )
     }
 

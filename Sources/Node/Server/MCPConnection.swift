@@ -141,7 +141,7 @@ final class MCPConnection {
     /// Sends an error for a message that exceeds the limit.
     /// - Parameter id: the id of the request; `nil` if it is unknown.
     func receiveTooLong(_ id: RPCID? = nil, limit: Int) {
-        send(RPCText.failure(id, .invalidRequest("a message has \(limit) bytes at most; this one was passed over")))
+        send(RPCText.failure(id, .invalidRequest("a message may have at most \(limit) bytes; this one was skipped")))
     }
 
     // MARK: Requests
@@ -209,7 +209,7 @@ final class MCPConnection {
         let isThere = uris.contains(uri)
         if isOn, !isThere {
             guard uris.count < Subscription.maximumURIs else {
-                return .error(.invalidParams("a session has \(Subscription.maximumURIs) subscriptions at most"))
+                return .error(.invalidParams("a session may have at most \(Subscription.maximumURIs) subscriptions"))
             }
             uris.append(uri)
         } else if !isOn {
@@ -224,7 +224,8 @@ final class MCPConnection {
 
     private func listen(_ id: RPCID, _ subscription: Subscription, after revision: UInt64) {
         guard feeds.count < MCPConnection.maximumFeeds else {
-            let error = RPCError(-32603, "a client has \(MCPConnection.maximumFeeds) subscriptions at most; cancel one")
+            let error = RPCError(
+                -32603, "a client may have at most \(MCPConnection.maximumFeeds) subscriptions; cancel one")
             return send(RPCText.failure(id, error))
         }
         let feed = ChangeFeed(subscription, of: id, after: .endOf(revision: revision))

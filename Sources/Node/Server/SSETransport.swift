@@ -77,10 +77,10 @@ final class SSETransport {
             return unread.rpcError(.november2024)
         }
         if session.isEnding {
-            return APIError.unavailable("this node stops: begin anew with GET /sse").rpcError(.november2024)
+            return APIError.unavailable("this node is shutting down: reconnect with GET /sse").rpcError(.november2024)
         }
         guard session.connection.inFlight >= SSETransport.maximumInFlight else { return nil }
-        return APIError.overloaded("\(SSETransport.maximumInFlight) requests of this client have no answer yet")
+        return APIError.overloaded("\(SSETransport.maximumInFlight) requests of this client are still in flight")
             .rpcError(.november2024)
     }
 

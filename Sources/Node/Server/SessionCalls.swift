@@ -19,8 +19,8 @@ final class SessionCalls {
     private typealias Completion = (_ byteCount: Int, _ reply: @escaping @Sendable () -> Reply) -> Void
 
     private static let tooManySubscriptions: String = """
-        too many: a session has \(MCPSession.maximumSubscriptions) subscriptions and \(MCPSession.maximumSubscriptionBytes) bytes of URIs \
-        at most, and all sessions together have a limit, too
+        too many subscriptions: a session may have at most \(MCPSession.maximumSubscriptions) subscriptions and \
+        \(MCPSession.maximumSubscriptionBytes) bytes of URIs, and there is also a limit across all sessions
         """
 
     private let loop: EventLoop

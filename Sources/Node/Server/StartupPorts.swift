@@ -46,7 +46,7 @@ final class StartupPorts {
                 try open(port.listenAddress, limit.clients, certificates?.clientPort, true)
             }
         } catch {
-            throw StartFailure("\(error): choose another port, or stop what listens there")
+            throw StartFailure("\(error): choose another port, or stop the process that listens on it")
         }
     }
 

@@ -116,7 +116,8 @@ final class StreamableHTTPTransport {
         let now = loop.nowNanoseconds
         if let last = openings[name], now - last < 1_000_000_000 {
             throw .overloaded(
-                "many MCP sessions are open, so each client may begin one a second: use those that you have")
+                "many MCP sessions are open, so each client may start only one per second: reuse your existing sessions"
+            )
         }
         openings[name] = now
     }
@@ -192,7 +193,7 @@ final class StreamableHTTPTransport {
             case .outcome(.mcpSession(.full)):
                 let full = Answer.failed(
                     .overloaded(
-                        reason: "too many MCP sessions were used within an hour; end some, or try again later"))
+                        reason: "too many MCP sessions were used within an hour; close some, or try again later"))
                 handle.respond(MCPEndpoint.response(to: call.id, full.failure(handshake.revision), handshake.revision))
             default:
                 handle.respond(

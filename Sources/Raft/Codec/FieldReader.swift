@@ -130,9 +130,9 @@ public enum CodecFailure: Error, Equatable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .notAFrame(let reason): "not a message between raftd nodes: \(reason)"
-        case .unsupportedVersion(let version): "version \(version) of the format is not known here; upgrade this node"
-        case .damaged: "the checksum does not fit: the bytes were damaged on the way"
-        case .unknownKind(let kind): "kind \(kind) is not expected here"
+        case .unsupportedVersion(let version): "unknown format version \(version); upgrade this node"
+        case .damaged: "checksum mismatch: the message was corrupted in transit"
+        case .unknownKind(let kind): "unexpected message kind \(kind)"
         case .malformed(let reason): reason
         }
     }

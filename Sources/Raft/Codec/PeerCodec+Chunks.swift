@@ -39,7 +39,7 @@ extension PeerCodec {
             let (sweep, isRenewal) = (try reader.uint64("sweep"), try reader.boolean("renewal"))
             let bytes = try reader.bytes("chunk's bytes")
             guard Chunk.sizes.contains(chunk.size), bytes.isEmpty || bytes.count == chunk.size else {
-                throw .malformed("chunk's size: \(chunk.size) cannot be, with \(bytes.count) bytes")
+                throw .malformed("chunk's size: \(chunk.size) is invalid for \(bytes.count) bytes")
             }
             guard sweep <= LogPosition.maximumIndex else { throw .malformed("sweep: no log has \(sweep)") }
             return .hold(Hold(chunk, sweep: sweep, isRenewal: isRenewal, bytes: bytes))

@@ -222,7 +222,7 @@ extension PeerCodec {
         case .indexWithEnding:
             let index = try reader.uint64("read index")
             let ending = try reader.leases()
-            guard !ending.isEmpty else { throw .malformed("no lease ends, though the answer says so") }
+            guard !ending.isEmpty else { throw .malformed("the response reports expiring leases, but lists none") }
             return .index(index, ending: ending)
         case nil: throw .malformed("read result: \(tag) is unknown")
         }

@@ -26,7 +26,9 @@ extension PeerCodec {
         _ header: PeerHeader, from reader: inout FieldReader
     ) throws(Failure) -> InstallSnapshot {
         let position = try readPosition("snapshot's position", limit: header.term, from: &reader)
-        guard position != .zero else { throw .malformed("snapshot's position: a snapshot holds an entry at least") }
+        guard position != .zero else {
+            throw .malformed("snapshot's position: a snapshot must cover at least one entry")
+        }
         let size = try reader.uint64("snapshot's size")
         let checksum = try reader.uint32("snapshot's checksum")
         let offset = try reader.uint64("piece's offset")

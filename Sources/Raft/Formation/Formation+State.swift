@@ -59,25 +59,25 @@ extension Formation {
             switch self {
             case .differentMembers(let disagreement):
                 """
-                no cluster is formed with \(disagreement.peer), which was started with other members: \
-                here \(Self.text(disagreement.mine)); there \(Self.text(disagreement.theirs)). \
-                Restart the wrong one with the right --peers
+                cannot form a cluster with \(disagreement.peer), which was started with different members: this node \
+                has \(Self.text(disagreement.mine)); that node has \(Self.text(disagreement.theirs)). Restart the \
+                misconfigured node with the correct --peers
                 """
             case .wiped(let nodeID, let cluster):
                 """
-                the cluster \(cluster.id) knows \(nodeID) with another data directory: this one was wiped or replaced. \
-                It waits, and takes the place of the lost one after raftctl replace \(nodeID), run at any other node
+                the cluster \(cluster.id) knows \(nodeID) with another data directory: this one was wiped or \
+                replaced. The node waits until you run raftctl replace \(nodeID) against any other node
                 """
             case .stranger(let nodeID, let cluster):
                 """
-                \(cluster) exists already, and \(nodeID) is not one of its members. \
-                If it went by another name there, take that out (raftctl leave, at any other node); \
-                then start this one with --join \(cluster.peer.address) instead of --peers
+                \(cluster) already exists, and \(nodeID) is not one of its members. If it was a member under another \
+                name, remove that member (raftctl leave, against any other node); then start this node with --join \
+                \(cluster.peer.address) instead of --peers
                 """
             case .listsItself(let address):
-                "\(address) in --peers reaches this node itself: give the address of the member that is meant, or leave it out"
+                "\(address) in --peers is this node itself: give the address of the intended member, or remove the entry"
             case .nameTaken(let nodeID, let address):
-                "the node at \(address) is called \(nodeID) like this one. Give this one a --node-id of its own"
+                "the node at \(address) has the same ID as this one, \(nodeID). Give this node a unique --node-id"
             }
         }
 

@@ -33,7 +33,7 @@ enum ChecksummedDocument {
             throw CorruptionError(path: path, offset: UInt64(error.offset), reason: error.reason)
         }
         guard let object = value.object else {
-            throw CorruptionError(path: path, offset: 0, reason: "this is no JSON object")
+            throw CorruptionError(path: path, offset: 0, reason: "not a JSON object")
         }
         return object
     }

@@ -32,7 +32,7 @@ public enum ChunkFile {
     /// - Throws: also if there is no such file.
     public static func read(_ id: Chunk.ID, from image: some DirectoryImage) throws(DiskReadFailure) -> [UInt8] {
         let path = path(of: id)
-        guard let size = try image.size(of: path) else { throw DiskReadFailure(path: path, reason: "it is gone") }
+        guard let size = try image.size(of: path) else { throw DiskReadFailure(path: path, reason: "it is missing") }
         return try image.read(path, offset: 0, count: min(Int(clamping: size), Chunk.sizes.upperBound))
     }
 }

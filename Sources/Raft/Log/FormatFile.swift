@@ -64,8 +64,8 @@ public struct FormatFile: Sendable, Equatable {
             switch self {
             case .corruption(let error): error.description
             case .newer(let version):
-                "the data directory has format \(version), written by a newer raftd; this one knows formats up to "
-                    + "\(FormatFile.newestVersion): run the newer raftd"
+                "the data directory has format \(version), written by a newer raftd; this release supports formats "
+                    + "up to \(FormatFile.newestVersion): run the newer raftd"
             }
         }
     }
@@ -104,15 +104,15 @@ public struct FormatFile: Sendable, Equatable {
             let nodeID = object["node_id"]?.string,
             let instance = object["instance_id"]?.string.flatMap(RandomID.init(hex:)),
             let cluster = object["cluster_id"]
-        else { throw corruption("it does not hold node_id, instance_id and cluster_id of a known format") }
+        else { throw corruption("it does not contain node_id, instance_id and cluster_id in a known format") }
         if version == waitingVersion {
             guard cluster.isNull, let former = object["former_cluster_id"]?.string.flatMap(RandomID.init(hex:)),
                 former != .none
-            else { throw corruption("former_cluster_id is no id, or stands beside cluster_id") }
+            else { throw corruption("former_cluster_id is not a valid ID, or appears together with cluster_id") }
             return FormatFile(nodeID: nodeID, instance: instance, clusterID: .none, formerClusterID: former)
         }
         guard let clusterID = cluster.isNull ? ClusterID.none : cluster.string.flatMap(RandomID.init(hex:)) else {
-            throw corruption("cluster_id is no id")
+            throw corruption("cluster_id is not a valid ID")
         }
         return FormatFile(
             nodeID: nodeID, instance: instance, clusterID: clusterID,

@@ -10,7 +10,7 @@ extension LogRecovery {
             return numbers[(start ?? numbers.endIndex)...]
         }
         for (place, number) in numbers.enumerated() where number != UInt64(place) + 1 {
-            throw missing(UInt64(place) + 1, "though \(SegmentName.path(ofSegment: number)) is there")
+            throw missing(UInt64(place) + 1, "although \(SegmentName.path(ofSegment: number)) exists")
         }
         return numbers[...]
     }
@@ -48,7 +48,7 @@ extension LogRecovery {
         guard firstIndex <= snapshot.position.index + 1 else {
             throw missing(
                 first.header.number - 1,
-                "for the log begins at index \(firstIndex), and \(path(of: snapshot)) ends at \(snapshot.position)")
+                "since the log begins at index \(firstIndex), and \(path(of: snapshot)) ends at \(snapshot.position)")
         }
     }
 
@@ -75,7 +75,7 @@ extension LogRecovery {
         let isStart = header.firstIndex == 1
         guard header.firstIndex >= 1, isStart == (header.previousTerm == 0) else {
             throw corruption(
-                file.path, 32, "no log begins at index \(header.firstIndex) behind term \(header.previousTerm)")
+                file.path, 32, "no log can begin at index \(header.firstIndex) after term \(header.previousTerm)")
         }
         if log.tail == nil, header.number > 1 { log.nextBatch = 0 }
         base = LogPosition(index: header.firstIndex - 1, term: header.previousTerm)
@@ -105,7 +105,7 @@ extension LogRecovery {
         let position = snapshot.position
         if let last, base.index == position.index, base.term != position.term {
             throw corruption(
-                last.path, 40, "the log goes on behind entry \(base), and \(path(of: snapshot)) ends at \(position)")
+                last.path, 40, "the log continues after entry \(base), but \(path(of: snapshot)) ends at \(position)")
         }
         if log.lastPosition.index < position.index {
             guard snapshot.isReceived else {

@@ -177,7 +177,7 @@ struct LogRecovery<Image: DirectoryImage> {
                 return try judgeTail(of: file, at: offset, header: header, damage: corruption(file.path, place, reason))
             }
         }
-        guard offset > SegmentHeader.size else { throw corruption(file.path, offset, "the segment holds no batch") }
+        guard offset > SegmentHeader.size else { throw corruption(file.path, offset, "the segment contains no batch") }
     }
 
     private mutating func batch(
@@ -191,10 +191,10 @@ struct LogRecovery<Image: DirectoryImage> {
         // next one: a forged number is refused below, and does not overflow.
         if log.nextBatch == 0 { log.nextBatch = min(header.number, .max >> 1) }
         guard header.number == log.nextBatch else {
-            throw corruption(window.path, offset, "batch \(header.number) is where \(log.nextBatch) should be")
+            throw corruption(window.path, offset, "found batch \(header.number) where \(log.nextBatch) was expected")
         }
         guard offset + UInt64(header.length) <= window.limit else {
-            return .damage(header, at: offset, reason: "batch \(header.number) reaches beyond the end")
+            return .damage(header, at: offset, reason: "batch \(header.number) extends beyond the end")
         }
         try fill(&window, count: header.length, at: offset)
         do throws(Batch.Damage) {
@@ -237,7 +237,7 @@ struct LogRecovery<Image: DirectoryImage> {
     private func fill(_ window: inout FileWindow, count: Int, at offset: UInt64) throws(RecoveryFailure) {
         try RecoveryFailure.reading(try window.hold(count, at: offset, from: image))
         if window.end < min(offset + UInt64(count), window.limit) {
-            throw corruption(window.path, window.end, "the file has become shorter while it is read")
+            throw corruption(window.path, window.end, "the file shrank while it was being read")
         }
     }
 

@@ -37,8 +37,8 @@ public enum MetaFile {
         let object = try ChecksummedDocument.decode(bytes[...end] + [UInt8(ascii: "\n")], path: path)
         guard let term = object["current_term"]?.uint64, let name = object["voted_for"],
             let instance = object["voted_for_instance"], object.members.count == 3
-        else { throw corruption("it does not hold current_term, voted_for and voted_for_instance") }
-        guard term <= LogPosition.maximumTerm else { throw corruption("its term is \(term), which no cluster reaches") }
+        else { throw corruption("it does not contain current_term, voted_for and voted_for_instance") }
+        guard term <= LogPosition.maximumTerm else { throw corruption("its term \(term) is out of range") }
         if name.isNull, instance.isNull { return HardState(currentTerm: term, votedFor: nil) }
         guard let nodeID = name.string, let id = instance.string.flatMap(RandomID.init(hex:)) else {
             throw corruption("voted_for and voted_for_instance are not an id and an instance, nor both null")

@@ -29,7 +29,7 @@ public enum PeersFile {
         var peers: [Peer] = []
         for member in try ChecksummedDocument.parse(bytes, path: path).members {
             guard let address = member.value.string else {
-                throw CorruptionError(path: path, offset: 0, reason: "the address of \(member.key) is no text")
+                throw CorruptionError(path: path, offset: 0, reason: "the address of \(member.key) is not a string")
             }
             peers.append(Peer(name: member.key, address: address))
         }

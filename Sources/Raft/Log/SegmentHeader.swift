@@ -121,7 +121,7 @@ struct SegmentHeader: Sendable, Equatable {
                 } else if try reader.readUInt32() != CRC32C.checksum(bytes[..<coveredSize]) {
                     "the checksum of the segment header is wrong"
                 } else if version != formatVersion || reserved != 0 {
-                    "segment format \(version) is unknown; this program reads \(formatVersion)"
+                    "segment format \(version) is unknown; this release reads \(formatVersion)"
                 } else if header.number != number {
                     "the header belongs to segment \(header.number)"
                 } else {

@@ -106,9 +106,10 @@ public struct SegmentInspection: Sendable {
             guard verifiedSize < end else { return nil }
             return CorruptionError(
                 path: path, offset: verifiedSize,
-                reason: "no batch verifies here, though the segment counts up to \(end)")
+                reason: "no valid batch here, although the segment extends to \(end)")
         }
         if try image.isZero(path, from: verifiedSize, upTo: size) { return nil }
-        return CorruptionError(path: path, offset: verifiedSize, reason: "no batch verifies here, nor is it the end")
+        return CorruptionError(
+            path: path, offset: verifiedSize, reason: "neither a valid batch nor the end of the segment")
     }
 }

@@ -55,7 +55,10 @@ extension SegmentedLog {
             let offset = read.offset + UInt64(position)
             guard let header = BatchHeader(bytes, at: position, seed: segment.seed),
                 position + header.length <= bytes.count
-            else { throw CorruptionError(path: read.path, offset: offset, reason: "a batch was here and is not") }
+            else {
+                throw CorruptionError(
+                    path: read.path, offset: offset, reason: "a batch that was read here before is missing")
+            }
             do throws(Batch.Damage) {
                 let entries = try Batch.decode(header, in: bytes, at: position)
                 wanted += entries.lazy.filter { $0.index >= read.firstIndex && $0.index <= segment.lastIndex }

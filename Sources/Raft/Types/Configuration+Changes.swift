@@ -12,19 +12,19 @@ public enum MembershipError: Error, Sendable, Equatable, CustomStringConvertible
     public var description: String {
         switch self {
         case .addressTaken(let address, let name):
-            "\(address) is the address of \(name). Take that out first (raftctl leave \(name)), or use another address"
+            "\(address) is the address of \(name). Remove that member first (raftctl leave \(name)), or use another address"
         case .boundToAnother(let nodeID):
             """
-            \(nodeID) is a member with another data directory. If there are two nodes of that name, give the new one a --node-id of its own; \
-            if the directory of the member is lost, give this one its place: raftctl replace \(nodeID)
+            \(nodeID) is a member with another data directory. If two nodes have that name, give the new one a unique \
+            --node-id; if the member's directory is lost, run raftctl replace \(nodeID)
             """
         case .instanceTaken(let name):
             """
-            this data directory is the member \(name)'s. Start the node with --node-id \(name), \
-            or take \(name) out first (raftctl leave \(name))
+            this data directory belongs to the member \(name). Start the node with --node-id \(name), or remove \
+            \(name) first (raftctl leave \(name))
             """
         case .notFound(let nodeID): "there is no member \(nodeID)"
-        case .lastVoter(let nodeID): "\(nodeID) is the only voter: without it there is no cluster"
+        case .lastVoter(let nodeID): "\(nodeID) is the only voter and cannot be removed"
         case .tooMany: "a cluster has at most \(Configuration.maximumMembers) members"
         }
     }

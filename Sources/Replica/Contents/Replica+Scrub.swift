@@ -75,12 +75,12 @@ extension Replica {
         (contents.scrub.hastyPasses, contents.scrub.next) = (2, now)
         guard now >= contents.scrub.nextReport else { return nil }
         contents.scrub.nextReport = now.advanced(byMilliseconds: 1_000)
-        let reason = if case .unreadable(let reason) = result { reason } else { "its bytes have another digest" }
+        let reason = if case .unreadable(let reason) = result { reason } else { "its digest does not match" }
         report(
             .error,
             """
-            \(ChunkFile.path(of: id)) is damaged: \(reason). It is fetched from another member, and all others are read. \
-            Check the disk (\(contents.scrub.damaged) such files since the start)
+            \(ChunkFile.path(of: id)) is corrupt: \(reason). It will be fetched from another member, and all other \
+            files will be verified. Check the disk (\(contents.scrub.damaged) such files since startup)
             """)
         return nil
     }

@@ -17,7 +17,7 @@ extension Replica {
             {
                 upload.ending = .failed(
                     .overloaded(
-                        reason: "\(contents.uploads.all.count) uploads run at this node; retry later"))
+                        reason: "\(contents.uploads.all.count) uploads are running on this node; retry later"))
             }
             contents.uploads.all.append(upload)
         }
@@ -38,7 +38,7 @@ extension Replica {
 
     func endUpload(_ transfer: ContentsRequest.Transfer) {
         guard let place = contents.uploads.all.lastIndex(where: { $0.transfer == transfer }) else { return }
-        end(contents.uploads.all.remove(at: place), .failed(.unavailable(reason: "the upload was broken off")))
+        end(contents.uploads.all.remove(at: place), .failed(.unavailable(reason: "the upload was aborted")))
     }
 
     private func end(_ upload: Upload, _ ending: Answer) {
@@ -118,7 +118,7 @@ extension Replica {
 
     private func advance(_ upload: Upload, _ configuration: Configuration, now: Instant) {
         if let number = upload.write?.number {
-            if !writes.isWaiting(number) { end(upload, .failed(.unavailable(reason: "the upload is over"))) }
+            if !writes.isWaiting(number) { end(upload, .failed(.unavailable(reason: "the upload has already ended"))) }
             return
         }
         // A node without room passes the chunks on from memory.
@@ -144,7 +144,9 @@ extension Replica {
     /// The entry of an upload has changed nothing, since sweeps or other voters came before it. It is repeated as a new write.
     func repeatUpload(of request: ClientRequest.ID, under sweep: UInt64, now: Instant) {
         guard let upload = contents.uploads.all.first(where: { $0.write?.request == request }) else {
-            return answer(.failed(.unavailable(reason: "no majority holds the contents: send them again")), to: request)
+            return answer(
+                .failed(.unavailable(reason: "the contents are not stored on a majority: send them again")), to: request
+            )
         }
         upload.renew(under: sweep)
         upload.write?.number = nil
@@ -181,12 +183,13 @@ extension Replica {
             return .failed(
                 .noSpace(
                     reason: """
-                        no majority has room for the contents (\(full.joined(separator: "; "))). Delete heaps, give the nodes space, or raise \
-                        --max-contents-size; nothing was changed
+                        no majority has space for the contents (\(full.joined(separator: "; "))). Delete heaps, add \
+                        disk space, or raise --max-contents-size; nothing was changed
                         """))
         }
-        let cause = behind.isEmpty ? unavailability(now: now) : "\(behind.joined(separator: ", ")) did not confirm them"
-        return .failed(.unavailable(reason: "no majority holds the contents: \(cause); nothing was changed"))
+        let cause =
+            behind.isEmpty ? unavailability(now: now) : "\(behind.joined(separator: ", ")) did not acknowledge them"
+        return .failed(.unavailable(reason: "the contents are not stored on a majority: \(cause); nothing was changed"))
     }
 }
 

@@ -68,9 +68,9 @@ struct FormationDriver {
 
     private static func text(_ state: Formation.State) -> String {
         switch state {
-        case .gathering(let heard, let needed): "\(heard) of \(needed) needed members have met"
-        case .ready: "a majority has met, an election is due"
-        case .awaitingLeader: "the peers have formed a cluster; its leader was not heard yet"
+        case .gathering(let heard, let needed): "\(heard) of \(needed) required members are in contact"
+        case .ready: "a majority is in contact; waiting for an election"
+        case .awaitingLeader: "the peers have formed a cluster; no contact with its leader yet"
         case .refused(let reason): reason.description
         }
     }
@@ -126,7 +126,7 @@ extension Replica {
     private func reportMet(_ configuration: Configuration) {
         guard !reported.hasMetMajority else { return }
         reported.hasMetMajority = true
-        report(.info, "a majority has met; members: \(configuration.members.map(\.name).joined(separator: ", "))")
+        report(.info, "a majority is in contact; members: \(configuration.members.map(\.name).joined(separator: ", "))")
     }
 
     func receiveHello(_ response: HelloResponse, header: PeerHeader, address: String) {

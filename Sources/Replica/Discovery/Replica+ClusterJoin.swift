@@ -39,7 +39,7 @@ struct ClusterJoin {
         let target = settings.map { [$0.target] } ?? []
         targets = target + peers.filter { !target.contains($0) }
         random = SeededRandom(seed: seed)
-        state = targets.first.map { "it asks \($0) to be let in" } ?? "give it --peers or --join"
+        state = targets.first.map { "asking \($0) to join its cluster" } ?? "give it --peers or --join"
     }
 
     /// The address to ask now.
@@ -82,7 +82,7 @@ extension Replica {
         guard let target = clusterJoin?.target, !isStopping else { return }
         // Before there is a cluster, the configuration is only the one that this node would found it with.
         if raft.isFormed, raft.committedConfiguration.configuration.isMember(identity.instance) {
-            report(.info, "is a member of cluster \(raft.clusterID)")
+            report(.info, "joined cluster \(raft.clusterID)")
             clusterJoin = nil
             return
         }
@@ -131,7 +131,9 @@ extension Replica {
         }
         // The leader looks for this node at its old address. Only an address that the operator gave is news to it.
         guard clusterJoin.isNewcomer || isAddressExplicit else {
-            return note("\(target) knows it; the leader's entries are awaited", .info, isSlow: false, now: now)
+            return note(
+                "\(target) already lists this node as a member; waiting for the leader's entries", .info, isSlow: false,
+                now: now)
         }
         effects.append(
             .requestJoin(to: target, nodeID: identity.nodeID, address: address, asLearner: clusterJoin.asLearner))
@@ -176,7 +178,7 @@ extension Replica {
         let hasOwnList = formation?.formation.needsEverybody ?? false
         guard !isDecided, !hasOwnList, !clusterJoin.hasMetCluster, !clusterJoin.asLearner, !answer.peers.isEmpty else {
             if clusterJoin.hasMetCluster { self.clusterJoin?.askAnother() }
-            return note("\(target) belongs to no cluster yet; it is asked again", .info, isSlow: false, now: now)
+            return note("\(target) belongs to no cluster yet; retrying", .info, isSlow: false, now: now)
         }
         let adopted = Formation(
             adopting: answer, of: sender, at: target, by: identity, address: address,
@@ -185,26 +187,28 @@ extension Replica {
         guard let adopted else {
             formation = nil
             return note(
-                "\(target) forms a cluster with \(names), not with \(identity.nodeID), which joins when there is one",
+                "\(target) is forming a cluster with \(names), without \(identity.nodeID), which will join once it exists",
                 .warning, isSlow: false, now: now)
         }
         if formation?.formation.peers.map(\.address) != adopted.peers.map(\.address) {
             formation = FormationDriver(adopted)
         }
-        note("\(target) forms a cluster with \(names), and this node with them", .info, isSlow: false, now: now)
+        note("\(target) is forming a cluster with \(names), including this node", .info, isSlow: false, now: now)
     }
 
     func joinAnswered(_ answer: JoinAnswer, now: Instant) {
         guard let target = clusterJoin?.target else { return }
         switch answer {
         case .accepted:
-            note("\(target) has let it in; the leader's entries are awaited", .info, isSlow: true, now: now)
+            note("\(target) accepted the join request; waiting for the leader's entries", .info, isSlow: true, now: now)
         case .refused(let message, let isFinal):
-            note("\(target) does not let it in: \(message)", isFinal ? .error : .warning, isSlow: isFinal, now: now)
+            note(
+                "\(target) rejected the join request: \(message)", isFinal ? .error : .warning, isSlow: isFinal,
+                now: now)
             // The refusal may be that node's alone: it may have been removed, or be cut off from the leader.
             if !isFinal { clusterJoin?.askAnother() }
         case .unreachable(let reason):
-            note("\(target), which is to let it in, cannot be reached: \(reason)", .warning, isSlow: false, now: now)
+            note("cannot reach \(target) to join its cluster: \(reason)", .warning, isSlow: false, now: now)
             clusterJoin?.askAnother()
         }
     }

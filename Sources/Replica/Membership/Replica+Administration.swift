@@ -64,14 +64,16 @@ extension Replica {
     /// The reason why this node does not pass a request on; `nil` if it does.
     private func refusal(of request: AdminRequest) -> AdminRefusal? {
         if isStopping {
-            return AdminRefusal(code: .unavailable, message: "node \(identity.nodeID) is shutting down; ask another")
+            return AdminRefusal(
+                code: .unavailable, message: "node \(identity.nodeID) is shutting down; use another node")
         }
         if let removal { return AdminRefusal(code: .unavailable, message: removal) }
         if let flaw = request.flaw { return AdminRefusal(code: .invalid, message: flaw) }
         guard administration.requests.count < Administration.maximumRequests else {
             return AdminRefusal(
                 code: .unavailable,
-                message: "\(administration.requests.count) changes wait on this node already; try again later")
+                message:
+                    "\(administration.requests.count) membership changes are already pending on this node; retry later")
         }
         return nil
     }
@@ -180,7 +182,7 @@ extension Replica {
         guard request.state != .queued else { return }
         var reason = unavailability(now: now)
         if case .asked(_, let asked) = request.state, let leader = raft.leader, leader.instance == asked {
-            reason = "\(leader) leads, has been asked, and does not answer"
+            reason = "the leader \(leader) has not responded to the request"
         }
         finishAdminRequest(
             request.id,
@@ -189,14 +191,14 @@ extension Replica {
                     ? AdminRefusal(code: .unavailable, message: reason)
                     : AdminRefusal(
                         code: .timeout,
-                        message: "it is not known whether that was done: \(reason). Ask again: what is done stays done")
+                        message: "the outcome is unknown: \(reason). It is safe to retry")
             ))
     }
 
     /// Ends all requests, since this node is about to end.
     func endAdministration() {
         for request in administration.requests {
-            let message = "node \(identity.nodeID) is shutting down; ask another"
+            let message = "node \(identity.nodeID) is shutting down; use another node"
             let code = request.tries == 0 ? AdminRefusal.Code.unavailable : .timeout
             finishAdminRequest(request.id, .refused(AdminRefusal(code: code, message: message)))
         }
@@ -226,13 +228,13 @@ extension AdminRequest {
 
     private static func flaw(_ nodeID: String) -> String? {
         let limit = PeerCodec.maximumNodeIDSize
-        guard (1...limit).contains(nodeID.utf8.count) else { return "a node id has 1 to \(limit) bytes" }
+        guard (1...limit).contains(nodeID.utf8.count) else { return "a node id must have 1 to \(limit) bytes" }
         return nil
     }
 
     private static func flaw(ofAddress address: String) -> String? {
         let limit = PeerCodec.maximumAddressSize
-        guard (1...limit).contains(address.utf8.count) else { return "an address has 1 to \(limit) bytes" }
+        guard (1...limit).contains(address.utf8.count) else { return "an address must have 1 to \(limit) bytes" }
         return nil
     }
 }

@@ -61,7 +61,7 @@ struct Confirmation {
 extension Replica {
     /// Watches whether this leader's entries are confirmed, and lets another node lead if they are not. Once a turn.
     func driveConfirmation(now: Instant) {
-        if confirmation.moved(to: raft.commitIndex) { report(.info, "entries are confirmed again") }
+        if confirmation.moved(to: raft.commitIndex) { report(.info, "entries are being acknowledged again") }
         guard raft.isLeader else {
             if confirmation.standstill != nil { (confirmation.standstill, confirmation.logFailures) = (nil, [:]) }
             return
@@ -87,7 +87,7 @@ extension Replica {
             confirmation.lastResignation.map({ now.milliseconds(since: $0) >= pause }) ?? true
         else { return }
         confirmation.lastResignation = now
-        report(.warning, "lets another node lead, since nobody confirms its entries")
+        report(.warning, "stepping down as leader: no member acknowledges its entries")
         raft.step(.resign, now: now)
     }
 
@@ -97,8 +97,10 @@ extension Replica {
         var reasons = missing.map { progress in
             let name = member(progress.number)?.name ?? "a member"
             if !progress.hasSpace { return "the disk of \(name) is full" }
-            if let failure = confirmation.logFailures[progress.number] { return "\(name) gets no entries: \(failure)" }
-            return "\(name) does not confirm"
+            if let failure = confirmation.logFailures[progress.number] {
+                return "\(name) receives no entries: \(failure)"
+            }
+            return "\(name) does not acknowledge entries"
         }
         if raft.persistedIndex <= raft.commitIndex {
             let state = isDiskFull ? "is full" : "has not finished writing them"
@@ -122,7 +124,7 @@ extension Replica {
 
     /// The reason why this node cannot have anything confirmed although it knows a leader; `nil` if it can.
     func obstruction(now: Instant) -> String? {
-        if let obstacle = confirmation.obstacle { return "no entry of the leader is confirmed: \(obstacle)" }
+        if let obstacle = confirmation.obstacle { return "the leader's entries are not acknowledged: \(obstacle)" }
         return confirmation.unreachedLeader(now: now).map { reason in
             "its requests do not reach the leader \(raft.leader?.nodeID ?? ""): \(reason)"
         }

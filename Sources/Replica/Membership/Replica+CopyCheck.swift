@@ -76,11 +76,12 @@ extension Replica {
 
     private func lackOfCopies(_ check: CopyCheck, without name: String, in next: Configuration) -> String {
         let reasons = next.voters.filter { check.lack(of: $0) != 0 }.map { voter in
-            "\(voter.name) \(check.lack(of: voter).map { "lacks \(Printable.size($0))" } ?? "does not answer")"
+            "\(voter.name) \(check.lack(of: voter).map { "lacks \(Printable.size($0))" } ?? "does not respond")"
         }
         return """
-            without \(name) no majority would have the contents of all heaps: \(reasons.joined(separator: ", ")). Ask again when \
-            raftctl status shows none missing; --lose-copies ("lose_copies": true) goes on without them
+            without \(name), no majority would have the contents of all heaps: \(reasons.joined(separator: ", ")). \
+            Retry when raftctl status shows none missing, or use --lose-copies ("lose_copies": true) to proceed \
+            without them
             """
     }
 

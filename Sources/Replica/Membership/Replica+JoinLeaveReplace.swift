@@ -40,19 +40,20 @@ extension Replica {
         let cluster = response.header.clusterID
         guard sender.nodeID == nodeID else {
             return """
-                the node at \(address) is called \(sender), not \(nodeID). Join it by its own id, or give \(nodeID)'s address
+                the node at \(address) has the ID \(sender), not \(nodeID). Join it under its own ID, or give the \
+                address of \(nodeID)
                 """
         }
         let isVacant = raft.configuration.member(named: nodeID).map { raft.configuration.isVacant($0.number) } ?? false
         guard cluster == .none || cluster == raft.clusterID && !isVacant else {
             return """
                 \(nodeID) at \(address) \
-                \(isVacant ? "has the disk that was replaced" : "belongs to another cluster, \(cluster)"). \
-                Only an empty node can join: stop it, move its directory away, and start it with --join
+                \(isVacant ? "has the disk that was replaced" : "belongs to another cluster, \(cluster)"). Only an \
+                empty node can join: stop it, move its data directory away, and start it with --join
                 """
         }
         guard case .hello(let answer) = response.body else {
-            return "\(nodeID) at \(address) does not say who it is. Check that it runs this version"
+            return "\(nodeID) at \(address) did not identify itself. Check that it runs this version"
         }
         if case .empty = answer.standing, !answer.peers.isEmpty, raft.configuration.member(named: nodeID) == nil {
             return """
@@ -79,7 +80,7 @@ extension Replica {
         refuseChange(
             .unavailable,
             """
-            \(nodeID) does not answer at \(address): \(failure.reason). Start it with --join, or mend the address \
+            \(nodeID) does not respond at \(address): \(failure.reason). Start it with --join, or fix the address \
             (--advertise-addr)
             """, now: now)
     }
@@ -89,7 +90,7 @@ extension Replica {
             let next = try raft.configuration.adding(
                 nodeID: identity.nodeID, address: address, instance: identity.instance, asLearner: asLearner)
             guard let next else { return endChange(.done, now: now) }
-            report(.info, "takes \(identity) at \(address) as a member, at index \(raft.log.lastIndex + 1)")
+            report(.info, "adding \(identity) at \(address) as a member, at index \(raft.log.lastIndex + 1)")
             reconfigure(to: next, now: now)
         } catch {
             refuseChange(.conflict, error.description, now: now)
@@ -107,8 +108,8 @@ extension Replica {
             report(
                 .info,
                 """
-                takes \(keepsPlace ? "the lost disk of " : "")\(name) out, once the members that remain have confirmed that they are a \
-                majority
+                removing \(keepsPlace ? "the lost disk of " : "")\(name) once the remaining members confirm that they \
+                are a majority
                 """)
             reconfigure(to: next, now: now)
         } catch .notFound {
@@ -126,8 +127,8 @@ extension Replica {
     /// The message for a change that would leave no majority.
     func lackOfMajority(without request: AdminRequest, _ silent: [Member]) -> String {
         """
-        without \(request.leaver ?? "it") no majority would be left: \(silent.map(\.name).joined(separator: ", ")) did not confirm in time. \
-        Bring them back first, or take them out first
+        without \(request.leaver ?? "it") no majority would be left: \(silent.map(\.name).joined(separator: ", ")) \
+        did not respond in time. Restart or remove them first
         """
     }
 
@@ -144,7 +145,7 @@ extension Replica {
         guard disk == instance else {
             return refuseChange(
                 .unavailable,
-                "\(name) has another disk since than the one that was to be replaced: if that is lost, too, ask again",
+                "the disk of \(name) has already been replaced: if the new one is lost too, retry",
                 now: now)
         }
         guard disk != identity.instance else { return refuseChange(.conflict, Replica.isAlive(name), now: now) }
@@ -171,8 +172,8 @@ extension Replica {
 
     private static func isAlive(_ name: String) -> String {
         """
-        \(name) answers, so its disk is not lost. If another node of that name waits, give that one a --node-id of its own. Stop \(name) first if it is to \
-        be replaced; raftctl leave \(name) takes it out as it is
+        \(name) is responding, so its disk is not lost. If another node with that name is waiting, give it a unique \
+        --node-id. To replace \(name), stop it first; to remove it, run raftctl leave \(name)
         """
     }
 }

@@ -49,9 +49,9 @@ extension Replica {
         }
         let name = raft.configuration[transferee]?.name ?? "another"
         switch reason {
-        case .stopping: report(.info, "stops, and hands leadership to \(name)")
-        case .diskFull: report(.info, "hands leadership to \(name), which has space")
-        case .corruptState: report(.info, "hands leadership to \(name), whose state is right")
+        case .stopping: report(.info, "shutting down: transferring leadership to \(name)")
+        case .diskFull: report(.info, "transferring leadership to \(name), which has disk space")
+        case .corruptState: report(.info, "transferring leadership to \(name), whose state matches the majority's")
         }
         raft.step(.transfer(to: transferee), now: now)
     }
@@ -60,7 +60,7 @@ extension Replica {
     private func settleStop(now: Instant) {
         guard let deadline = leadershipTransfer.stopDeadline else { return }
         if now >= deadline {
-            report(.warning, "nobody took leadership over; the others elect a leader when this node is gone")
+            report(.warning, "no member took over leadership; the others will elect a leader after this node stops")
             leadershipTransfer.stopDeadline = nil
         } else if !raft.isLeader, raft.leader != nil {
             leadershipTransfer.stopDeadline = nil
@@ -92,14 +92,14 @@ extension Replica {
         }
         if let instance = member.instance, raft.corrupt.contains(instance) {
             return refuseChange(
-                .conflict, "the state of \(name) is not what the majority has: it cannot lead", now: now)
+                .conflict, "the state of \(name) differs from the majority's: it cannot lead", now: now)
         }
         raft.step(.transfer(to: member.number), now: now)
         guard raft.transferTarget == member.number else {
             let state = reachability.describe(address(of: member), now: now, settings: settings.raft)
             return refuseChange(.unavailable, "\(name) cannot lead now: it is \(state), or its disk is full", now: now)
         }
-        report(.info, "hands leadership to \(name)")
+        report(.info, "transferring leadership to \(name)")
         membership.current?.step = .transferring(member, raft.currentTerm)
     }
 
@@ -108,7 +108,7 @@ extension Replica {
         if leader.instance == target.instance { return endChange(.done, now: now) }
         guard raft.currentTerm == term, raft.isLeader, raft.transferTarget == target.number else {
             return refuseChange(
-                .unavailable, "\(target.name) did not take over: \(leader) leads. Try again", now: now)
+                .unavailable, "\(target.name) did not take over: \(leader) is the leader. Try again", now: now)
         }
     }
 }

@@ -109,11 +109,11 @@ extension Replica {
         let old = raft.configuration.members.filter { stateMachine.mayRun($0, before: release) }
         guard !old.isEmpty else {
             return
-                "not every member has confirmed release \(release.provisionalText) yet: ask again, and start any that is down"
+                "not every member has confirmed release \(release.provisionalText) yet: start any member that is down, then retry"
         }
         let names = old.map { member in
             let version = member.instance.flatMap(stateMachine.attributes)?.version
-            return "\(member.name) (\(version ?? "which has not told its release yet: start it if it is down"))"
+            return "\(member.name) (\(version ?? "which has not reported its release yet: start it if it is down"))"
         }
         return
             "this needs release \(release.provisionalText) or later on every member: upgrade \(names.joined(separator: ", "))"
@@ -124,7 +124,7 @@ extension Replica {
         // discarded: what cannot be read, and is of no later release, is invalid on every node alike
         if let command = try? Command.decode(bytes) { return upgradeRefusal(of: command.operation) }
         return Command.unknownKind(in: bytes).map {
-            "\(identity.nodeID) runs release \(Version.current), which does not know this (\($0)): upgrade it"
+            "\(identity.nodeID) runs release \(Version.current), which does not support this (\($0)): upgrade it"
         }
     }
 

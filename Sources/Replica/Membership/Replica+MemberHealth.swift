@@ -19,7 +19,7 @@ extension Replica {
         }
         for number in reported.silent where !silent.contains(where: { $0.number == number }) {
             // One that has left is not back.
-            if let member = raft.configuration[number] { report(.info, "\(member.name) is back") }
+            if let member = raft.configuration[number] { report(.info, "\(member.name) is reachable again") }
         }
         reported.silent = silent.map(\.number)
     }
@@ -71,9 +71,9 @@ extension Replica {
             report(
                 .error,
                 """
-                the disk of \(name) has lost entries that it had acknowledged: its log ends at \(lost.lastLog), and reached \
-                \(lost.match). They are sent again. Replace that disk, or switch its write cache off: a second such loss may cost \
-                acknowledged writes
+                the disk of \(name) has lost acknowledged entries: its log ends at \(lost.lastLog), but had reached \
+                \(lost.match). They will be sent again. Replace that disk, or disable its write cache: a second such \
+                loss may lose acknowledged writes
                 """)
         }
     }
@@ -84,7 +84,7 @@ extension Replica {
         let silent = silentVoters(now: now)
         let missing = configuration.quorum - (configuration.voters.count - silent.count)
         if missing > 0 {
-            return "no majority of the \(configuration.voters.count) voters is left: \(missing) of "
+            return "no majority of the \(configuration.voters.count) voters is reachable: \(missing) of "
                 + "\(silent.map(\.name).joined(separator: ", ")) must come back"
         }
         return raft.missingCommitted.map {
@@ -101,7 +101,7 @@ extension Replica {
             return "this node belongs to no cluster yet: \(states.joined(separator: "; "))"
         }
         let others = raft.configuration.members.filter { $0.instance != identity.instance }
-        let leader = raft.leader.map { "leader \($0) does not confirm" } ?? "no leader"
+        let leader = raft.leader.map { "leader \($0) has not confirmed its leadership" } ?? "no leader"
         let peers = others.isEmpty ? "no other members" : states(of: others, now: now)
         let needed = raft.leader == nil ? missingMajority(now: now) : nil
         let reasons = ["\(leader) in term \(raft.currentTerm)", peers, needed, misplacement]
@@ -127,7 +127,7 @@ extension Replica {
         if leaderProbe == context { leaderProbe = nil }
         guard result == .refused else { return }
         if raft.leader?.instance == context.leader, raft.currentTerm == context.term {
-            report(.info, "the leader \(raft.leader?.nodeID ?? "") is gone: its port refuses connections")
+            report(.info, "the leader \(raft.leader?.nodeID ?? "") is down: its port refuses connections")
         }
         raft.step(.leaderRefused(leader: context.leader, term: context.term), now: now)
     }
@@ -169,7 +169,7 @@ struct Reachability {
 
     func describe(_ address: String, now: Instant, settings: RaftSettings) -> String {
         if let failure = states[address]?.failure { return "unreachable (\(failure))" }
-        guard let silence = silence(address, now: now) else { return "not heard yet" }
-        return isReachable(address, now: now, settings: settings) ? "reachable" : "silent for \(silence) ms"
+        guard let silence = silence(address, now: now) else { return "not contacted yet" }
+        return isReachable(address, now: now, settings: settings) ? "reachable" : "unreachable for \(silence) ms"
     }
 }

@@ -77,10 +77,11 @@ extension Replica {
 
     func handleAdminRequest(_ request: AdminRequest, header: PeerHeader, token: UInt64, now: Instant) {
         let source = MembershipChange.Source.peer(header: header, token: token)
-        guard raft.isLeader else { return refuse(source, .notLeader, "\(identity.nodeID) does not lead", now: now) }
+        guard raft.isLeader else { return refuse(source, .notLeader, "\(identity.nodeID) is not the leader", now: now) }
         guard membership.queue.count < Membership.maximumQueue else {
             return refuse(
-                source, .unavailable, "\(membership.queue.count) changes wait already; try again later", now: now)
+                source, .unavailable, "\(membership.queue.count) membership changes are already pending; retry later",
+                now: now)
         }
         membership.queue.append(
             MembershipChange(
@@ -101,7 +102,9 @@ extension Replica {
                 changes.insert(current, at: 0)
             }
         }
-        for change in changes { refuse(change.source, .notLeader, "\(identity.nodeID) leads no more", now: now) }
+        for change in changes {
+            refuse(change.source, .notLeader, "\(identity.nodeID) is no longer the leader", now: now)
+        }
     }
 
     private func answer(_ source: MembershipChange.Source, _ answer: AdminResponse, now: Instant) {
@@ -178,7 +181,7 @@ extension Replica {
         switch change.step {
         case .committing, .transferring:
             refuseChange(
-                .timeout, "it is not known whether that will be done: \(unavailability(now: now)). Ask again later",
+                .timeout, "the outcome is unknown: \(unavailability(now: now)). Retry later",
                 now: now)
         case .waiting, .dialling, .dialled, .checking, .proving:
             refuseChange(.unavailable, "the members cannot be changed now: \(unavailability(now: now))", now: now)
@@ -194,7 +197,8 @@ extension Replica {
     /// Takes the engine's result for a change of the voters, which may be one that the engine has begun itself.
     func settleReconfiguration(_ result: Reconfiguration?, now: Instant) {
         if case .unproven(let silent) = result, membership.current?.step != .proving {
-            report(.warning, "promotes nobody: \(silent.map(\.name).joined(separator: ", ")) did not confirm in time")
+            report(
+                .warning, "postponing promotion: \(silent.map(\.name).joined(separator: ", ")) did not respond in time")
         }
         guard let change = membership.current, change.step == .proving else { return }
         switch result {

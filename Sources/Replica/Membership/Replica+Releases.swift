@@ -61,7 +61,7 @@ extension Replica {
         else { return }
         guard releaseChecks.release(of: instance) != nil else {
             return refuseChange(
-                .unavailable, "\(identity) does not tell its release (GET /raft/report): is it raftd? Try again",
+                .unavailable, "\(identity) does not report its release (GET /raft/report): is it raftd? Try again",
                 now: now)
         }
         membership.current?.step = .dialled(identity)

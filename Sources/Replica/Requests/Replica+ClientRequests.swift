@@ -24,8 +24,8 @@ extension Replica {
     var removal: String? {
         guard admission.isRemoved else { return nil }
         return """
-            node \(identity.nodeID) was taken out of cluster \(raft.clusterID): ask another node. To take it back, stop it, move its \
-            directory away and start it with --join
+            node \(identity.nodeID) was removed from cluster \(raft.clusterID): use another node. To add it again, \
+            stop it, move its data directory away and start it with --join
             """
     }
 
@@ -53,7 +53,7 @@ extension Replica {
             finishWrite(
                 oldest.number,
                 write.mayBeLogged
-                    ? .failed(.outcomeUnknown(reason: "no majority has confirmed the write in time; \(reason)"))
+                    ? .failed(.outcomeUnknown(reason: "no majority acknowledged the write in time; \(reason)"))
                     : .failed(.unavailable(reason: reason)))
         }
         while let oldest = reads.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= now {
@@ -62,7 +62,9 @@ extension Replica {
             answer(
                 .failed(
                     .unavailable(
-                        reason: lag.map { "\(identity.nodeID) cannot answer afresh: \($0); ask another node" } ?? reason
+                        reason: lag.map {
+                            "\(identity.nodeID) cannot serve a linearizable read: \($0); use another node"
+                        } ?? reason
                     )),
                 to: oldest.id)
         }

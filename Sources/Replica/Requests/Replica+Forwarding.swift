@@ -189,7 +189,8 @@ extension Replica {
             case .unavailable(let reason): finishWrite(number, .failed(.unavailable(reason: reason)))
             case .overloaded:
                 finishWrite(
-                    number, .failed(.overloaded(reason: "the leader \(sender) has too much under way; retry later")))
+                    number,
+                    .failed(.overloaded(reason: "the leader \(sender) has too many requests in flight; retry later")))
             case .notLeader, .unknown: again.append(number)
             }
         }
@@ -200,7 +201,7 @@ extension Replica {
         do {
             finishWrite(number, try Outcome.decode(outcome), now: now)
         } catch {
-            finishWrite(number, .failed(.outcomeUnknown(reason: "the leader's answer cannot be read: \(error)")))
+            finishWrite(number, .failed(.outcomeUnknown(reason: "the leader's response cannot be read: \(error)")))
         }
     }
 

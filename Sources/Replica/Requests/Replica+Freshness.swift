@@ -47,8 +47,8 @@ extension Replica {
     func staleness(now: Instant) -> String? {
         if raft.isLeader { return nil }
         if let missing = freshness.missingEntries(applied: stateMachine.lastApplied, now: now) {
-            return "it lacks \(missing) entries that the others have confirmed, and is taking them"
+            return "it is catching up on \(missing) committed entries"
         }
-        return freshness.hasCaughtUp ? nil : "it has not heard yet how far the others are"
+        return freshness.hasCaughtUp ? nil : "it does not know the commit index of the other members yet"
     }
 }

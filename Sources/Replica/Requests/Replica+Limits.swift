@@ -55,7 +55,7 @@ extension Replica {
         let full = votersWithoutSpace
         guard full.count > voterSurplus else { return nil }
         return
-            "no majority has disk space: \(full.map(\.name).joined(separator: ", ")) have none; free some and it goes on"
+            "no majority has disk space: the disks of \(full.map(\.name).joined(separator: ", ")) are full; writes resume when space is freed"
     }
 
     /// The reason why an operation may not enlarge the state; `nil` if it may.

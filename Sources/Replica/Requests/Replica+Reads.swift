@@ -80,7 +80,8 @@ extension Replica {
         if case .leaseTime(let token) = query { return askLeaseTime(of: token, for: id, now: now) }
         guard reads.waiting.count < settings.maxPendingRequests else {
             return answer(
-                .failed(.overloaded(reason: "\(reads.waiting.count) reads wait on this node; retry later")), to: id)
+                .failed(.overloaded(reason: "\(reads.waiting.count) reads are waiting on this node; retry later")),
+                to: id)
         }
         reads.waiting.set(query, forKey: id)
         let renewed = query.renewedLeases
@@ -254,7 +255,7 @@ extension Replica {
 
     /// Refuses reads that wait for an entry which the full disk of this node cannot take: another node can answer them.
     private func refuseReads(_ ids: [ClientRequest.ID]) {
-        let reason = "node \(identity.nodeID) cannot follow the leader, since its disk has no space; ask another node"
+        let reason = "node \(identity.nodeID) cannot follow the leader, because its disk is full; use another node"
         for id in ids where reads.waiting.removeValue(forKey: id) != nil {
             answer(.failed(.unavailable(reason: reason)), to: id)
         }

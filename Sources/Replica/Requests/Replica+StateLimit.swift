@@ -15,8 +15,8 @@ extension Replica {
             report(
                 .warning,
                 """
-                the state has \(stateMachine.contentBytes) bytes, more than a quarter of the memory that this node may use, and goes on \
-                growing: give the node more memory, or set --max-state-size
+                the state has \(stateMachine.contentBytes) bytes, more than a quarter of the memory that this node \
+                may use, and is still growing: give the node more memory, or set --max-state-size
                 """)
             limit = max(limit, outgrown)
         }

@@ -135,7 +135,7 @@ extension Replica {
             return nil
         }
         guard writes.waiting.count < settings.maxPendingRequests, writes.byteCount < settings.maxPendingBytes else {
-            let reason = "\(writes.waiting.count) writes wait on this node; retry later"
+            let reason = "\(writes.waiting.count) writes are waiting on this node; retry later"
             if let client { answer(.failed(.overloaded(reason: reason)), to: client) }
             return nil
         }
@@ -236,7 +236,7 @@ extension Replica {
     private func refusal(of operation: Operation, _ spaceRefusal: String?) -> Answer? {
         if let spaceRefusal { return .failed(.noSpace(reason: spaceRefusal)) }
         if backlog >= settings.maxPendingBytes {
-            return .failed(.overloaded(reason: "\(backlog) bytes wait to be committed and written; retry later"))
+            return .failed(.overloaded(reason: "\(backlog) bytes are waiting to be committed and written; retry later"))
         }
         if let reason = upgradeRefusal(of: operation) { return .failed(.unavailable(reason: reason)) }
         return quotaRefusal(of: operation).map { .failed(.quotaExceeded(reason: $0)) }

@@ -51,11 +51,12 @@ struct FoundSnapshot {
             throw .corruption(CorruptionError(path: file.path, offset: 0, reason: "it belongs to no cluster"))
         }
         guard state.position == file.position else {
-            throw .corruption(CorruptionError(path: file.path, offset: 0, reason: "it is of \(state.position)"))
+            throw .corruption(
+                CorruptionError(path: file.path, offset: 0, reason: "it is a snapshot at \(state.position)"))
         }
         guard cluster == .none || owner == cluster else {
             throw .corruption(
-                CorruptionError(path: file.path, offset: 0, reason: "it is of cluster \(owner), not \(cluster)"))
+                CorruptionError(path: file.path, offset: 0, reason: "it belongs to cluster \(owner), not \(cluster)"))
         }
         return Newest(
             stored: Snapshots.Stored(

@@ -80,7 +80,8 @@ extension Replica {
                     writes.queue.append(number)
                 } else {
                     finishWrite(
-                        number, .failed(.outcomeUnknown(reason: "this node lost the lead and caught up by a snapshot")))
+                        number,
+                        .failed(.outcomeUnknown(reason: "this node lost leadership and caught up from a snapshot")))
                 }
             }
         }

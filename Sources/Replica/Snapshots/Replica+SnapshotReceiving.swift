@@ -168,9 +168,9 @@ extension Replica {
 
     func refuseSnapshot(_ reason: String) {
         if receiverTrouble == nil {
-            report(.warning, "the leader's snapshot cannot be taken: \(reason). It is tried again until it succeeds")
+            report(.warning, "cannot install the leader's snapshot: \(reason). Retrying until it succeeds")
         }
-        receiver.trouble = ("the leader's snapshot cannot be taken: \(reason)", stateMachine.lastApplied)
+        receiver.trouble = ("cannot install the leader's snapshot: \(reason)", stateMachine.lastApplied)
     }
 
     // MARK: The whole
@@ -193,10 +193,10 @@ extension Replica {
     /// The reason why a complete snapshot is not the one that was announced; `nil` if it is.
     private func mismatch(_ loaded: LoadedSnapshot, _ key: SnapshotReceiver.Key) -> String? {
         let state = loaded.stateMachine
-        if state.position != key.position { return "it was announced as \(key.position) and is of \(state.position)" }
+        if state.position != key.position { return "it was announced as \(key.position), but is at \(state.position)" }
         if loaded.size != key.size || loaded.checksum != key.checksum { return "it is not the file that was announced" }
         let cluster = state.configuration.clusterID
-        if raft.clusterID != .none, cluster != raft.clusterID { return "it is of cluster \(cluster)" }
+        if raft.clusterID != .none, cluster != raft.clusterID { return "it belongs to cluster \(cluster)" }
         return nil
     }
 }

@@ -89,7 +89,7 @@ extension Replica {
             }
             send([], of: snapshotTransfers.begin(newest, to: member, now: now))
             let name = raft.configuration[member]?.name ?? "member \(member)"
-            report(.info, "sends the snapshot of index \(newest.position.index) to \(name)")
+            report(.info, "sending the snapshot of index \(newest.position.index) to \(name)")
         }
     }
 
@@ -102,7 +102,7 @@ extension Replica {
                 continue
             }
             if now.milliseconds(since: transfer.lastProgress) >= settings.snapshotTimeoutMilliseconds {
-                giveUp(transfer, "nothing of it has arrived for \(settings.snapshotTimeoutMilliseconds) ms", now: now)
+                giveUp(transfer, "no data was delivered for \(settings.snapshotTimeoutMilliseconds) ms", now: now)
             } else if case .waiting(let until) = transfer.step, until <= now {
                 send([], of: transfer)
             }
@@ -118,7 +118,7 @@ extension Replica {
         let name = raft.configuration[transfer.member]?.name ?? "member \(transfer.member)"
         report(
             .warning,
-            "the snapshot of index \(transfer.snapshot.position.index) does not reach \(name): \(reason). It is sent again"
+            "cannot send the snapshot of index \(transfer.snapshot.position.index) to \(name): \(reason). Retrying"
         )
         raft.step(.snapshotFailed(to: transfer.member), now: now)
     }

@@ -153,10 +153,10 @@ extension Replica {
         guard snapshots.finishWriting(id) else { return }
         if snapshots.trouble == nil {
             report(
-                .warning, "no snapshot can be made, so the log grows: \(reason). It is tried again until it succeeds")
+                .warning, "cannot write a snapshot, so the log grows: \(reason). Retrying until it succeeds")
         }
         snapshots.failed(
-            "no snapshot can be made: \(reason)", retryAt: now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
+            "cannot write a snapshot: \(reason)", retryAt: now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
         )
     }
 }

@@ -100,7 +100,7 @@ extension Replica {
         do {
             raft.step(.entriesRead(try log.entries(of: read, bytes: bytes), for: member), now: now)
         } catch {
-            stop("\(error). Move its directory away, start it again, and run raftctl replace \(identity.nodeID).")
+            stop("\(error). Move its data directory away, start it again, and run raftctl replace \(identity.nodeID).")
         }
     }
 

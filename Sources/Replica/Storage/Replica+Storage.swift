@@ -117,7 +117,7 @@ extension Replica {
         let isShort = storage.lacksNextSegment && log.room < min(1 << 20, settings.log.segmentSize / 8)
         if isShort || storage.stalledLogJob != nil { return .full }
         if let job = disk.inFlight, now.milliseconds(since: job.since) >= hangMilliseconds {
-            storage.reason = "a write to the log takes longer than \(hangMilliseconds) ms"
+            storage.reason = "a write to the log is taking longer than \(hangMilliseconds) ms"
             return .hung
         }
         return .healthy
@@ -128,7 +128,7 @@ extension Replica {
 
     private func reportStorage() {
         switch storageState {
-        case .healthy: report(.info, "the disk of this node takes writes again")
+        case .healthy: report(.info, "the disk of this node accepts writes again")
         case .full:
             report(.warning, "\(Trouble.diskFull(identity.nodeID)) (\(storage.reason))")
         case .hung: report(.warning, "\(Trouble.diskHangs(identity.nodeID)) (\(storage.reason))")

@@ -39,7 +39,7 @@ public struct ClientURL: Sendable, Equatable, CustomStringConvertible {
             throw setting.refusal("lists \(urls.count) URLs: give at most \(MemberSettings.maximumURLs)")
         }
         guard urls.isEmpty || settings[.httpPort] != nil || settings[.ssePort] != nil else {
-            throw setting.refusal("needs a client port: give --http-port, or leave it out")
+            throw setting.refusal("needs a client port: give --http-port, or omit it")
         }
         return urls
     }

@@ -38,7 +38,7 @@ public struct ClusterOptions: Sendable, Equatable {
     func checkJoin(_ settings: Settings) throws(StartFailure) {
         guard let join, let setting = settings[.join], peers.isEmpty else { return }
         guard join.target.canonical != advertiseAddress.canonical else {
-            throw setting.refusal("is this node's own address: give that of a member of the cluster")
+            throw setting.refusal("is this node's own address: give the address of a member of the cluster")
         }
     }
 }
@@ -71,12 +71,12 @@ private struct PeerList {
         let name = Printable.text(element)
         let parts = element.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
         guard let address = HostPort(String(parts[parts.count - 1])) else {
-            throw refusal("lists \(name), which is no peer: give id@host:port or host:port")
+            throw refusal("lists \(name), which is not a valid peer: give id@host:port or host:port")
         }
         let id = parts.count == 2 ? String(parts[0]) : nil
         if let id {
             guard NodeName.isValid(id) else {
-                throw refusal("lists \(name), whose id is none: an id has \(NodeName.rule)")
+                throw refusal("lists \(name), whose id is invalid: an id must have \(NodeName.rule)")
             }
             guard id != nodeID || ownAddress == nil, !peers.contains(where: { $0.peer.nodeID == id }) else {
                 throw refusal("lists the id \(id) twice: give each member its own --node-id")
@@ -94,10 +94,11 @@ private struct PeerList {
     /// - Throws: if the list contradicts `advertised`, this node's address.
     func others(than advertised: HostPort) throws(StartFailure) -> [PeerSpecification] {
         if let ownAddress, ownAddress.canonical != advertised.canonical {
-            throw refusal("lists this node at \(ownAddress), and --advertise-addr says \(advertised): mend one of them")
+            throw refusal(
+                "lists this node at \(ownAddress), but --advertise-addr says \(advertised): correct one of them")
         }
         if let id = peers.first(where: { $0.address == advertised.canonical })?.peer.nodeID {
-            throw refusal("lists \(id) at \(advertised), which is this node's own address: give that of \(id)")
+            throw refusal("lists \(id) at \(advertised), which is this node's own address: give the address of \(id)")
         }
         return peers.filter { $0.address != advertised.canonical }.map(\.peer)
     }

@@ -13,7 +13,7 @@ public enum ConfigurationFile {
         let document = try Result { () throws(SavedText.Failure) in try SavedText.json(bytes) }
             .mapError { refusal(path, "is not JSON: \($0)") }.get()
         guard let object = document.object else {
-            throw refusal(path, "holds no JSON object: write {\"http-port\": 8080}, with the names of flags as keys")
+            throw refusal(path, "is not a JSON object: write {\"http-port\": 8080}, with the names of flags as keys")
         }
         var values: [FlagName: String] = [:]
         for member in object.members {
@@ -24,7 +24,7 @@ public enum ConfigurationFile {
             guard let flag = isAlias ? .sessionDBPath : FlagName(rawValue: member.key), flag != .config else {
                 let name = Printable.text(member.key)
                 throw refusal(
-                    path, "has an unknown key \(name): raftd --help lists the flags, write their names without --")
+                    path, "has an unknown key \(name): raftd --help lists the flags; write their names without --")
             }
             values[flag] = try text(of: member.value, for: flag, path: path)
         }
@@ -48,7 +48,7 @@ public enum ConfigurationFile {
         let wanted =
             flag.isSwitch
             ? "true or false" : flag.isList ? "a string or an array of strings" : "a string or a whole number"
-        throw refusal(path, "has a value under \(flag.rawValue) that does not fit: give \(wanted)")
+        throw refusal(path, "has an invalid value for \(flag.rawValue): give \(wanted)")
     }
 
     static func refusal(_ path: String, _ reason: String) -> StartFailure {
@@ -71,7 +71,7 @@ extension ConfigurationFile {
     public static func readAgain(_ path: String) throws(StartFailure) -> [UInt8] {
         var status = stat()
         if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
-            throw refusal(path, "is no file that can be read again: restart the node to change its configuration")
+            throw refusal(path, "is not a file that can be reloaded: restart the node to change its configuration")
         }
         return try read(path)
     }

@@ -108,12 +108,12 @@ extension Options {
         for element in elements {
             if flag == .allowedHosts && Host.parse(element) == nil {
                 throw setting.refusal(
-                    "lists \(Printable.text(element)), which is no host: give names without a port, or * alone")
+                    "lists \(Printable.text(element)), which is not a host name: give names without a port, or * alone")
             }
             if flag == .allowedOrigins && !AllowList.isOrigin(element) {
                 let wrong = Printable.text(element)
                 throw setting.refusal(
-                    "lists \(wrong), which is no origin: give https://host or https://host:port, or * alone")
+                    "lists \(wrong), which is not an origin: give https://host or https://host:port, or * alone")
             }
         }
         return .only(Set(elements.map { flag == .allowedHosts ? Host.canonical($0) : $0.lowercased() }))
@@ -143,12 +143,12 @@ extension Options {
         if isMetadataOnly && cluster == nil {
             throw settings.refusal(
                 of: [.metadataOnly],
-                "--metadata-only needs --cluster-port: give both, or --http-port for a node of its own")
+                "--metadata-only needs --cluster-port: give both, or --http-port for a standalone node")
         }
         if isMetadataOnly && client != nil {
             throw settings.refusal(
                 of: [.metadataOnly, .httpPort, .ssePort],
-                "--metadata-only excludes --http-port and --sse-port: leave out one or the other")
+                "--metadata-only cannot be combined with --http-port or --sse-port: omit one or the other")
         }
         if cluster != nil && client == nil && !isMetadataOnly {
             throw StartFailure(
@@ -160,7 +160,7 @@ extension Options {
     private func checkClusterFlags(_ settings: Settings) throws(StartFailure) {
         for flag in [FlagName.peers, .join, .joinAsLearner, .advertiseAddress, .clusterHost] {
             guard cluster == nil, let setting = settings[flag] else { continue }
-            throw setting.refusal("needs --cluster-port: a node without it is a group of one")
+            throw setting.refusal("needs --cluster-port: without it, the node is standalone")
         }
         if try settings.isOn(.joinAsLearner), settings[.join] == nil {
             throw settings.refusal(
@@ -176,13 +176,13 @@ extension Options {
         guard raft.heartbeatIntervalMilliseconds < raft.electionTimeoutMinMilliseconds else {
             throw settings.refusal(
                 of: [.heartbeatInterval, .electionTimeoutMin],
-                "\(heartbeat) is not below \(low): followers would stand before they hear the leader; a third of it is usual"
+                "\(heartbeat) is not below \(low): followers would start elections between heartbeats; use about a third of the election timeout"
             )
         }
         guard raft.electionTimeoutMinMilliseconds <= raft.electionTimeoutMaxMilliseconds else {
             throw settings.refusal(
                 of: [.electionTimeoutMin, .electionTimeoutMax],
-                "\(low) is above \(high): lower the one or raise the other")
+                "\(low) is above \(high): lower the first or raise the second")
         }
     }
 
@@ -208,6 +208,6 @@ extension Options {
         guard !servesStdio, settings[.sessionID] != nil else { return }
         throw settings.refusal(
             of: [.sessionID, .httpPort, .ssePort, .clusterPort],
-            "--session-id is for MCP over stdio, without ports: leave it out, and let clients send X-MCP-Session-Id")
+            "--session-id is for MCP over stdio, without ports: omit it, and let clients send X-MCP-Session-Id")
     }
 }

@@ -73,12 +73,12 @@ public struct Options: Sendable, Equatable {
             ("client", client?.listenAddress, security.clientCertificate != nil, "--http-cert"),
             ("cluster", cluster?.listenAddress, security.clusterAuthority != nil, "--cluster-ca"),
         ]
-        let raised = isStateSizeRaised ? ["--max-state-size is less than 1MiB, so 1MiB counts"] : []
+        let raised = isStateSizeRaised ? ["--max-state-size is less than 1MiB; using 1MiB"] : []
         return unknownVariables.map(\.description) + literalWarnings + raised
             + ports.compactMap { port, address, hasTLS, flag in
                 guard let address, !address.isLoopback, !hasTLS else { return nil }
                 return
-                    "the \(port) port listens on \(address.ip), beyond this machine, without TLS: keep it on a trusted network, or give \(flag)"
+                    "the \(port) port listens on the non-loopback address \(address.ip) without TLS: keep it on a trusted network, or give \(flag)"
             }
     }
 }
@@ -105,7 +105,7 @@ public struct ClientOptions: Sendable, Equatable {
             .httpHost, fallback: Options.Default.httpHost, port: httpPort ?? ssePort ?? 0)
         if httpPort != nil && ssePort != nil {
             throw settings.refusal(
-                of: [.httpPort, .ssePort], "--http-port and --sse-port exclude each other: give one of them")
+                of: [.httpPort, .ssePort], "--http-port and --sse-port are mutually exclusive: give one of them")
         }
         guard httpPort != nil || ssePort != nil else { return nil }
         listenAddress = address

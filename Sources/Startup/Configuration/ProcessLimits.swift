@@ -31,7 +31,7 @@ public struct ConnectionLimit: Sendable, Equatable {
         let available = shared - peers - 2 * lingering
         guard available > 0 else {
             throw StartFailure(
-                "this process may have \(descriptorLimit) descriptors, \(descriptorLimit - available) are for itself and its peers: raise the limit (ulimit -n)"
+                "this process is limited to \(descriptorLimit) file descriptors, and reserves \(descriptorLimit - available) for itself and its peers: raise the limit (ulimit -n)"
             )
         }
         clients = requested ?? available

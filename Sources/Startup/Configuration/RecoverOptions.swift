@@ -18,7 +18,7 @@ public struct RecoverOptions: Sendable, Equatable {
         isConfirmed = flags.yes
         guard flags.forceSingle else {
             throw StartFailure(
-                "recover needs --force-single: it makes a cluster of one out of what this node has, for when the majority is lost for good",
+                "recover needs --force-single: it creates a single-node cluster from this node's data after the majority is permanently lost",
                 status: .usage)
         }
     }

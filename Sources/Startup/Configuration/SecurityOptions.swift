@@ -35,11 +35,11 @@ public struct SecurityOptions: Sendable, Equatable {
         }
         guard clusterAuthority == nil else { return }
         if let setting = settings[.clusterCert] {
-            throw setting.refusal("needs --cluster-ca: give the authority that has issued it")
+            throw setting.refusal("needs --cluster-ca: give the CA that issued it")
         }
         if clientCertificate == .issued, let setting = settings[.httpCert] {
             throw setting.refusal(
-                "needs --cluster-ca, whose key issues the certificate: give both, or the files of one")
+                "needs --cluster-ca, whose key issues the certificate: give both, or a certificate file")
         }
     }
 }

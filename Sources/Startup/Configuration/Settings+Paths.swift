@@ -35,7 +35,7 @@ extension Settings {
             return (
                 setting.literal,
                 """
-                the data are in a directory literally named \(Printable.text(setting.literal)), which is used as it is: \
+                the data is in a directory literally named \(Printable.text(setting.literal)), which is still used: \
                 stop the node, and move the directory to \(target)
                 """
             )

@@ -97,7 +97,7 @@ extension Settings {
         switch setting.text.lowercased() {
         case "true", "1": return true
         case "false", "0": return false
-        default: throw setting.refusal("is neither true nor false")
+        default: throw setting.refusal("must be true or false")
         }
     }
 
@@ -105,7 +105,7 @@ extension Settings {
     func number(_ flag: FlagName, in range: ClosedRange<UInt64>) throws(StartFailure) -> UInt64? {
         guard let setting = self[flag] else { return nil }
         guard let number = Decimal.number(setting.text), range.contains(number) else {
-            throw setting.refusal("is refused: give a whole number from \(range.lowerBound) to \(range.upperBound)")
+            throw setting.refusal("is invalid: give a whole number from \(range.lowerBound) to \(range.upperBound)")
         }
         return number
     }

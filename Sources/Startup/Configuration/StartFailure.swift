@@ -37,7 +37,7 @@ extension DiskFailure {
     /// The failure as a reason not to start.
     public var startFailure: StartFailure {
         let cure =
-            isOutOfSpace ? "free some space" : "check the disk and the permissions, or choose another --session-db-path"
+            isOutOfSpace ? "free up disk space" : "check the disk and the permissions, or choose another --data-dir"
         return StartFailure("\(description): \(cure)")
     }
 }
@@ -49,13 +49,14 @@ extension RecoveryFailure {
         case .corruption(let corruption):
             StartFailure(
                 """
-                \(directory)/\(corruption). The node does not start on damaged data: move the directory away, start the node \
-                again and run raftctl replace for it at another node, or, if it stands alone, restore a backup (raftctl restore). Never put an older \
-                copy of the directory in its place: it would break promises that the node made
+                \(directory)/\(corruption). The node does not start on corrupt data: move the directory away, start \
+                the node again and run raftctl replace for it against another node; for a standalone node, restore a \
+                backup (raftctl restore). Never put an older copy of the directory in its place: the node would \
+                forget votes and acknowledged writes
                 """,
                 status: .corruption)
         case .disk(let failure):
-            StartFailure("\(failure): mend the disk, then start again")
+            StartFailure("\(failure): fix the disk, then start again")
         case .newer(let reason): StartFailure("\(directory): \(reason)")
         }
     }

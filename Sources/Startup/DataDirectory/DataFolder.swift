@@ -30,8 +30,8 @@ struct DataFolder {
             return try Self.status(path, followsLinks: false).st_mode & S_IFMT
         }
         guard kind == S_IFDIR else {
-            let what = kind == S_IFLNK ? "a symbolic link" : "no directory"
-            throw StartFailure("\(path) is \(what): remove it, or choose another --session-db-path")
+            let what = kind == S_IFLNK ? "a symbolic link" : "not a directory"
+            throw StartFailure("\(path) is \(what): remove it, or choose another --data-dir")
         }
         let root = try DiskFailure.atStart { () throws(DiskFailure) in
             try OpenFile(path, fullPath: path, flags: O_RDONLY | O_DIRECTORY | O_NOFOLLOW)
@@ -49,7 +49,7 @@ struct DataFolder {
         guard fchmod(root.descriptor, PrivateFolder.mode) == 0 else {
             throw DiskFailure(operation: "change the mode of", path: path, code: errno)
         }
-        return ["\(path) was open to other users (mode \(String(mode, radix: 8))) and no longer is (700)"]
+        return ["\(path) was accessible to other users (mode \(String(mode, radix: 8))); changed its mode to 700"]
     }
 
     /// Creates the folders for the log, the snapshots and the contents of heaps.
@@ -64,7 +64,7 @@ struct DataFolder {
     private static func status(_ path: String, followsLinks: Bool) throws(DiskFailure) -> stat {
         var status = stat()
         guard fstatat(AT_FDCWD, path, &status, followsLinks ? 0 : AT_SYMLINK_NOFOLLOW) == 0 else {
-            throw DiskFailure(operation: "look at", path: path, code: errno)
+            throw DiskFailure(operation: "stat", path: path, code: errno)
         }
         return status
     }
@@ -76,11 +76,11 @@ struct DataFolder {
         guard owner != user else { return [] }
         guard user != 0 else {
             return [
-                "\(path) belongs to user \(owner), who can change what raftd keeps there as root: run raftd as that user, or give the folder to root"
+                "\(path) belongs to user \(owner), who can modify the files that raftd stores there as root: run raftd as that user, or make root the owner of the directory"
             ]
         }
         throw StartFailure(
-            "\(path) belongs to user \(owner), and raftd runs as \(user): run it as that user, or choose another --session-db-path"
+            "\(path) belongs to user \(owner), but raftd runs as \(user): run it as that user, or choose another --data-dir"
         )
     }
 }

@@ -9,10 +9,10 @@ extension DataFolder {
 
     /// Warns if the data are on a file system in memory, or in a temporary folder.
     func placeWarnings() throws(DiskFailure) -> [String] {
-        let cure = "give --session-db-path a place on a disk that stays"
+        let cure = "set --data-dir to a directory on persistent storage"
         let place = try resolvedPath()
         if let type = try fileSystemType(), Self.memoryFileSystems.contains(type) {
-            return ["\(path) is in memory (\(type)), and a restart of the machine wipes it: \(cure)"]
+            return ["\(path) is in memory (\(type)), and is lost when the machine restarts: \(cure)"]
         }
         guard let folder = Self.temporaryFolders.first(where: { place.hasPrefix("\($0)/") }) else { return [] }
         return ["\(path) is under \(folder), which the system may clean up: \(cure)"]
@@ -69,13 +69,13 @@ enum NeighbouringData {
                 guard "\(parent)/\(name)" != path, let nodeID = nodeID(in: name, of: image),
                     !DirectoryLock.isHeld(directory: "\(parent)/\(name)"), let flags = flags(for: name, of: nodeID)
                 else { return nil }
-                return "to go on with \(name), stop this node and \(flags)"
+                return "to use \(name), stop this node and \(flags)"
             }
         } catch {
             // If the folder is unreadable there is just no warning.
             return []
         }
-        return cures.isEmpty ? [] : ["\(path) begins empty, beside older data: \(cures.joined(separator: "; "))"]
+        return cures.isEmpty ? [] : ["\(path) starts empty, next to existing data: \(cures.joined(separator: "; "))"]
     }
 
     /// The flags that select a directory; nil for one that `raftd recover` has kept.
@@ -83,8 +83,8 @@ enum NeighbouringData {
         switch name {
         case NodeDirectory.name(memberID: nodeID): "start it with --cluster-port and --node-id \(nodeID)"
         case NodeDirectory.name(memberID: nil):
-            "start it without --cluster-port, or make a member of it "
-                + "('From one node to a cluster' in docs/operations/runbook.md)"
+            "start it without --cluster-port, or convert it to a cluster member ('From one node to a cluster' in "
+                + "docs/operations/runbook.md)"
         default: nil
         }
     }

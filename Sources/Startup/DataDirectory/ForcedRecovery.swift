@@ -34,7 +34,7 @@ public struct ForcedRecovery {
         let address = try address(of: survivor)
         describe(survivor, address)
         guard options.isConfirmed else {
-            throw StartFailure("nothing was changed: give --yes to do it")
+            throw StartFailure("nothing was changed: give --yes to perform the recovery")
         }
         try replace(survivor, address)
         withExtendedLifetime(lock) {}
@@ -44,7 +44,7 @@ public struct ForcedRecovery {
         if let address = options.advertiseAddress { return address.description }
         guard let member = survivor.configuration.member(of: survivor.identity.instance) else {
             throw StartFailure(
-                "\(options.nodeID) is no member of the cluster in \(path): give --advertise-addr, or take another survivor"
+                "\(options.nodeID) is not a member of the cluster in \(path): give --advertise-addr, or use another survivor"
             )
         }
         return member.address
@@ -56,11 +56,11 @@ public struct ForcedRecovery {
         say("members: \(survivor.configuration.members.map { "\($0.name) (\($0.address))" }.joined(separator: ", "))")
         say("last term \(last.term), last index \(last.index), known to be committed up to \(survivor.commitIndex)")
         say(
-            "take the survivor with the highest term, then the highest index; what only the others had is lost"
+            "choose the survivor with the highest term, then the highest index; writes that only the other members had are lost"
         )
         let tail = last.index - survivor.commitIndex
         if tail > 0 { say("\(tail) entries that are not known to be committed become committed") }
-        say("\(options.nodeID) at \(address) becomes the only member of a new cluster; the directory is kept beside it")
+        say("\(options.nodeID) at \(address) becomes the only member of a new cluster; the old directory is kept")
     }
 
     private func replace(_ survivor: Survivor, _ address: String) throws(StartFailure) {
@@ -96,19 +96,19 @@ public struct ForcedRecovery {
     private func finish() throws(StartFailure) {
         let isRecovering = try DiskFailure.atStart { () throws(DiskFailure) in try PrivateFolder.exists(unfinished) }
         guard isRecovering else {
-            throw StartFailure("\(path) is not there: check --session-db-path and --node-id")
+            throw StartFailure("\(path) does not exist: check --data-dir and --node-id")
         }
         // It is written last.
         guard try FormatFileStore(directory: unfinished).existing(nodeID: options.nodeID) != nil else {
             throw StartFailure(
-                "\(unfinished) is only a part of a new directory: put the old one back as \(path), and run this again")
+                "\(unfinished) is an incomplete new directory: move the old one back to \(path), and run this again")
         }
         guard options.isConfirmed else {
             throw StartFailure("nothing was changed: give --yes to finish the recovery of \(path)")
         }
         try DiskFailure.atStart { () throws(DiskFailure) in try PrivateFolder.rename(unfinished, to: path) }
         say(
-            "done: finished a recovery that was interrupted; start \(options.nodeID) alone, then add members with --join"
+            "done: finished an interrupted recovery; start \(options.nodeID) alone, then add members with --join"
         )
     }
 
@@ -135,7 +135,7 @@ struct Survivor {
     init(path: String, nodeID: String) throws(StartFailure) {
         let image = FileDirectoryImage(directory: path)
         guard let format = try FormatFileStore(directory: path).existing(nodeID: nodeID) else {
-            throw StartFailure("\(path) has no \(FormatFile.path): it is no data directory")
+            throw StartFailure("\(path) has no \(FormatFile.path): it is not a data directory")
         }
         identity = Identity(nodeID: format.nodeID, instance: format.instance)
         let formation = Formation(identity: identity, address: "recovery:1", isAddressExplicit: true, peers: [])
@@ -152,7 +152,7 @@ struct Survivor {
         commitIndex = start.commitIndex
         highestTerm = max(start.hardState.currentTerm, lastPosition.term)
         guard lastPosition.index > 0, !configuration.isEmpty else {
-            throw StartFailure("\(path) holds nothing of a cluster: there is nothing to recover")
+            throw StartFailure("\(path) contains no cluster data: there is nothing to recover")
         }
     }
 }

@@ -21,7 +21,7 @@ struct FormatFileStore {
         let data = try reading(Self.namesOfData)
         guard data.isEmpty else {
             throw StartFailure(
-                "\(directory) has no \(FormatFile.path), but \(data.joined(separator: ", ")): restore the file, or choose an empty directory",
+                "\(directory) has no \(FormatFile.path), but contains \(data.joined(separator: ", ")): restore the file, or choose an empty directory",
                 status: .corruption)
         }
         let format = FormatFile(
@@ -41,7 +41,7 @@ struct FormatFileStore {
             // The first start was cut off, on a disk that does not keep what it has confirmed.
             guard try !reading(Self.namesOfData).isEmpty else { return nil }
             throw StartFailure(
-                "\(directory)/\(FormatFile.path) is empty, and tells no more whose data this is: move the directory away and start anew with the same flags (the other members bring the data back), or `raftctl restore` a backup",
+                "\(directory)/\(FormatFile.path) is empty, so the owner of this data is unknown: move the directory away and restart with the same flags (the other members replicate the data), or `raftctl restore` a backup",
                 status: .corruption)
         }
         return try decode(contents, nodeID: nodeID)
@@ -59,7 +59,7 @@ struct FormatFileStore {
         }
         guard format.nodeID == nodeID else {
             throw StartFailure(
-                "\(directory) belongs to node \(format.nodeID), not to \(nodeID): give --node-id \(format.nodeID), or another --session-db-path"
+                "\(directory) belongs to node \(format.nodeID), not to \(nodeID): give --node-id \(format.nodeID), or another --data-dir"
             )
         }
         return format

@@ -21,8 +21,8 @@ enum OpenDirectory {
 
     static func warning(_ directory: String) -> String {
         """
-        \(directory) comes from release 0.1, which served whoever reached it, and so does this node: also public addresses, without a token. \
-        Create a token (raftctl token create), or remove \(directory)/\(path) and restart
+        \(directory) comes from release 0.1, which had no authentication, so this node also serves public addresses \
+        without a token. Create a token (raftctl token create), or remove \(directory)/\(path) and restart
         """
     }
 }

@@ -76,10 +76,10 @@ public struct SnapshotDecoder: Sendable {
         let size = offset + UInt64(pending.count)
         let isTrailer = size % 512 == 32 && pending.count >= 32 && pending.dropLast(32).allSatisfy { $0 == 0 }
         if state != nil, !pending.isEmpty, !isTrailer {
-            throw SnapshotFailure(offset: offset, reason: "bytes follow the end of the snapshot")
+            throw SnapshotFailure(offset: offset, reason: "unexpected data after the end of the snapshot")
         }
         guard let state else {
-            throw SnapshotFailure(offset: size, reason: "the snapshot ends here, in the middle")
+            throw SnapshotFailure(offset: size, reason: "the snapshot is truncated")
         }
         // Who goes on with the state must be the only one who refers to it.
         self.state = nil
@@ -94,7 +94,8 @@ public struct SnapshotDecoder: Sendable {
         }
         if state != nil, isBackup, markerSize > 0 || available < 512 + 32 { return nil }
         guard state == nil || available == 0 else {
-            throw SnapshotFailure(offset: offset + UInt64(start), reason: "bytes follow the end of the snapshot")
+            throw SnapshotFailure(
+                offset: offset + UInt64(start), reason: "unexpected data after the end of the snapshot")
         }
         guard available >= SnapshotFormat.frameHeaderSize else { return nil }
         let length = pending[start..<start + 4].reversed().reduce(0) { $0 << 8 | Int($1) }
@@ -104,13 +105,13 @@ public struct SnapshotDecoder: Sendable {
 
     private mutating func checkPrologue(_ bytes: ArraySlice<UInt8>) throws(SnapshotFailure) {
         guard bytes.starts(with: SnapshotFormat.magic) else {
-            throw SnapshotFailure(offset: 0, reason: "this is not a snapshot of raftd")
+            throw SnapshotFailure(offset: 0, reason: "this is not a raftd snapshot")
         }
         let version = bytes.suffix(4).reversed().reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
         guard version == SnapshotFormat.version else {
             throw SnapshotFailure(
                 offset: UInt64(SnapshotFormat.magic.count),
-                reason: "version \(version) of the format is not known here: upgrade this program")
+                reason: "unknown format version \(version): upgrade this binary")
         }
     }
 
@@ -121,7 +122,7 @@ public struct SnapshotDecoder: Sendable {
             let checksum = try header.readUInt32()
             let bytes = frame.dropFirst(SnapshotFormat.frameHeaderSize)
             guard checksum == SnapshotFormat.checksum(length: length, content: bytes) else {
-                throw .malformed("the checksum of \(length) bytes does not fit: they are damaged")
+                throw .malformed("checksum mismatch: \(length) bytes are corrupt")
             }
             var reader = ByteReader(bytes)
             try take(kind: try reader.readUInt8(), &reader, at: offset)
@@ -151,7 +152,7 @@ public struct SnapshotDecoder: Sendable {
             state = try loader.finish(hash: StateHash(high: try reader.readUInt64(), low: try reader.readUInt64()))
         default:
             guard let part = StateMachine.Part(rawValue: kind) else {
-                throw .unknown("a frame is of the unknown kind \(kind): upgrade this program")
+                throw .unknown("unknown frame kind \(kind): upgrade this binary")
             }
             try loader.restore(part, from: &reader)
         }

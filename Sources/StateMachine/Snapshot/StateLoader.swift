@@ -100,8 +100,9 @@ struct StateLoader: Sendable {
         guard hash == state.hash else {
             throw .malformed(
                 """
-                the state has hash \(state.hash), and who wrote it kept \(hash): it was damaged in memory before it was \
-                written. Test the memory of that machine, take the node out of the cluster and add it again, empty
+                the state has hash \(state.hash), but its writer recorded \(hash): it was corrupted in memory before \
+                it was written. Test the memory of that machine, remove the node from the cluster, and add it again \
+                with an empty data directory
                 """)
         }
         defer { self = StateLoader(StateMachine()) }

@@ -252,7 +252,7 @@ extension HTTPClient: TCPConnectionDelegate {
 
     private func closeIfOutdated() {
         guard isOutdated, inFlight.isEmpty, case .connected(let tcp) = state else { return }
-        disconnect(tcp, .lost("its TLS or its address is outdated"))
+        disconnect(tcp, .lost("its TLS settings or its address are outdated"))
     }
 
     public func receivedEnd(on tcp: TCPConnection) {
@@ -344,7 +344,7 @@ extension HTTPClient {
         // While it pauses after a failure, that tells more than the time.
         for exchange in expired { exchange.fail(failure.map { .notSent($0.reason) } ?? .timedOut(wasSent: false)) }
         if case .connected(let tcp) = state, inFlight.contains(where: { $0.deadline <= now }) {
-            disconnect(tcp, .lost("a request before or behind it had no answer in time"), now: now)
+            disconnect(tcp, .lost("another request on the same connection timed out"), now: now)
         }
         if let next = (waiting + inFlight).map(\.deadline).min(), next != .max { arm(for: next) }
     }

@@ -77,9 +77,9 @@ public enum HTTPClientError: Error, CustomStringConvertible {
         case .refused(let error): "\(error)"
         case .notSent(let reason): "not sent: \(reason)"
         case .lost(let reason): "sent, but the connection was lost: \(reason)"
-        case .timedOut(wasSent: true): "sent, but no answer came in time"
+        case .timedOut(wasSent: true): "sent, but no response arrived in time"
         case .timedOut(wasSent: false): "not sent in time"
-        case .malformed(let error): "the answer is not HTTP: \(error.message)"
+        case .malformed(let error): "the response is not HTTP: \(error.message)"
         }
     }
 }

@@ -21,7 +21,7 @@ import Testing
         }
         #expect(message.contains("--cluster-port"))
         let proxy = try answer("404 Not Found", "<html>")
-        #expect(proxy == .refused(message: "it answered 404", isFinal: false))
+        #expect(proxy == .refused(message: "it responded with status 404", isFinal: false))
         let busy = try answer("503 Service Unavailable", #"{"error":"no leader","code":"unavailable"}"#)
         #expect(busy == .refused(message: "no leader", isFinal: false))
     }

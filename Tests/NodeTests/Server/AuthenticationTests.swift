@@ -108,7 +108,7 @@ import Testing
         let replies = [invented, small, own, get, nowhere, wrong]
         try run(world, replies)
         #expect(replies.map(\.status) == [401, 401, 201, 413, 404, 405])
-        #expect(invented.text.contains("ask again"))
+        #expect(invented.text.contains("if it was just created, retry"))
     }
 
     @Test func whoeverWaitsForALeaseWithARevokedTokenGetsNone() throws {

@@ -135,7 +135,7 @@ import Transport
         try world.run()
         // Any other status would end the client.
         #expect(posts.allSatisfy { $0.status == 202 })
-        #expect(messages(stream).count { $0.contains("have no answer yet") && $0.contains(#""isError":true"#) } == 16)
+        #expect(messages(stream).count { $0.contains("are still in flight") && $0.contains(#""isError":true"#) } == 16)
     }
 
     @Test func theStreamIsTheSession() throws {

@@ -71,7 +71,7 @@ def test_rot_is_never_served_and_is_mended_also_where_nobody_reads(cluster):
     for file in chunk_files(node):
         rot(file)
     expect(node, "h", data)
-    wait_logged(node, "is damaged: its bytes have another digest")
+    wait_logged(node, "is corrupt: its digest does not match")
     eventually("all files to be mended", lambda: is_sound(node))
     assert figure(node, "damaged_total") == len(chunk_files(node))
 
@@ -94,8 +94,8 @@ def test_contents_come_back_with_the_member_that_has_them(cluster):
     for file in chunk_files(leader) + chunk_files(other):
         file.unlink()
     refused = get(leader, "h")
-    assert refused.status == 503 and f"Start {holder.node_id}" in refused.text
-    assert f"Start {holder.node_id};" in wait_verdict(leader, "contents of 1 heap (h) are on no member that answers")
+    assert refused.status == 503 and f"Restart {holder.node_id}" in refused.text
+    assert f"Restart {holder.node_id};" in wait_verdict(leader, "contents of 1 heap (h) are on no reachable member")
     cluster.start([holder])
     wait_holding(len(data), *cluster.nodes)
     wait_verdict(leader, "Healthy")
@@ -109,7 +109,7 @@ def test_each_cure_for_lost_contents(member):
         rot(file)
     assert [get(member, heap).status for heap in heaps] == [503, 503, 503]
     verdict = wait_verdict(member, "contents of 3 heaps (copied, deleted, written)")
-    assert "into contents/ of any member, write the heaps again, or delete them" in verdict
+    assert "into contents/ of any member, rewrite the heaps, or delete them" in verdict
     assert figure(member, "lost_heaps") == 3
     (member.directory / "contents" / sha256(b"copied")).write_bytes(b"copied")
     store(member, "written", b"written")

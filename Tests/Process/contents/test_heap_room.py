@@ -64,7 +64,7 @@ def test_a_full_member_passes_contents_on_until_its_limit_is_raised(new_cluster)
     data = store(full, "h")
     expect(full, "h", data)
     assert full.disk_bytes("contents") <= MIB
-    assert "raise its --max-contents-size" in wait_verdict(other, "node1 has no room for heap contents")
+    assert "raise its --max-contents-size" in wait_verdict(other, "node1 has no space for heap contents")
     full.arguments[-1] = "--max-contents-size=8MiB"
     cluster.restart(full)
     wait_holding(len(data), full)

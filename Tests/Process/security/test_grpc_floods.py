@@ -45,7 +45,7 @@ def test_halves_of_requests_are_bounded_and_end(node, connect):
     idle = other.start(KEEP_ALIVE, ends=False)
     calls = [hoarder.start(PUT, request(b"key", bytes(1 << 20))[: 1 << 20], ends=False) for _ in range(260)]
     calls.append(hoarder.start(PUT, ends=False))
-    late = (4, "the rest of the request has not come: send it again")
+    late = (4, "the rest of the request did not arrive: send it again")
     assert Counter(map(hoarder.status, calls)) == {late: 256, TOO_MANY: 5}
     assert_served(other)
     assert idle not in other.statuses

@@ -192,7 +192,7 @@ import Testing
                 == .malformed("piece: 1048577 bytes exceed the limit of 1048576"))
         #expect(
             piece(position: (0, 0), size: 10, offset: 0, count: 1)
-                == .malformed("snapshot's position: a snapshot holds an entry at least"))
+                == .malformed("snapshot's position: a snapshot must cover at least one entry"))
         #expect(
             piece(position: (42, 8), size: 10, offset: 0, count: 1)
                 == .malformed("snapshot's position: 42@8 is of a later term than the message's 7"))

@@ -173,7 +173,7 @@ import Testing
 
     @Test func aFullNodePassesAnUploadOnAndAFullMajorityRefusesIt() throws {
         for place in [follower, other] { simulation.nodes[place].hasNoSpace = true }
-        try store(at: leader, "no majority has room")
+        try store(at: leader, "no majority has space")
         simulation.nodes[other].hasNoSpace = false
         simulation.run(forMilliseconds: 1500)
         try store(at: follower)
@@ -186,7 +186,7 @@ import Testing
     @Test func rotEverywhereIsToldAndAnotherUploadMendsIt() throws {
         try store(at: leader)
         for place in 0..<3 { simulation.spoil([id], at: place, byRot: true) }
-        try expect(.contents(.read(id)), at: other, "on no member that answers")
+        try expect(.contents(.read(id)), at: other, "on no reachable member")
         try store(at: follower)
         #expect(copies == 3)
     }

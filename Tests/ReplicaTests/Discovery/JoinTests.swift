@@ -49,7 +49,7 @@ import Testing
         }
         simulation.network.cut(from: 3, to: leader)
         simulation.start(3)
-        let isRejected = { simulation.reports.contains { $0.contains("does not let it in") } }
+        let isRejected = { simulation.reports.contains { $0.contains("rejected the join request") } }
         try #require(simulation.run(withinMilliseconds: 5000, until: isRejected), "\(simulation.reports)")
         simulation.network.heal()
         try simulation.awaitVoters([leader, followers[1], 3].map { simulation.nodes[$0].nodeID }.sorted())
@@ -65,7 +65,7 @@ import Testing
         simulation.run(forMilliseconds: 60_000)
         #expect(simulation.leader == nil && simulation.elections == 0)
         // The same news once.
-        #expect(simulation.reports.filter { $0.contains("cannot be reached") }.count == 1, "\(simulation.reports)")
+        #expect(simulation.reports.filter { $0.contains("cannot reach") }.count == 1, "\(simulation.reports)")
         guard case .failed(.unavailable(let reason)) = try simulation.ask(.put("key", "value"), at: 1) else {
             throw Violation("a node that is no member takes writes")
         }
@@ -84,7 +84,7 @@ import Testing
         simulation.start(node.place)
         simulation.run(forMilliseconds: 3000)
         let reports = simulation.reports.filter {
-            $0.contains("raftctl replace \(node.nodeID)") && !$0.contains("is silent")
+            $0.contains("raftctl replace \(node.nodeID)") && !$0.contains("is unreachable")
         }
         #expect(reports.count == 1, "\(simulation.reports)")
         let answer = try simulation.refusal(of: .join(node), at: leader)
@@ -100,7 +100,7 @@ import Testing
         simulation.start(3)
         let misnamed = AdminRequest.join(nodeID: "n9", address: "n4:7000", asLearner: false)
         let wrongName = try simulation.refusal(of: misnamed, at: 1)
-        #expect(wrongName.code == .conflict && wrongName.message.contains("is called n4, not n9"), "\(wrongName)")
+        #expect(wrongName.code == .conflict && wrongName.message.contains("has the ID n4, not n9"), "\(wrongName)")
         let silent = try simulation.refusal(of: .join(nodeID: "n5", address: "n5:7000", asLearner: false), at: 1)
         #expect(silent.code == .unavailable && silent.message.contains("n5:7000"), "\(silent)")
         let empty = try simulation.refusal(of: .join(nodeID: "", address: "n4:7000", asLearner: false), at: 1)

@@ -76,7 +76,7 @@ import Testing
         second.joinSettings = JoinSettings(target: simulation.nodes[leader].address, asLearner: false)
         second.nodeID = namesake.nodeID
         simulation.start(second.place)
-        let isTold = { simulation.reports.contains { $0.contains("Give this one a --node-id of its own") } }
+        let isTold = { simulation.reports.contains { $0.contains("Give this node a unique --node-id") } }
         #expect(simulation.run(withinMilliseconds: 5000, until: isTold), "\(simulation.reports)")
         // The member that runs is not lost.
         #expect(!simulation.reports.contains { $0.contains("raftctl replace \(namesake.nodeID)") })

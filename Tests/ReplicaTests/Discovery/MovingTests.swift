@@ -96,7 +96,9 @@ import Testing
         // It stays a trouble for as long as the copy runs, and is forgotten then.
         let isCritical = {
             simulation.nodes[0..<3].contains {
-                $0.replica?.troubles.contains { $0.severity == .critical && $0.message.contains("two nodes run") }
+                $0.replica?.troubles.contains {
+                    $0.severity == .critical && $0.message.contains("two nodes are running")
+                }
                     == true
             }
         }

@@ -70,7 +70,7 @@ import Testing
         simulation.start(3)
         simulation.run(forMilliseconds: 5000)
         #expect(simulation.leader == nil, "\(simulation.troubles)")
-        let reports = simulation.reports.filter { $0.contains("not with n4, which joins when there is one") }
+        let reports = simulation.reports.filter { $0.contains("without n4, which will join once it exists") }
         #expect(reports.count == 1, "\(simulation.reports)")
         for place in 1...2 { simulation.start(place) }
         try simulation.awaitVoters(["n1", "n2", "n3", "n4"])

@@ -60,7 +60,7 @@ import Testing
         try simulation.put("key", "second", at: leader)
         let areReady = { simulation.nodes.allSatisfy { (try? Self.isReady(simulation, $0.place)) ?? false } }
         #expect(simulation.run(withinMilliseconds: 5000, until: areReady), "\(simulation.troubles)")
-        #expect(simulation.reports.contains { $0.contains("lets another node lead") }, "\(simulation.reports)")
+        #expect(simulation.reports.contains { $0.contains("stepping down as leader") }, "\(simulation.reports)")
     }
 
     @Test func nobodyIsReadyWhileNobodyReachesAnother() throws {
@@ -84,7 +84,7 @@ import Testing
                 $0.severity == .critical && $0.message.contains("connect to") && $0.message.contains("Writes fail")
             },
             "\(troubles)")
-        let resignations = simulation.reports.count { $0.contains("lets another node lead") }
+        let resignations = simulation.reports.count { $0.contains("stepping down as leader") }
         #expect(resignations <= simulation.nodes.count, "\(resignations) changes of the leader")
         for node in simulation.nodes { simulation.network.permit(.log, from: node.place) }
         let areReady = { simulation.nodes.allSatisfy { (try? Self.isReady(simulation, $0.place)) == true } }
@@ -104,7 +104,7 @@ import Testing
         let isUnready = { (try? Self.isReady(simulation, followers[0])) == false }
         try #require(simulation.run(withinMilliseconds: 6000, until: isUnready), "\(simulation.troubles)")
         #expect(simulation.leader?.place == leader)
-        #expect(!simulation.reports.contains { $0.contains("lets another node lead") })
+        #expect(!simulation.reports.contains { $0.contains("stepping down as leader") })
     }
 
     /// A follower whose requests do not get through sends its clients elsewhere, and takes them back later.

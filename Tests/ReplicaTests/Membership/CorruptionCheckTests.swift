@@ -50,7 +50,7 @@ import Testing
         for consistency in [Consistency.linearizable, .stale] {
             let answer = try simulation.ask(.get("key", consistency), at: wrong)
             guard case .failed(.unavailable(let reason)) = answer else { throw Violation("it was served: \(answer)") }
-            #expect(reason.contains("the state of \(name) is not what the majority has"))
+            #expect(reason.contains("the state of \(name) differs from the majority's"))
             #expect(reason.contains("raftctl replace \(name)"))
         }
         // The others serve, and all of them know who differs.
@@ -94,7 +94,7 @@ import Testing
         // Nobody can make it lead: neither an operator nor the loss of the leader.
         let (leader, _) = try simulation.roles()
         let refusal = try simulation.refusal(of: .transfer(to: simulation.nodes[wrong].nodeID), at: leader)
-        #expect(refusal.message.contains("is not what the majority has"))
+        #expect(refusal.message.contains("differs from the majority's"))
         simulation.crash(leader)
         try #require(
             simulation.run(withinMilliseconds: 5000) { simulation.leader.map { $0.place != leader } ?? false },

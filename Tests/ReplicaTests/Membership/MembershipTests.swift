@@ -53,7 +53,7 @@ import Testing
         guard case .failed(.unavailable(let reason)) = try simulation.ask(.put("key", "other"), at: leader) else {
             throw Violation("a removed node takes writes")
         }
-        #expect(reason.contains("\(name) was taken out") && reason.contains("--join"), "\(reason)")
+        #expect(reason.contains("\(name) was removed") && reason.contains("--join"), "\(reason)")
         // It is quiet now.
         let term = try simulation.replica(followers[0]).raft.currentTerm
         simulation.run(forMilliseconds: 10_000)
@@ -68,7 +68,7 @@ import Testing
         let down = simulation.nodes[followers[0]].nodeID
         let up = simulation.nodes[followers[1]].nodeID
         let refusal = try simulation.refusal(of: .leave(nodeID: up), at: followers[1])
-        #expect(refusal.code == .conflict && refusal.message.contains("\(down) did not confirm"), "\(refusal)")
+        #expect(refusal.code == .conflict && refusal.message.contains("\(down) did not respond"), "\(refusal)")
         try simulation.change(.leave(nodeID: down), at: followers[1])
         try simulation.change(.leave(nodeID: up), at: followers[1])
         #expect(simulation.committed.members.map(\.nodeID) == [simulation.nodes[leader].nodeID])

@@ -36,7 +36,7 @@ import Testing
         }
         #expect(Set(told).isSuperset(of: simulation.nodes.map(\.address)) == isExplicit, "\(told)")
         let reason = moved.status(now: simulation.now).reason
-        #expect(reason.contains("look for this node at \(node.address), and it is at elsewhere:7000") == isExplicit)
+        #expect(reason.contains("expect this node at \(node.address), but it is at elsewhere:7000") == isExplicit)
     }
 
     @Test func messagesOfManyOtherClustersDoNotFillTheLog() throws {
@@ -72,7 +72,7 @@ import Testing
         let name = simulation.nodes[followers[1]].nodeID
         let refusal = try simulation.refusal(of: .leave(nodeID: name), at: followers[0])
         #expect(refusal.code == .timeout, "\(refusal)")
-        #expect(refusal.message.contains("whether that will be done"), "\(refusal)")
+        #expect(refusal.message.contains("the outcome is unknown"), "\(refusal)")
         #expect(try simulation.roles().leader == leader)
     }
 

@@ -48,7 +48,7 @@ import Testing
             simulation.start(node.place)
             simulation.run(forMilliseconds: 8000)
             let told = simulation.reports.filter {
-                $0.contains("raftctl replace \(node.nodeID)") && !$0.contains("is silent")
+                $0.contains("raftctl replace \(node.nodeID)") && !$0.contains("is unreachable")
             }
             #expect(told.count == 1, "\(simulation.reports)")
             let reason = try simulation.replica(node.place).status(now: simulation.now).reason
@@ -88,7 +88,7 @@ import Testing
             if case .reply(let response, token: 7777) = effect { response.body } else { nil }
         }
         guard case .administer(.refused(let refusal))? = answers.first else { throw Violation("\(answers)") }
-        #expect(refusal.message.contains("has another disk since"), "\(refusal)")
+        #expect(refusal.message.contains("has already been replaced"), "\(refusal)")
         simulation.run(forMilliseconds: 3000)
         #expect(simulation.committed == before)
     }
@@ -118,7 +118,7 @@ import Testing
         let (leader, followers) = try simulation.roles()
         for name in [leader, followers[0]].map({ simulation.nodes[$0].nodeID }) {
             let refusal = try simulation.refusal(of: .replace(nodeID: name, instance: .none), at: followers[1])
-            #expect(refusal.code == .conflict && refusal.message.contains("\(name) answers"), "\(refusal)")
+            #expect(refusal.code == .conflict && refusal.message.contains("\(name) is responding"), "\(refusal)")
         }
         let unknown = try simulation.refusal(of: .replace(nodeID: "n9", instance: .none), at: followers[1])
         #expect(unknown.code == .notFound && unknown.message.contains("there is no member n9"), "\(unknown)")

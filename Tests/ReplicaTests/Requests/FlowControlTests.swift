@@ -104,7 +104,7 @@ import Testing
         }
         #expect(!simulation.run(withinMilliseconds: 100, until: isReady))
         let reason = try simulation.replica(followers[0]).status(now: simulation.now).reason
-        #expect(reason.contains("it lacks") && reason.contains("entries that the others have confirmed"), "\(reason)")
+        #expect(reason.contains("it is catching up") && reason.contains("committed entries"), "\(reason)")
         #expect(simulation.run(withinMilliseconds: 20_000, until: isReady))
         try simulation.converge()
     }

@@ -46,7 +46,7 @@ import Testing
             Issue.record("a node answered for entries that it does not have")
             return
         }
-        #expect(reason.contains("its disk has no space"))
+        #expect(reason.contains("its disk is full"))
         #expect(simulation.now.milliseconds(since: began) < simulation.settings.replica.requestTimeoutMilliseconds / 2)
         #expect(simulation.elections == 1, "\(simulation.troubles)")
         try free(simulation)

@@ -166,28 +166,28 @@ import Testing
     }
 
     @Test(arguments: [
-        (#"{"http-port": 1"#, "c is not JSON: a comma or } should stand here in line 1"),
-        ("[1]", #"c holds no JSON object: write {"http-port": 8080}, with the names of flags as keys"#),
+        (#"{"http-port": 1"#, "c is not JSON: expected a comma or } in line 1"),
+        ("[1]", #"c is not a JSON object: write {"http-port": 8080}, with the names of flags as keys"#),
         (
             #"{"http_port": 1}"#,
-            "c has an unknown key http_port: raftd --help lists the flags, write their names without --"
+            "c has an unknown key http_port: raftd --help lists the flags; write their names without --"
         ),
         (
             #"{"config": "d"}"#,
-            "c has an unknown key config: raftd --help lists the flags, write their names without --"
+            "c has an unknown key config: raftd --help lists the flags; write their names without --"
         ),
-        (#"{"http-port": 1.5}"#, "c has a value under http-port that does not fit: give a string or a whole number"),
-        (#"{"metadata-only": "yes"}"#, "c: metadata-only yes is neither true nor false"),
-        (#"{"metadata-only": 1}"#, "c has a value under metadata-only that does not fit: give true or false"),
+        (#"{"http-port": 1.5}"#, "c has an invalid value for http-port: give a string or a whole number"),
+        (#"{"metadata-only": "yes"}"#, "c: metadata-only yes must be true or false"),
+        (#"{"metadata-only": 1}"#, "c has an invalid value for metadata-only: give true or false"),
         (
             #"{"peers": [1]}"#,
-            "c has a value under peers that does not fit: give a string or an array of strings"
+            "c has an invalid value for peers: give a string or an array of strings"
         ),
         (#"{"http-port": "x"}"#, "c: http-port x is not a port: give a number from 0 to 65535"),
         (
             #"{"http-port": 1, "heartbeat-interval": 400}"#,
             "c: heartbeat-interval 400 is not below --election-timeout-min 300 (the default): "
-                + "followers would stand before they hear the leader; a third of it is usual"
+                + "followers would start elections between heartbeats; use about a third of the election timeout"
         ),
     ])
     func aBadFileIsRefused(text: String, message: String) {

@@ -9,28 +9,28 @@ import Testing
         "Cluster mode requires --http-port or --sse-port (stdio transport is not supported in cluster mode)"
 
     static let sessionRule =
-        "--session-id is for MCP over stdio, without ports: leave it out, and let clients send X-MCP-Session-Id"
+        "--session-id is for MCP over stdio, without ports: omit it, and let clients send X-MCP-Session-Id"
 
     static let idRule = "give 1 to 63 letters, digits, '.', '-' or '_', the first a letter or digit"
 
     static let ways: [Refusal] = [
         Refusal("--cluster-port 4000", seedRule, .failure),
         Refusal("--cluster-port=4000 --peers b:4000 --join b:4000", seedRule, .failure),
-        Refusal("--http-port 1 --sse-port 2", "--http-port and --sse-port exclude each other: give one of them"),
+        Refusal("--http-port 1 --sse-port 2", "--http-port and --sse-port are mutually exclusive: give one of them"),
         Refusal(
             "--cluster-port 4 --http-port 1 --sse-port 2",
-            "--http-port and --sse-port exclude each other: give one of them"),
+            "--http-port and --sse-port are mutually exclusive: give one of them"),
         Refusal(
             "--metadata-only",
-            "--metadata-only needs --cluster-port: give both, or --http-port for a node of its own"),
+            "--metadata-only needs --cluster-port: give both, or --http-port for a standalone node"),
         Refusal(
             "--metadata-only --http-port 80",
-            "--metadata-only needs --cluster-port: give both, or --http-port for a node of its own"),
+            "--metadata-only needs --cluster-port: give both, or --http-port for a standalone node"),
         Refusal(
             "--metadata-only --cluster-port 4 --sse-port 80",
-            "--metadata-only excludes --http-port and --sse-port: leave out one or the other"),
-        Refusal("--http-port 1 --peers b:4", "--peers b:4 needs --cluster-port: a node without it is a group of one"),
-        Refusal("--http-port 1 --join b:4", "--join b:4 needs --cluster-port: a node without it is a group of one"),
+            "--metadata-only cannot be combined with --http-port or --sse-port: omit one or the other"),
+        Refusal("--http-port 1 --peers b:4", "--peers b:4 needs --cluster-port: without it, the node is standalone"),
+        Refusal("--http-port 1 --join b:4", "--join b:4 needs --cluster-port: without it, the node is standalone"),
         Refusal(
             "--http-port 1 --advertise-client-urls a:1",
             "--advertise-client-urls a:1 lists a:1, which is not a URL: give http://host:port or https://host:port"),
@@ -40,7 +40,7 @@ import Testing
         ),
         Refusal(
             "--http-port 1 --advertise-addr b:4",
-            "--advertise-addr b:4 needs --cluster-port: a node without it is a group of one"),
+            "--advertise-addr b:4 needs --cluster-port: without it, the node is standalone"),
     ]
 
     static let values: [Refusal] = [
@@ -71,7 +71,7 @@ import Testing
             "--http-port 1 --max-value-size 33MiB", "--max-value-size 33MiB is out of range: give 1 to 32MiB"),
         Refusal(
             "--http-port 1 --max-connections 0",
-            "--max-connections 0 is refused: give a whole number from 1 to 1000000"),
+            "--max-connections 0 is invalid: give a whole number from 1 to 1000000"),
         Refusal(
             "--http-port 1 --log-level loud",
             "--log-level loud is unknown: give trace, debug, info, notice, warning, error or critical"),
@@ -79,23 +79,23 @@ import Testing
         Refusal("--http-port 1 --session-db-path=''", "--session-db-path '' is not a path: give a directory"),
         Refusal(
             "--http-port 1 --allowed-hosts a:80",
-            "--allowed-hosts a:80 lists a:80, which is no host: give names without a port, or * alone"),
+            "--allowed-hosts a:80 lists a:80, which is not a host name: give names without a port, or * alone"),
         Refusal(
             "--http-port 1 --allowed-origins example.com",
-            "--allowed-origins example.com lists example.com, which is no origin: "
+            "--allowed-origins example.com lists example.com, which is not an origin: "
                 + "give https://host or https://host:port, or * alone"),
         Refusal(
             "--http-port 1 --allowed-origins https://a/b",
-            "--allowed-origins https://a/b lists https://a/b, which is no origin: "
+            "--allowed-origins https://a/b lists https://a/b, which is not an origin: "
                 + "give https://host or https://host:port, or * alone"),
     ]
 
     static let peers: [Refusal] = [
-        ("b", "lists b, which is no peer: give id@host:port or host:port"),
-        ("b@:4", "lists b@:4, which is no peer: give id@host:port or host:port"),
-        ("@b:4", "lists @b:4, whose id is none: an id has \(idRule.dropFirst(5))"),
+        ("b", "lists b, which is not a valid peer: give id@host:port or host:port"),
+        ("b@:4", "lists b@:4, which is not a valid peer: give id@host:port or host:port"),
+        ("@b:4", "lists @b:4, whose id is invalid: an id must have \(idRule.dropFirst(5))"),
         ("b:4,,c:4", "has an empty element: separate elements by single commas"),
-        ("x@node1:4", "lists x at node1:4, which is this node's own address: give that of x"),
+        ("x@node1:4", "lists x at node1:4, which is this node's own address: give the address of x"),
         ("node1@b:4,x@b:4", "lists the address b:4 twice: list each member once"),
         ("node1@b:4,node1@c:4", "lists the id node1 twice: give each member its own --node-id"),
         ("b:4,B:4", "lists the address B:4 twice: list each member once"),
@@ -111,11 +111,11 @@ import Testing
         Refusal(
             "--http-port 1 --heartbeat-interval 300",
             "--heartbeat-interval 300 is not below --election-timeout-min 300 (the default): "
-                + "followers would stand before they hear the leader; a third of it is usual"),
+                + "followers would start elections between heartbeats; use about a third of the election timeout"),
         Refusal(
             "--http-port 1 --election-timeout-min 501",
             "--election-timeout-min 501 is above --election-timeout-max 500 (the default): "
-                + "lower the one or raise the other"),
+                + "lower the first or raise the second"),
         Refusal(
             "--http-port 1 --max-value-size 2MiB --segment-size 2MiB",
             "--segment-size 2MiB cannot hold the largest write of --max-value-size 2MiB: "
@@ -125,7 +125,7 @@ import Testing
     static let unavailable: [Refusal] = [
         Refusal(
             "--cluster-port 4 --http-port 1 --peers node1@b:4 --advertise-addr c:4",
-            "--peers node1@b:4 lists this node at b:4, and --advertise-addr says c:4: mend one of them"),
+            "--peers node1@b:4 lists this node at b:4, but --advertise-addr says c:4: correct one of them"),
         Refusal(
             "--cluster-port 4 --http-port 1 --join-as-learner",
             "--join-as-learner needs --join: give a member's address with it"),
@@ -139,7 +139,7 @@ import Testing
                 + " is not a session name: it has 513 bytes: at most 512 are allowed"),
         Refusal(
             "--cluster-port 4 --http-port 1 --join NODE1:4",
-            "--join NODE1:4 is this node's own address: give that of a member of the cluster"),
+            "--join NODE1:4 is this node's own address: give the address of a member of the cluster"),
         Refusal(
             "--cluster-port 4 --http-port 1 --join=''",
             "--join '' is not an address: give host:port, such as node2:4000 or [::1]:4000"),
@@ -147,15 +147,15 @@ import Testing
             "--http-port 1 --max-state-size 0", "--max-state-size 0 is out of range: give 1 to \(UInt64.max)"),
         Refusal(
             "recover --node-id n",
-            "recover needs --force-single: it makes a cluster of one out of what this node has, "
-                + "for when the majority is lost for good"),
+            "recover needs --force-single: it creates a single-node cluster from this node's data "
+                + "after the majority is permanently lost"),
         Refusal("recover --force-single --node-id a/b", "--node-id a/b is not a node id: \(idRule)"),
         Refusal(
             "recover --force-single --advertise-addr x",
             "--advertise-addr x is not an address: give host:port, such as node2:4000 or [::1]:4000"),
         Refusal(
             "--http-port 1 --snapshot-entries x",
-            "--snapshot-entries x is refused: give a whole number from 1 to \(UInt64.max)"),
+            "--snapshot-entries x is invalid: give a whole number from 1 to \(UInt64.max)"),
     ]
 
     @Test(arguments: ways + values + peers + combinations + unavailable)

@@ -38,7 +38,7 @@ import Testing
     @Test func aPartOfADirectoryIsNoDirectory() throws {
         try PrivateFolder.rename(folder.at("cluster-n1.recovering/FORMAT"), to: folder.at("FORMAT"))
         let refused = #expect(throws: StartFailure.self) { try recover("--yes") }
-        #expect(refused?.message.contains("put the old one back") == true)
+        #expect(refused?.message.contains("move the old one back") == true)
         #expect(try folder.names() == ["FORMAT", "cluster-n1.recovering"])
     }
 }

@@ -76,7 +76,7 @@ test("tokens, CA text and addresses work as editors and shells save them", async
     ]
   ) await assert.rejects(get(address, options), { name: "TypeError", message });
   await assert.rejects(get(`${urls[0]}/mcp`), { name: "WrongAddress", message: new RegExp(`Use ${urls[0]}\\.`) });
-  await assert.rejects(get(nodes[0].url, { authority: undefined }), /speaks TLS/);
+  await assert.rejects(get(nodes[0].url, { authority: undefined }), /requires TLS/);
 });
 
 test("without the authority no node is trusted", async () => {

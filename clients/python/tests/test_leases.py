@@ -78,7 +78,7 @@ def test_every_write_may_depend_on_it(urls: list[str]) -> None:
             for write in writes(client, lambda: lease):
                 write()
         for write in writes(client, lambda: with_a_stopped_clock(lease)):
-            with pytest.raises(LeaseLost, match="the lease has ended.* Stop the work"):
+            with pytest.raises(LeaseLost, match="the lease has expired or was released.* Stop the work"):
                 write()
         assert client.session("under too").latest() is not None
         assert client.get("under") is None
@@ -188,6 +188,6 @@ def test_the_last_write_ends_it(urls: list[str]) -> None:
             assert client.holder("ending") is not None
             log.append("x = 1", "heap", expected_index=0, lease=lease.ending)
             assert client.holder("ending") is None
-            with pytest.raises(LeaseLost, match="the lease has ended"):
+            with pytest.raises(LeaseLost, match="the lease has expired or was released"):
                 log.append("x = 2", "heap", lease=lease)
         assert len(list(log.entries())) == 1

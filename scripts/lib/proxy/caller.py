@@ -82,7 +82,7 @@ class Caller:
             content = result.content[0]
             assert isinstance(content, TextContent)
             text = content.text
-            if not text.startswith("It is not known"):
+            if not text.startswith("The outcome is unknown"):
                 raise Broken(f"{name} was refused: {text}")
             return None
 

@@ -59,10 +59,10 @@ final class GRPCChannel: EtcdChannel {
 
     private func begin() {
         guard GRPC.isContentType(self[.contentType]) else {
-            return reject("415", EtcdError(.invalidArgument, "a call of gRPC needs the content type application/grpc"))
+            return reject("415", EtcdError(.invalidArgument, "a gRPC call needs the content type application/grpc"))
         }
         guard stream.isPost else {
-            return reject("405", EtcdError(.internal, "a call of gRPC needs the method POST"), [("allow", "POST")])
+            return reject("405", EtcdError(.internal, "a gRPC call needs the method POST"), [("allow", "POST")])
         }
         let authorization = HTTPRequest.Authorization(etcd: (self[.token] ?? self[.authorization])?[...])
         let method: EtcdMethod = .named(self[.path] ?? [])

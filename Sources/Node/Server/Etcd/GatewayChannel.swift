@@ -73,7 +73,7 @@ final class GatewayChannel: EtcdChannel {
     private func take(_ event: ResponseStream.Event) {
         switch event {
         case .writable: streaming?.becameWritable()
-        case .stalled: streaming?.finish(EtcdError(.unavailable, "the client has taken nothing for too long"))
+        case .stalled: streaming?.finish(EtcdError(.unavailable, "the client has not read the stream for too long"))
         // `OpenCalls` ends the call.
         case .serverStops, .clientEnded: break
         case .closed: streaming.take()?.close()

@@ -18,7 +18,7 @@ extension HTTP2Session {
         // A request may hold as much as a connection of HTTP/1, so it has the same limit.
         guard load.requests < ExchangeLoad.freeRequests || server.exchangeLoad.requests < options.maxConnections else {
             return exchange.begin(
-                overload: HTTP2Session.overload("\(options.maxConnections) requests of HTTP/2 are open"))
+                overload: HTTP2Session.overload("\(options.maxConnections) HTTP/2 requests are open"))
         }
         stream.context = exchange
         stream.isResetByOwner = true
@@ -31,7 +31,7 @@ extension HTTP2Session {
         guard byteCount > 0, server.exchangeLoad.bodyBytes > options.multiplexedBodyBytes,
             load.bodyBytes - byteCount > ExchangeLoad.freeBytes
         else { return nil }
-        return HTTP2Session.overload("the open requests of HTTP/2 have \(options.multiplexedBodyBytes) bytes")
+        return HTTP2Session.overload("the open HTTP/2 requests have \(options.multiplexedBodyBytes) bytes")
     }
 
     private static func overload(_ reason: String) -> HTTPParseError {
