@@ -52,7 +52,7 @@ public final class DataDirectory {
             directory: path, root: folder.root, waitMilliseconds: lockWaitMilliseconds ?? usualWait)
         let place = try DiskFailure.atStart { () throws(DiskFailure) in
             try folder.makeFolders()
-            return try folder.tighten() + (isMember ? folder.placeWarnings() : [])
+            return try folder.tighten() + folder.placeWarnings()
         }
         let formatStore = FormatFileStore(directory: path)
         let isNew = try formatStore.isNew()
@@ -88,7 +88,7 @@ public final class DataDirectory {
             try PrivateFolder.exists(path) ? false : PrivateFolder.exists(recoveringPath(of: path))
         }
         guard isInterrupted else { return }
-        throw StartFailure("\(path) was being recovered when that was interrupted: run the same raftd recover again")
+        throw StartFailure("the recovery of \(path) was interrupted: run the same raftd recover again")
     }
 
     /// The node id, and the id of this directory's instance of the node.

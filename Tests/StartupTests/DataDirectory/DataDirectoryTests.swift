@@ -38,7 +38,8 @@ import Testing
         #expect(directory.identity.nodeID == "n1")
         #expect(directory.identity.instance != .none)
         #expect(directory.format.clusterID == .none)
-        #expect(directory.warnings == [])
+        // The test's own folder may be in /tmp.
+        #expect(directory.warnings.filter { !$0.hasSuffix("a directory on persistent storage") } == [])
         #expect(try directory.image.names(in: "") == ["FORMAT", "LOCK", "contents", "data", "raft_log"])
         #expect(try folder.mode("db") == 0o700)
         #expect(try folder.mode("db/deep/sessions") == 0o700)
@@ -95,7 +96,7 @@ import Testing
         #expect(refusal.status == .failure)
         #expect(
             refusal.message
-                == "\(folder.at("db/deep/sessions")) belongs to node n1, not to n2: give --node-id n1, or another --session-db-path"
+                == "\(folder.at("db/deep/sessions")) belongs to node n1, not to n2: give --node-id n1, or another --data-dir"
         )
     }
 
@@ -105,14 +106,14 @@ import Testing
         #expect(
             try refusal(try member())
                 == StartFailure(
-                    "\(folder.at("db/cluster-n1")) is a symbolic link: remove it, or choose another --session-db-path",
+                    "\(folder.at("db/cluster-n1")) is a symbolic link: remove it, or choose another --data-dir",
                     status: .failure))
     }
 
     @Test func aFileInItsPlaceIsRefused() throws {
         try FileManager.default.createDirectory(atPath: folder.at("db"), withIntermediateDirectories: false)
         try folder.write("", to: "db/cluster-n1")
-        #expect(try refusal(try member()).message.contains("is no directory: remove it"))
+        #expect(try refusal(try member()).message.contains("is not a directory: remove it"))
     }
 
     @Test func anotherUsersDirectoryIsRefused() throws {
@@ -121,7 +122,7 @@ import Testing
         let user = geteuid()
         #expect(
             throws: StartFailure(
-                "\(path) belongs to user \(user), and raftd runs as 4711: run it as that user, or choose another --session-db-path",
+                "\(path) belongs to user \(user), but raftd runs as 4711: run it as that user, or choose another --data-dir",
                 status: .failure)
         ) { try DataFolder(making: path, as: 4711) }
     }
@@ -138,7 +139,7 @@ import Testing
     // MARK: - Data left behind
 
     private func beginnings(_ options: Options) throws -> [String] {
-        try DataDirectory(for: options).warnings.filter { $0.contains(" begins empty, beside older data: ") }
+        try DataDirectory(for: options).warnings.filter { $0.contains(" starts empty, next to existing data: ") }
     }
 
     @Test func dataOfAnotherNameAreNotMissedInSilence() throws {
@@ -149,7 +150,7 @@ import Testing
         #expect(try beginnings(first) == [])
         #expect(
             try beginnings(second) == [
-                "\(folder.at("db/cluster-new")) begins empty, beside older data: to go on with cluster-old, "
+                "\(folder.at("db/cluster-new")) starts empty, next to existing data: to use cluster-old, "
                     + "stop this node and start it with --cluster-port and --node-id old"
             ])
         #expect(try beginnings(second) == [], "once is enough")
@@ -174,7 +175,7 @@ import Testing
             attributes: [.posixPermissions: 0o755])
         let warnings = try DataDirectory(for: try member()).warnings
         #expect(try folder.mode("db/cluster-n1") == 0o700)
-        #expect(warnings.contains { $0.hasSuffix("was open to other users (mode 755) and no longer is (700)") })
+        #expect(warnings.contains { $0.hasSuffix("was accessible to other users (mode 755); changed its mode to 700") })
     }
 
     @Test func aDamagedFormatIsCorruption() throws {
@@ -209,7 +210,7 @@ import Testing
         try folder.write("", to: "db/cluster-n1/FORMAT")
         try folder.write("1", to: "db/cluster-n1/raft_meta")
         let refusal = try refusal(try member())
-        #expect(refusal.status == .corruption && refusal.message.contains("start anew with the same flags"))
+        #expect(refusal.status == .corruption && refusal.message.contains("restart with the same flags"))
     }
 
     /// What was built on release 0.1 goes on; each later release leaves a token in the directory.
@@ -258,13 +259,22 @@ import Testing
         #expect(warnings.first?.hasPrefix("\(place)/cluster-n1 is ") == true)
     }
 
+    @Test func aStandaloneNodeWarnsOfATemporaryPlace() throws {
+        let place = "/tmp/raftd-tests-\(UUID().uuidString)"
+        defer { remove(place) }
+        let warnings = try DataDirectory(for: try options("--http-port 0 --data-dir \(place)")).warnings
+        #expect(warnings.count == 1)
+        #expect(warnings.first?.hasPrefix("\(place)/sessions is ") == true)
+        #expect(warnings.first?.hasSuffix("set --data-dir to a directory on persistent storage") == true)
+    }
+
     @Test(.enabled(if: FileManager.default.isWritableFile(atPath: "/dev/shm"), "there is no /dev/shm"))
     func memoryIsWarnedOf() throws {
         let place = "/dev/shm/raftd-tests-\(UUID().uuidString)"
         defer { remove(place) }
         #expect(
             try DataDirectory(for: try member(place)).warnings == [
-                "\(place)/cluster-n1 is in memory (tmpfs), and a restart of the machine wipes it: give --session-db-path a place on a disk that stays"
+                "\(place)/cluster-n1 is in memory (tmpfs), and is lost when the machine restarts: set --data-dir to a directory on persistent storage"
             ])
     }
 
