@@ -13,7 +13,8 @@ struct HeapGroupCommand: ParsableCommand {
 struct HeapListCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "Lists the heaps that have contents.",
-        discussion: "JSON output has one object per line."
+        discussion:
+            "`raftctl heaps --all` also lists the heaps that have only tags. JSON output has one object per line."
     )
 
     @Argument(help: "The name prefix. Omit it to list all.")

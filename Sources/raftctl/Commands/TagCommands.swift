@@ -6,14 +6,23 @@ import HTTP
 /// `raftctl heaps`: heap snapshots by their tags.
 struct HeapsCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "heaps", abstract: "Lists the heaps that have all of the given tags.",
-        discussion: "JSON output has one object per line.")
+        commandName: "heaps", abstract: "Lists the heaps that have tags, or all heaps with --all.",
+        discussion: """
+            `raftctl heaps --all` lists every heap that has contents or tags, with its size and tags. JSON output has \
+            one object per line.
+            """)
+
+    /// The rows per table of `--all`, which bounds memory. Each table has its own header and column widths.
+    private static let tableRows: Int = 1000
 
     @Argument(help: "The name prefix. Omit it to list all.")
     var prefix = ""
 
     @Option(help: ArgumentHelp("List only heaps with this tag. Can be repeated.", valueName: "key=value"))
     var tag: [String] = []
+
+    @Flag(help: "Include heaps without tags, and show sizes. A heap without contents has no size.")
+    var all: Bool = false
 
     @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
@@ -24,9 +33,32 @@ struct HeapsCommand: ClusterCommand {
         let tags = tag.map { "&tag=\(RequestTarget.percentEncoded($0.utf8))" }.joined()
         let target = "/v1/heaps?prefix=\(RequestTarget.percentEncoded(prefix.utf8))\(tags)"
         let list = PagedList(target: target, member: "results", isStale: stale)
-        try list.show(on: client, as: cluster.output, columns: ["HEAP", "TAGS"]) {
+        guard !all else { return try showAll(MergedHeapList(list), on: client) }
+        let count: Int = try list.show(on: client, as: cluster.output, columns: ["HEAP", "TAGS"]) {
             [ShownText.shown($0["heap"]?.string), HeapsCommand.text($0["tags"]?.object)]
         }
+        if count == 0, cluster.output == .table, prefix == "list" {
+            Console.complain("no tagged heap matches the prefix `list`: to list all heaps, run raftctl heaps --all")
+        }
+    }
+
+    private func showAll(_ list: MergedHeapList, on client: ClusterClient) throws {
+        var list: MergedHeapList = list
+        var rows: [[String]] = []
+        func flush() {
+            if !rows.isEmpty { Console.say(TextTable([["HEAP", "SIZE", "TAGS"]] + rows).text) }
+            rows = []
+        }
+        while let heap: JSONObject = try list.next(on: client) {
+            guard cluster.output == .table else {
+                Console.say(JSONValue.object(heap).text)
+                continue
+            }
+            let size: String = heap["size"]?.uint64.map(Printable.size) ?? "-"
+            rows.append([ShownText.shown(heap["heap"]?.string), size, HeapsCommand.text(heap["tags"]?.object)])
+            if rows.count == HeapsCommand.tableRows { flush() }
+        }
+        flush()
     }
 
     static func text(_ tags: JSONObject?) -> String {
@@ -51,7 +83,7 @@ struct TagCommand: ClusterCommand {
 
     func validate() throws {
         if let wrong = tags.first(where: { !$0.contains("=") || $0.hasPrefix("=") }) {
-            throw ValidationError("`\(wrong)` is no tag: give KEY=VALUE, or KEY= to take one away")
+            throw ValidationError("`\(wrong)` is not a valid tag: use KEY=VALUE, or KEY= to remove a tag")
         }
     }
 

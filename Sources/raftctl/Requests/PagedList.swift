@@ -33,14 +33,22 @@ struct PagedList {
         var rest = limit
         var after = startAfter
         repeat {
-            var target = "\(target)\(target.contains("?") ? "&" : "?")limit=\(min(rest, 1000))"
-            if let after { target += "&start_after=\(RequestTarget.percentEncoded(after.utf8))" }
-            if isStale { target += "&consistency=stale" }
-            let page = try client.send(HTTPClientRequest(.get, target), effect: .none).document()
-            let items = page[member]?.array ?? []
-            for item in items { body(item) }
-            rest -= items.count
-            after = page["next"]?.string
+            let page: Page = try page(after: after, limit: rest, on: client)
+            for item in page.items { body(item) }
+            rest -= page.items.count
+            after = page.next
         } while after != nil && rest > 0
+    }
+
+    /// One response. `items` can be empty before the end; `next` is nil on the last page.
+    typealias Page = (items: [JSONValue], next: String?)
+
+    /// Fetches one page of at most 1,000 items.
+    func page(after: String?, limit: Int = .max, on client: ClusterClient) throws -> Page {
+        var target = "\(target)\(target.contains("?") ? "&" : "?")limit=\(min(limit, 1000))"
+        if let after { target += "&start_after=\(RequestTarget.percentEncoded(after.utf8))" }
+        if isStale { target += "&consistency=stale" }
+        let page = try client.send(HTTPClientRequest(.get, target), effect: .none).document()
+        return (page[member]?.array ?? [], page["next"]?.string)
     }
 }
