@@ -50,7 +50,7 @@ public final class BackupFileReader {
             try body(chunk, chunk.matches(bytes) ? bytes : nil)
         }
         guard buffer.isEmpty, try source.next() == nil else {
-            throw BackupFailure("\(name) is corrupt: bytes follow the end of the backup")
+            throw BackupFailure("\(name) is corrupt: unexpected data after the end of the backup")
         }
     }
 }

@@ -25,7 +25,8 @@ public struct BackupSelection: Sendable {
         guard !backups.isEmpty else { throw BackupFailure("\(location) has no backups: check the location") }
         let selected: [BackupID] = backups.filter(includes).sorted()
         guard selected.isEmpty else { return selected }
-        throw BackupFailure("none of the \(backups.count) backups in \(location) matches: raftctl backups lists them")
+        throw BackupFailure(
+            "no backup in \(location) matches (\(backups.count) in total): list them with raftctl backups")
     }
 
     /// The newest selected backup.
@@ -44,7 +45,8 @@ public struct BackupSelection: Sendable {
             )
         }
         guard backup.isEmpty || selected.count == 1 else {
-            throw BackupFailure("\(selected.count) backups in \(location) begin with \(backup): give more of the id")
+            throw BackupFailure(
+                "\(selected.count) backups in \(location) begin with \(backup): give a longer ID prefix")
         }
         return selected[selected.count - 1]
     }

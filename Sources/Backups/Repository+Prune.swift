@@ -112,7 +112,7 @@ extension Repository {
             guard let id = BackupID(name), let objects = try BackupIndex.decode(bytes) else { return }
             needed.formUnion(objects)
             intact.insert(id)
-            progress("\(intact.count) of \(wanted.count) indexes read")
+            progress("reading indexes: \(intact.count) of \(wanted.count)")
         }
         return intact
     }
@@ -123,7 +123,7 @@ extension Repository {
         throw BackupFailure(
             """
             \(Folder.indexes)/\(id) in \(location) is missing or corrupt, so it is unknown which chunks that backup needs. Nothing was \
-            pruned. To give that backup up, delete \(Folder.backups)/\(id)
+            pruned. To discard that backup, delete \(Folder.backups)/\(id)
             """)
     }
 
@@ -139,7 +139,7 @@ extension Repository {
         _ = try readIndexes(try store.list(.indexes), except: examined, into: &needed)
         var garbage: Listing = candidates
         for object in needed { garbage[object.name] = nil }
-        progress("deleting \(garbage.count) chunks")
+        progress("deleting \(garbage.count) chunk\(garbage.count == 1 ? "" : "s")")
         // After a failure the list stays, since a delete request may still be in flight.
         try store.remove(Array(garbage.keys), in: .chunks)
         try store.remove([list], in: .deletions)

@@ -6,7 +6,9 @@ public enum RepositoryLocation: Sendable, Equatable, CustomStringConvertible {
 
     /// - Throws: for an empty text or a URL.
     public init(_ text: String) throws {
-        guard !text.isEmpty else { throw BackupFailure("the repository is empty: give a folder or an rclone remote") }
+        guard !text.isEmpty else {
+            throw BackupFailure("the repository location is empty: give a directory or an rclone remote")
+        }
         let name: Substring = text.prefix { !"/:,".contains($0) }
         let rest: Substring = text.dropFirst(name.count)
         guard !rest.hasPrefix("://") else {

@@ -42,5 +42,7 @@ public final class SnapshotReceiver {
         return ReceivedSnapshot(outline: outline, time: time, size: size, digest: hasher.finish(), endFrame: tail)
     }
 
-    private static func failure(_ failure: SnapshotFailure) -> BackupFailure { BackupFailure("the backup: \(failure)") }
+    private static func failure(_ failure: SnapshotFailure) -> BackupFailure {
+        BackupFailure("invalid backup: \(failure)")
+    }
 }

@@ -98,7 +98,7 @@ public struct BoltFile {
         guard depth < Self.maximumDepth else { throw corrupt("is nested too deeply") }
         var page: [UInt8] = try read(Int(id) * meta.pageSize, meta.pageSize)
         guard page.count == meta.pageSize else { throw corrupt("is truncated") }
-        guard page[...].littleEndian(at: 0, size: 8) == id else { throw corrupt("has the id of another page") }
+        guard page[...].littleEndian(at: 0, size: 8) == id else { throw corrupt("has the ID of another page") }
         let overflow: UInt64 = page[...].littleEndian(at: 12, size: 4)
         guard overflow < meta.pageCount - id else { throw corrupt("continues beyond the last page") }
         guard (id...id + overflow).allSatisfy({ walk.pages.insert($0).inserted }) else {

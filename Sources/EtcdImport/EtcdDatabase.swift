@@ -31,7 +31,7 @@ public struct EtcdDatabase {
         self.file = file
         // etcd creates all of them at its first start. A damaged name must not pass for an empty bucket.
         for name in ["key", "meta", "lease", "auth", "alarm"] where !file.hasBucket(name) {
-            throw ImportFailure.corrupt("it has no bucket named \(name), as a database of etcd 3 does")
+            throw ImportFailure.corrupt("it has no bucket named \(name), which every etcd 3 database has")
         }
         try file.forEach(in: "meta") { try readMeta(String(decoding: $0, as: UTF8.self), $1) }
         try file.forEach(in: "auth") { key, value in
@@ -59,7 +59,7 @@ public struct EtcdDatabase {
                 if field == 2 { lease.seconds = number }
             }
             guard key.count == 8, lease.id != 0, lease.id == Int64(bitPattern: key.bigEndian) else {
-                throw ImportFailure.corrupt("\(name) has another id in its record")
+                throw ImportFailure.corrupt("\(name) has a different ID in its record")
             }
             leases.append(lease)
         }

@@ -131,7 +131,9 @@ public final class LoadGenerator {
         let elapsed = (loop.nowNanoseconds - startedAt) / 1_000_000_000
         let errors = result.errors.values.reduce(0, +)
         let answered = Int(result.puts.count + result.reads.count)
-        onProgress("\(elapsed) s  \(answered - lastCount) requests/s  \(answered) answered  \(errors) errors")
+        onProgress(
+            "\(elapsed) s  \(answered - lastCount) requests/s  \(answered) completed  \(errors) error\(errors == 1 ? "" : "s")"
+        )
         lastCount = answered
     }
 

@@ -38,7 +38,10 @@ import Testing
             "status --endpoints ftp://n1:7001",
             "--endpoints: `ftp://n1:7001` is not host:port, such as 10.0.0.1:7001 or https://10.0.0.1:7001: see raftctl --help"
         ),
-        ("token create ci", "say what the token may do: --read, --write or --admin: see raftctl token create --help"),
+        (
+            "token create ci",
+            "give the token's permissions: --read, --write or --admin: see raftctl token create --help"
+        ),
         (
             "token create ci --admin --expires 90y",
             "The value '90y' is invalid for '--expires <time>': see raftctl token create --help"
@@ -46,7 +49,7 @@ import Testing
         (
             "token open",
             """
-            this deletes all tokens, and whoever reaches a node may then do everything; repeat it with --yes: \
+            this deletes all tokens and gives full access to any client that can reach a node; confirm with --yes: \
             see raftctl token open --help
             """
         ),

@@ -95,7 +95,7 @@ struct RepositoryDestination: BackupDestination {
             report.lines.append(result.summary(isDryRun: false))
             report.fields["pruned"] = .object(result.fields)
         } catch {
-            throw ToolFailure("the backup is complete, but pruning has failed: \(error)")
+            throw ToolFailure("the backup is complete, but pruning failed: \(error)")
         }
     }
 
@@ -116,6 +116,8 @@ final class FileDestination: BackupDestination {
     private let omitsContents: Bool
 
     init(_ path: String, contents: String?, omitsContents: Bool) throws {
+        let path: String = StandardIO.resolved(path)
+        let contents: String? = contents.map(StandardIO.resolved)
         if let contents { try PrivateFolder.makeAll(contents) }
         self.path = path
         self.omitsContents = omitsContents
@@ -145,10 +147,12 @@ final class FileDestination: BackupDestination {
 
         let heaps: String = ShownText.count(outline.heapCount, "heap")
         let isComplete: Bool = !omitsContents || outline.heapCount == 0
-        var lines: [String] = ["\(outline.keyCount) keys at revision \(outline.revision) are in \(path)"]
+        var lines: [String] = [
+            "\(ShownText.count(outline.keyCount, "key")) at revision \(outline.revision) \(outline.keyCount == 1 ? "is" : "are") in \(path)"
+        ]
         if let folder {
             lines.append(
-                "the contents of \(outline.heapCount) heaps are in \(folder.path); \(Printable.size(copied)) were new")
+                "the contents of \(heaps) are in \(folder.path); \(Printable.size(copied)) were new")
         } else if !chunks.isEmpty {
             lines.append("it includes the contents of \(heaps), \(Printable.size(copied))")
         }
@@ -185,7 +189,7 @@ private final class StandardOutputSink: ByteSink {
     private var hasBegun: Bool = false
 
     func clear() throws {
-        if hasBegun { throw ToolFailure("the backup was cut off: what is on standard output is of no use") }
+        if hasBegun { throw ToolFailure("the backup was interrupted: discard the incomplete data on standard output") }
     }
 
     func append(_ bytes: [UInt8]) {
@@ -205,7 +209,7 @@ extension ChunkFolder {
     /// Names a corrupt file on stderr.
     fileprivate func hasIntact(_ chunk: Chunk) -> Bool {
         if intactBytes(of: chunk) != nil { return true }
-        if has(chunk) { Console.complain("\(path)/\(chunk.id) is damaged, and is copied again: check that disk") }
+        if has(chunk) { Console.complain("\(path)/\(chunk.id) is corrupt and will be copied again: check that disk") }
         return false
     }
 }

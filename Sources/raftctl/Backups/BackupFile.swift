@@ -15,7 +15,7 @@ struct BackupFile {
     init(_ path: String, contents: String?) throws {
         name = path == "-" ? "standard input" : path
         if path != "-", try EtcdFile(StandardIO.resolved(path)) != nil {
-            throw ToolFailure("\(path) is a file of etcd: check it with `raftctl restore \(path) DIR --dry-run`")
+            throw ToolFailure("\(path) is an etcd file: check it with `raftctl restore \(path) DIR --dry-run`")
         }
         folder = try contents.map { try ChunkFolder(StandardIO.resolved($0)) }
         StandardIO.progress("reading the snapshot")

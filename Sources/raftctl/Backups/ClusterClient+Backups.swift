@@ -16,7 +16,7 @@ extension ClusterClient {
     func snapshot(into sink: any ByteSink) throws -> ReceivedSnapshot {
         var denial: ToolFailure?
         var answer: String?
-        var reason: String = "no node answers that has a client port"
+        var reason: String = "no node with a client port is reachable"
         // The second round covers an election.
         for round in 0..<2 {
             for address in try findClientAddresses() {
@@ -33,7 +33,7 @@ extension ClusterClient {
                 case .complete: return try receiver.finish(time: time ?? 0)
                 case .stopped: if let failure { throw failure }
                 case .refused(let refusal) where refusal.isDenial: denial = nodes.access.failure(refusal, from: address)
-                case .refused(let refusal): answer = "\(address) answers: \(refusal.message)"
+                case .refused(let refusal): answer = "\(address) responded: \(refusal.message)"
                 case .lost(let error): reason = nodes.access.reason(error, at: address)
                 }
             }
@@ -41,7 +41,7 @@ extension ClusterClient {
             if round == 0 { nodes.pause(milliseconds: 1_000) }
         }
         let places: String = endpoints.map(\.description).joined(separator: ",")
-        throw denial ?? ToolFailure("no backup from \(places): \(answer ?? reason)", ToolExit.unavailable)
+        throw denial ?? ToolFailure("cannot get a backup from \(places): \(answer ?? reason)", ToolExit.unavailable)
     }
 
     /// Calls `body` with the verified bytes of each chunk, in order.
@@ -96,7 +96,7 @@ extension ClusterClient {
         }
         throw ToolFailure(
             """
-            the backup has failed: no reachable member has the contents of \(outline.describeHeaps(with: [chunk.id])). \
+            the backup failed: no reachable member has the contents of \(outline.describeHeaps(with: [chunk.id])). \
             Check raftctl status, and try again
             """)
     }

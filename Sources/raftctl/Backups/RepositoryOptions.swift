@@ -58,7 +58,7 @@ struct SelectionOptions: ParsableArguments {
 
     func validate() throws {
         if let before, UTCTime.milliseconds(before) == nil {
-            throw ValidationError("--before `\(before)` is not a time: write it like 2026-12-24T18:00:00Z")
+            throw ValidationError("--before `\(before)` is not a valid time: use the format 2026-12-24T18:00:00Z")
         }
         // An unset shell variable must not select everything.
         guard cluster != "", backup != "" else { throw ValidationError("--cluster and --backup cannot be empty") }

@@ -65,7 +65,7 @@ struct RestoreCommand: ParsableCommand {
     @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
     var output = OutputFormat.table
 
-    @OptionGroup(title: "Importing a file of etcd") var importing: ImportOptions
+    @OptionGroup(title: "Importing an etcd file") var importing: ImportOptions
 
     func validate() throws {
         guard try paths.count == 2 || paths.count == 1 && repository.location() != nil else {
@@ -76,7 +76,7 @@ struct RestoreCommand: ParsableCommand {
                 "a backup file and --contents cannot be combined with --repo, --cluster, --backup or --before")
         }
         guard NodeName.isValid(nodeID) else {
-            throw ValidationError("--node-id `\(nodeID)` is no node id: give \(NodeName.rule)")
+            throw ValidationError("--node-id `\(nodeID)` is not a valid node ID: use \(NodeName.rule)")
         }
         guard importing.dryRun || HostPort(address) != nil else {
             throw ValidationError("give --advertise-addr host:port, or --cluster-port for \(nodeID):port")
@@ -124,7 +124,7 @@ struct RestoreCommand: ParsableCommand {
 
     private func checkIsNew() throws {
         if try PrivateFolder.exists(path) {
-            throw ToolFailure("\(path) exists: move it away, or choose another directory")
+            throw ToolFailure("\(path) already exists: move it, or choose another directory")
         }
     }
 
@@ -176,7 +176,7 @@ struct RestoreCommand: ParsableCommand {
         try folder.sync()
         StandardIO.endProgress()
         for line in damage.prefix(10) { Console.complain(line) }
-        if damage.count > 10 { Console.complain("\(damage.count - 10) more are damaged: raftctl verify lists them") }
+        if damage.count > 10 { Console.complain("and \(damage.count - 10) more: list them with raftctl verify") }
         let heaps: String = outline.describeHeaps(with: missing)
         guard allowMissingContents || !source.suppliesContents || missing.isEmpty && damage.isEmpty else {
             let loss: String = missing.isEmpty ? "" : " and lacks the contents of \(heaps)"
@@ -200,10 +200,10 @@ struct RestoreCommand: ParsableCommand {
         switch output {
         case .table:
             if let id = source.id {
-                Console.say("restored backup \(id.short) of \(UTCTime.text(milliseconds: id.time))")
+                Console.say("restored backup \(id.short) taken at \(UTCTime.text(milliseconds: id.time))")
             }
             Console.say(
-                "\(backup.count) keys of revision \(backup.lastApplied) are in \(path), cluster \(cluster.clusterID)"
+                "\(ShownText.count(backup.count, "key")) of revision \(backup.lastApplied) \(backup.count == 1 ? "is" : "are") in \(path), cluster \(cluster.clusterID)"
             )
             Console.say(
                 "revisions go on after \(cluster.position.index); start raftd with --node-id \(nodeID) --advertise-addr \(address)"
@@ -211,7 +211,8 @@ struct RestoreCommand: ParsableCommand {
             // For people only: programs read the lines above.
             if isatty(STDERR_FILENO) == 1 {
                 Console.complain(
-                    "restore it nowhere else: start the other nodes on empty directories, with --join \(address)")
+                    "do not restore on any other node: start the other nodes on empty directories, with --join \(address)"
+                )
             }
         case .json:
             var object = JSONObject()

@@ -68,7 +68,7 @@ struct TakeBackupCommand: ClusterCommand {
         guard !unschedule else {
             let response = try client.send(HTTPClientRequest(.delete, "/v1/backup/schedule"), effect: .once)
             guard response.status != .notFound else {
-                throw ToolFailure("the cluster has no schedule: it runs a release before 0.5")
+                throw ToolFailure("the cluster does not support backup schedules: it runs a release before 0.5")
             }
             guard response.status == .ok else { throw ServerError(response).failure }
             return reportDone("the cluster no longer expects scheduled backups")
@@ -83,7 +83,7 @@ struct TakeBackupCommand: ClusterCommand {
         case .skipped(let reason): return reportSkipped(reason)
         case .unavailable(let reason):
             if let every, try destination.hasBackup(youngerThan: every.seconds, client) {
-                return reportSkipped("the repository has a recent one")
+                return reportSkipped("the repository has a recent backup")
             }
             warning = "the cluster neither protects this backup from garbage collection nor records it: \(reason)"
         }

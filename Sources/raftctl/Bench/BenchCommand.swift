@@ -47,16 +47,20 @@ struct BenchCommand: ClusterCommand {
 
     func validate() throws {
         guard (1...10_000).contains(connections) else {
-            throw ValidationError("--connections is a number from 1 to 10000")
+            throw ValidationError("--connections must be 1 to 10000")
         }
-        guard (0...10_000_000).contains(rate) else { throw ValidationError("--rate is a number from 0 to 10000000") }
-        guard (0...100).contains(reads) else { throw ValidationError("--reads is a number from 0 to 100") }
-        guard (1...86_400).contains(duration.seconds) else { throw ValidationError("--duration is 1 to 86400 seconds") }
+        guard (0...10_000_000).contains(rate) else { throw ValidationError("--rate must be 0 to 10000000") }
+        guard (0...100).contains(reads) else { throw ValidationError("--reads must be 0 to 100") }
+        guard (1...86_400).contains(duration.seconds) else {
+            throw ValidationError("--duration must be 1 to 86400 seconds")
+        }
         guard count.map({ (1...1_000_000_000).contains($0) }) ?? true else {
-            throw ValidationError("--count is 1 to 1000000000")
+            throw ValidationError("--count must be 1 to 1000000000")
         }
-        guard (1...10_000_000).contains(keys) else { throw ValidationError("--keys is a number from 1 to 10000000") }
-        guard (24...1 << 20).contains(valueSize) else { throw ValidationError("--value-size is 24 to 1048576 bytes") }
+        guard (1...10_000_000).contains(keys) else { throw ValidationError("--keys must be 1 to 10000000") }
+        guard (24...1 << 20).contains(valueSize) else {
+            throw ValidationError("--value-size must be 24 to 1048576 bytes")
+        }
     }
 
     func run(on client: ClusterClient) throws {
@@ -71,7 +75,7 @@ struct BenchCommand: ClusterCommand {
         let targets = try nodes.access.permitted(to.addresses(among: statuses))
         guard !targets.isEmpty else {
             throw ToolFailure(
-                "no node to load: none of those at \(cluster.endpoints) has a client port and is \(to.rawValue)",
+                "no node to benchmark: no node at \(cluster.endpoints) has a client port and matches --to \(to.rawValue)",
                 ToolExit.unavailable)
         }
         let plan = LoadPlan(

@@ -23,9 +23,9 @@ struct BenchReport {
     }
 
     var text: String {
-        let rate = plan.rate == 0 ? "as fast as they can" : "\(plan.rate) requests/s offered"
+        let rate = plan.rate == 0 ? "no rate limit" : "\(plan.rate) requests/s offered"
         var lines = [
-            "\(plan.connections) connections, \(rate), \(plan.keys) keys, values of \(plan.valueSize) bytes",
+            "\(ShownText.count(plan.connections, "connection")), \(rate), \(ShownText.count(plan.keys, "key")), values of \(plan.valueSize) bytes",
             "answered      \(result.puts.count + result.reads.count) of \(result.sent) requests in \(BenchReport.fixed(result.seconds, 2)) s",
         ]
         for (name, latency) in kinds {
@@ -48,7 +48,7 @@ struct BenchReport {
         if check.isClean {
             return ["check         every acknowledged write is on \(check.checked.joined(separator: ", "))"]
         }
-        var lines = ["check FAILED  \(check.missing) acknowledged writes missing"]
+        var lines = ["check FAILED  \(ShownText.count(check.missing, "acknowledged write")) missing"]
         lines += check.examples.map { "  \($0)" }
         if !check.unreachable.isEmpty { lines.append("  not checked: \(check.unreachable.joined(separator: ", "))") }
         return lines

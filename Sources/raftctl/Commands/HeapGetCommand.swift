@@ -33,7 +33,7 @@ struct HeapGetCommand: ClusterCommand {
             output.discard()
             throw error
         }
-        reportDone("\(heap) is in \(file)")
+        reportDone("\(heap) saved to \(file)")
     }
 
     private func read(_ client: ClusterClient, _ take: ([UInt8]) throws -> Void) throws {
@@ -51,7 +51,7 @@ struct HeapGetCommand: ClusterCommand {
             case .notFound where try response.confirms(Absence(.heap, Array(heap.utf8))):
                 throw ToolFailure("\(heap) has no contents", ToolExit.keyAbsent)
             case .preconditionFailed:
-                throw ToolFailure("\(heap) was written meanwhile: read it again", ToolExit.compareFailed)
+                throw ToolFailure("\(heap) changed during the download: retry", ToolExit.compareFailed)
             default: throw ServerError(response).failure
             }
             first = first ?? response.headers
@@ -61,7 +61,7 @@ struct HeapGetCommand: ClusterCommand {
             try take(response.body)
         }
         if let digest = first?.first("repr-digest"), digest != "sha-256=:\(Base64.encode(hasher.finish())):" {
-            throw ToolFailure("what came of \(heap) does not have its digest: it was damaged on the way. Read it again")
+            throw ToolFailure("the download of \(heap) does not match its digest: it was corrupted in transit. Retry")
         }
     }
 }

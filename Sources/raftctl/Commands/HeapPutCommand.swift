@@ -34,7 +34,7 @@ struct HeapPutCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        if create, write.ifRevision != nil { throw ValidationError("--create and --if-revision exclude each other") }
+        if create, write.ifRevision != nil { throw ValidationError("--create cannot be combined with --if-revision") }
     }
 
     func run(on client: ClusterClient) throws {

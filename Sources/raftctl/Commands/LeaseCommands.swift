@@ -54,7 +54,9 @@ struct ReleaseCommand: ClusterCommand {
         let target = "/v1/leases/\(RequestTarget.percentEncoded(lease.utf8))?token=\(token)"
         let request = HTTPClientRequest(.delete, target, headers: [idempotency.header])
         let isEnded = try client.send(request, effect: .once).document()["deleted"]?.bool ?? false
-        guard isEnded else { throw ToolFailure("\(lease) had ended already: nobody holds it by the token \(token)") }
-        reportDone("\(lease) is free")
+        guard isEnded else {
+            throw ToolFailure("\(lease) is not held with token \(token): it has already expired or been released")
+        }
+        reportDone("\(lease) released")
     }
 }

@@ -29,7 +29,7 @@ struct ListCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard limit.map({ $0 > 0 }) ?? true else { throw ValidationError("--limit is a number from 1") }
+        guard limit.map({ $0 > 0 }) ?? true else { throw ValidationError("--limit must be at least 1") }
     }
 
     func run(on client: ClusterClient) throws {

@@ -46,7 +46,7 @@ struct LockCommand: ClusterCommand {
 
     func validate() throws {
         guard (5...86_400).contains(ttl.seconds) else { throw ValidationError("--ttl must be 5 to 86400 seconds") }
-        guard !command.isEmpty else { throw ValidationError("there is no command: give it behind `--`") }
+        guard !command.isEmpty else { throw ValidationError("missing command: give it after `--`") }
     }
 
     func run(on client: ClusterClient) throws {

@@ -17,9 +17,10 @@ struct MembersCommand: ClusterCommand {
         case .table:
             Console.say(MemberTable(status).text)
             let tolerated = status.number("fault_tolerance")
-            let losses = tolerated == 0 ? "no voter" : tolerated == 1 ? "1 voter" : "\(tolerated) voters"
-            let prospect = status.leaderID == nil ? "has no leader: raftctl status" : "can lose \(losses) now and go on"
-            Console.say("cluster \(status.clusterID), which \(prospect)")
+            let losses = tolerated == 0 ? "no node" : tolerated == 1 ? "1 node" : "\(tolerated) nodes"
+            let prospect =
+                status.leaderID == nil ? "has no leader: run raftctl status" : "tolerates the loss of \(losses)"
+            Console.say("cluster \(status.clusterID) \(prospect)")
         case .json: Console.say(MemberTable(status).json)
         }
     }

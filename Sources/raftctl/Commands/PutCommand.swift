@@ -27,7 +27,7 @@ struct PutCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        if create, write.ifRevision != nil { throw ValidationError("--create and --if-revision exclude each other") }
+        if create, write.ifRevision != nil { throw ValidationError("--create cannot be combined with --if-revision") }
     }
 
     func run(on client: ClusterClient) throws {
@@ -69,7 +69,7 @@ struct IdempotencyOptions: ParsableArguments {
 
     func validate() throws {
         guard idempotencyKey.map(IdempotencyHeader.isValid) ?? true else {
-            throw ValidationError("--idempotency-key is 1 to 255 visible ASCII characters")
+            throw ValidationError("--idempotency-key must be 1 to 255 visible ASCII characters")
         }
     }
 

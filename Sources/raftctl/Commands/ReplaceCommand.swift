@@ -22,6 +22,6 @@ struct ReplaceCommand: ClusterCommand {
         let request = removal.request("/raft/replace", for: member)
         // Not repeatable: a second request could remove the new disk.
         _ = try client.send(request, to: .cluster, effect: .eachTime).document()
-        reportDone("the place of \(member) is free for an empty node of that id")
+        reportDone("\(member) can now rejoin with the same node ID and an empty data directory")
     }
 }

@@ -58,7 +58,7 @@ struct LogCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard limit > 0 else { throw ValidationError("--limit is a number from 1") }
+        guard limit > 0 else { throw ValidationError("--limit must be at least 1") }
     }
 
     func run(on client: ClusterClient) throws {
@@ -73,7 +73,7 @@ struct LogCommand: ClusterCommand {
                 + texts.map { ShownText.shown($0) }
         }
         if count == 0, cluster.output == .table {
-            throw ToolFailure("there is no session \(session), or it has no entries", ToolExit.keyAbsent)
+            throw ToolFailure("session \(session) does not exist or has no entries", ToolExit.keyAbsent)
         }
     }
 }
@@ -103,12 +103,12 @@ struct ForkCommand: ClusterCommand {
             .post, "\(APIPath.session(session))/fork", JSONValue.object(body).encoded, headers: [idempotency.header])
         let outcome = try client.send(request, effect: .once).document()["outcome"]?.string ?? "?"
         let reasons = [
-            "source_empty": "it has no entries", "target_exists": "\(target) exists",
+            "source_empty": "it has no entries", "target_exists": "\(target) already exists",
             "entry_missing": "it has no entry \(through ?? 0)",
         ]
         guard outcome == "forked" else {
             throw ToolFailure("\(session) was not forked: \(reasons[outcome] ?? outcome)")
         }
-        reportDone("\(session) is copied to \(target)")
+        reportDone("\(session) forked to \(target)")
     }
 }

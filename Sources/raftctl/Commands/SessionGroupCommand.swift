@@ -24,7 +24,7 @@ struct SessionShowCommand: ClusterCommand {
         let response: HTTPClientResponse = try client.send(
             HTTPClientRequest(.get, APIPath.session(session)), effect: .none)
         if try response.confirms(Absence(.session, Array(session.utf8))) {
-            throw ToolFailure("there is no session \(session)", ToolExit.keyAbsent)
+            throw ToolFailure("session \(session) does not exist", ToolExit.keyAbsent)
         }
         let document: JSONObject = try response.document()
         guard cluster.output == .table else { return Console.say(JSONValue.object(document).text) }

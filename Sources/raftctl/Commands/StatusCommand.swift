@@ -52,7 +52,7 @@ struct StatusReport {
         if let backups = health.document["backups"]?.object { lines.append(StatusReport.line(ofBackups: backups)) }
         let id = health.document["cluster_id"]?.string ?? "not formed yet"
         let leader = health.leaderID.map { "led by \($0)" } ?? "without a leader"
-        lines.append("cluster \(id), term \(health.number("term")), \(leader), as \(asked) sees it")
+        lines.append("cluster \(id), term \(health.number("term")), \(leader), reported by \(asked)")
         return lines.joined(separator: "\n")
     }
 

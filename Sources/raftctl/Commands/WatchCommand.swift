@@ -30,9 +30,9 @@ struct WatchCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard count.map({ $0 > 0 }) ?? true else { throw ValidationError("--count is a number from 1") }
+        guard count.map({ $0 > 0 }) ?? true else { throw ValidationError("--count must be at least 1") }
         guard after == nil || fromRevision == nil else {
-            throw ValidationError("a watch begins --after a change or --from-revision, not both")
+            throw ValidationError("--after cannot be combined with --from-revision")
         }
     }
 
@@ -59,7 +59,8 @@ struct WatchCommand: ClusterCommand {
             if let denial, !watch.hasProgressed { throw denial }
             let silence = (client.nodes.loop.nowNanoseconds - silentSince) / 1_000_000
             guard silence < client.timeoutMilliseconds else {
-                throw ToolFailure("no node of \(cluster.endpoints) can be watched any more", ToolExit.unavailable)
+                throw ToolFailure(
+                    "cannot resume the watch: no node at \(cluster.endpoints) is available", ToolExit.unavailable)
             }
             client.forgetClientAddresses()
             client.nodes.pause(milliseconds: 100)

@@ -31,7 +31,8 @@ struct DirectoryInspection {
             let nodes = names.filter(NodeDirectory.isName)
             if nodes.count == 1 { return "\(path)/\(nodes[0])" }
             let what =
-                nodes.isEmpty ? "no raftd data directory" : "the place of several: \(nodes.joined(separator: ", "))"
+                nodes.isEmpty
+                ? "not a raftd data directory" : "contains the data of several nodes: \(nodes.joined(separator: ", "))"
             throw DiskReadFailure(path: path, reason: what)
         } catch {
             throw ToolFailure("\(error)")

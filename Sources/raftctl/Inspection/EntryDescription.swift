@@ -17,7 +17,7 @@ struct EntryDescription {
 
     var contents: String {
         switch entry.kind {
-        case .noop: "the leader of term \(entry.term) begins"
+        case .noop: "no-op by the new leader of term \(entry.term)"
         case .configuration: configuration
         case .command: command
         }
@@ -29,7 +29,7 @@ struct EntryDescription {
                 "\(member.name) at \(member.address)" + (member.isLearner ? " (learner)" : "")
             }.joined(separator: ", ")
         } catch {
-            return "does not decode: \(error)"
+            return "cannot be decoded: \(error)"
         }
     }
 
@@ -37,7 +37,7 @@ struct EntryDescription {
         do throws(ByteReader.Failure) {
             return EntryDescription.words(try Command.decode(payload: entry.payload).operation)
         } catch {
-            return "does not decode: \(error)"
+            return "cannot be decoded: \(error)"
         }
     }
 
@@ -67,32 +67,32 @@ struct EntryDescription {
         case .backup(let command): return "backup \(ShownText.line("\(command)"))"
         case .lease(let command): return words(command)
         case .underLease(let claim, let ends, let operation):
-            return "\(words(operation)) if \(words(claim)) is held\(ends ? ", which ends then" : "")"
+            return "\(words(operation)) if \(words(claim)) is held\(ends ? ", then release it" : "")"
         case .expiring(let expiry, let operation): return "\(words(operation)) \(words(expiry))"
         case .deleteAll(let prefix): return "delete all \(ShownText.shown(prefix))*"
         case .publishSettings(let settings):
             return "settings of \(settings.instance): history of \(settings.maxHistorySize) bytes"
         case .announce(let attributes):
-            let place = attributes.clientAddress.map { "takes clients at \($0)" } ?? "takes no clients"
+            let place = attributes.clientAddress.map { "serves clients at \($0)" } ?? "has no client port"
             return "\(attributes.nodeID) \(place), version \(attributes.version)"
         case .compareHashes:
-            return "all nodes note the hash of their states"
+            return "all nodes compute their state hash"
         case .reportHash(let report):
             return "the state of \(report.instance) at index \(report.index) has hash \(report.hash)"
         case .upgrade(let contents):
-            return "the log may have all that format \(contents.rawValue) permits"
+            return "enable the features of format \(contents.rawValue)"
         }
     }
 
     private static func words(_ command: ContentsCommand) -> String {
         switch command {
         case .put(let heap, let manifest, let condition, let promise):
-            "heap \(ShownText.shown(heap)): \(manifest.size) bytes in \(manifest.chunks.count) chunks, held by "
-                + "\(promise.holders.count) under sweep \(promise.sweep)\(words(condition))"
+            "heap \(ShownText.shown(heap)): \(manifest.size) bytes in \(ShownText.count(manifest.chunks.count, "chunk")), held by "
+                + "\(promise.holders.count) in garbage collection round \(promise.sweep)\(words(condition))"
         case .compose(let heap, let parts, let condition, _):
-            "heap \(ShownText.shown(heap)): compose of \(parts.count) parts\(words(condition))"
+            "heap \(ShownText.shown(heap)): compose from \(ShownText.count(parts.count, "part"))\(words(condition))"
         case .delete(let heap, let condition): "heap \(ShownText.shown(heap)): delete\(words(condition))"
-        case .sweep(let last): "sweep of contents after number \(last)"
+        case .sweep(let last): "garbage collection of contents after round \(last)"
         }
     }
 
@@ -103,7 +103,7 @@ struct EntryDescription {
         case .open(let id, let revision, let sessionLog):
             "\(name(id)) begins: revision \(ShownText.shown(revision)), session log \(ShownText.shown(sessionLog))"
         case .close(let id): "\(name(id)) ends"
-        case .touch(let ids): "\(ids.count) MCP sessions are in use"
+        case .touch(let ids): "keep \(ShownText.count(ids.count, "MCP session")) alive"
         case .subscribe(let id, let uri): "\(name(id)) subscribes to \(ShownText.shown(uri))"
         case .unsubscribe(let id, let uri): "\(name(id)) unsubscribes from \(ShownText.shown(uri))"
         }
@@ -117,7 +117,7 @@ struct EntryDescription {
         case .rotate(let name, let secret, _):
             "token \(ShownText.shown(name)) has a new secret with id \(Hex.encode(secret.id))"
         case .revoke(let name): "token \(ShownText.shown(name)) is revoked"
-        case .open: "all tokens are deleted, and everybody is let in"
+        case .open: "all tokens are deleted, and authentication is disabled"
         }
     }
 
@@ -127,25 +127,25 @@ struct EntryDescription {
             "lease \(ShownText.shown(name)) to \(ShownText.shown(owner)) for \(milliseconds) ms"
         case .release(let claim): "release \(words(claim))"
         case .expire(let claims, let term):
-            "end, as measured in term \(term), \(claims.map(words).joined(separator: ", "))"
+            "expire, as timed in term \(term), \(claims.map(words).joined(separator: ", "))"
         }
     }
 
     private static func words(_ expiry: KeyExpiry) -> String {
         switch expiry {
         case .after(let milliseconds): "for \(milliseconds) ms"
-        case .with(let claim): "until the end of \(words(claim))"
+        case .with(let claim): "attached to \(words(claim))"
         }
     }
 
     private static func words(_ claim: LeaseClaim) -> String { "lease \(ShownText.shown(claim.name));\(claim.token)" }
 
     private static func words(_ rules: AccessRules) -> String {
-        if rules.isAdministrator { return "may do everything" }
+        if rules.isAdministrator { return "has full access" }
         let read = (rules.readsMetrics ? ["metrics"] : []) + rules.read.map(words)
         let parts = [("read", read), ("write", rules.write.map(words))].filter { !$0.1.isEmpty }
         let words = parts.map { "\($0.0) \($0.1.joined(separator: ", "))" }
-        return words.isEmpty ? "may do nothing" : "may \(words.joined(separator: ", and "))"
+        return words.isEmpty ? "has no permissions" : "may \(words.joined(separator: ", and "))"
     }
 
     private static func words(_ scope: AccessRules.Scope) -> String {
@@ -173,7 +173,8 @@ struct EntryDescription {
         switch action {
         case .append(let entry, let expected, let index, let tags):
             "append \(ShownText.shown(entry.code)) -> \(ShownText.shown(entry.outputHeap))\(words(expected))"
-                + (index.map { " as entry \($0)" } ?? "") + (tags.isEmpty ? "" : ", with \(tags.count) tags")
+                + (index.map { " as entry \($0)" } ?? "")
+                + (tags.isEmpty ? "" : ", with \(ShownText.count(tags.count, "tag"))")
         case .fork(let target, let last): "fork to \(ShownText.shown(target))\(last.map { " through \($0)" } ?? "")"
         case .copy(let target): "copy to \(ShownText.shown(target))"
         case .trim(let index): "trim before \(index)"
@@ -181,7 +182,7 @@ struct EntryDescription {
         case .deleteIf(let condition): "delete\(words(condition))"
         case .write(let write):
             (write.truncation.map { "truncate from \($0), " } ?? "")
-                + "append \(write.messages.count), change \(write.stateChanges.count) of the state and \(write.keys.count) keys"
+                + "append \(ShownText.count(write.messages.count, "message")), change \(ShownText.count(write.stateChanges.count, "state field")) and \(ShownText.count(write.keys.count, "key"))"
                 + (write.ttl.map { ", TTL \($0) ms" } ?? "") + words(write.condition)
         }
     }
@@ -196,7 +197,7 @@ struct EntryDescription {
 
     private static func words(_ action: HeapCommand.Action) -> String {
         switch action {
-        case .replace(let tags): "replace by " + words(tags.map { TagChange(key: $0.key, value: $0.value) })
+        case .replace(let tags): "replace with " + words(tags.map { TagChange(key: $0.key, value: $0.value) })
         case .merge(let changes): "merge " + words(changes)
         case .clear: "clear"
         }

@@ -38,8 +38,10 @@ struct InspectionReport {
         }
         lines += snapshots.map { "  \($0.path)  \($0.words)" }
         lines.append(
-            "  raft_log    \(log.segments.count) segments, committed up to \(log.commitIndex) as far as the log tells")
-        lines.append("  applied     up to \(applied.machine.lastApplied): \(applied.machine.count) keys")
+            "  raft_log    \(ShownText.count(log.segments.count, "segment")), committed up to \(log.commitIndex) according to the log"
+        )
+        lines.append(
+            "  applied     up to \(applied.machine.lastApplied): \(ShownText.count(applied.machine.count, "key"))")
         return lines.joined(separator: "\n")
     }
 

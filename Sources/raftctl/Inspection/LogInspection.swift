@@ -47,7 +47,9 @@ struct LogInspection {
         }
     }
 
-    private var tornHint: String { " (at the end of the log this may be a write that a crash tore; recovery cuts it)" }
+    private var tornHint: String {
+        " (at the end of the log this may be a torn write from a crash; recovery truncates it)"
+    }
 
     private mutating func read(
         _ segment: inout SegmentInspection, upTo end: UInt64?, voidFrom: LogIndex,
@@ -88,7 +90,7 @@ struct AppliedData {
             if entry.index == next {
                 machine.apply(entry)
             } else {
-                damages.append("the entries \(next) to \(entry.index - 1) are in no snapshot and in no segment")
+                damages.append("entries \(next) to \(entry.index - 1) are missing from all snapshots and segments")
             }
         }
         pending.removeFirst(committed.count)

@@ -48,8 +48,8 @@ struct SnapshotInspection {
     }
 
     var words: String {
-        guard let machine else { return "does not verify" }
-        return "\(size) bytes, up to \(machine.lastApplied), \(machine.count) keys"
+        guard let machine else { return "verification failed" }
+        return "\(size) bytes, up to \(machine.lastApplied), \(ShownText.count(machine.count, "key"))"
     }
 
     var json: JSONValue {

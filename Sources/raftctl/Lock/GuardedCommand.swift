@@ -62,7 +62,7 @@ final class GuardedCommand {
         // It had not yet begun.
         case .killed(LockGuard.relay): return 128 + relayed
         case .exited, .killed(LockGuard.leaseIsOver):
-            let reason = "the lease \(lease.name) was lost (\(lease.lastFailure)), and \(words[0]) was ended"
+            let reason = "the lease \(lease.name) was lost (\(lease.lastFailure)), and \(words[0]) was terminated"
             throw ToolFailure(reason, ToolExit.outcomeUnknown)
         case .killed(let signal):
             endWithoutGuard()

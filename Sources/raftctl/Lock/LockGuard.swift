@@ -120,7 +120,7 @@ struct LockGuard {
             if !ProcessTree.reap() { return true }
         }
         let rest = ProcessTree.text(of: ProcessTree.members)
-        if !rest.isEmpty { Console.complain("\(order.command[0]) has ended, and left running: \(rest)") }
+        if !rest.isEmpty { Console.complain("\(order.command[0]) exited and left processes running: \(rest)") }
         return true
     }
 
@@ -133,7 +133,7 @@ struct LockGuard {
             return
         }
         hasComplained = true
-        Console.complain("cannot be ended: \(ProcessTree.text(of: ProcessTree.members))")
+        Console.complain("cannot terminate these processes: \(ProcessTree.text(of: ProcessTree.members))")
     }
 
     private func finish() -> Never {

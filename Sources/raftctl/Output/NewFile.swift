@@ -11,7 +11,7 @@ final class NewFile: ByteSink {
     init(_ path: String) throws(ToolFailure) {
         self.path = path
         let partialPath: String = path + ".partial"
-        if StandardIO.exists(path) { throw ToolFailure("\(path) exists: choose another name, or remove it") }
+        if StandardIO.exists(path) { throw ToolFailure("\(path) already exists: choose another name, or remove it") }
         // discarded: usually there is no such file
         if let other = try? OpenFile(partialPath, fullPath: partialPath, flags: O_WRONLY | O_NOFOLLOW | O_NONBLOCK),
             withExtendedLifetime(other, { flock(other.descriptor, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK })

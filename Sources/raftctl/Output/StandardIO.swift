@@ -50,19 +50,19 @@ enum StandardIO {
         let descriptor = open(resolved(path), O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             throw ToolFailure(
-                "cannot open \(path): \(String(cString: strerror(errno))); a token may also be in the variable RAFTCTL_TOKEN"
+                "cannot open \(path): \(String(cString: strerror(errno))); the token can also be set in RAFTCTL_TOKEN"
             )
         }
         defer { close(descriptor) }
         var status = stat()
         guard fstat(descriptor, &status) == 0 else {
-            throw ToolFailure("cannot look at \(path): \(String(cString: strerror(errno)))")
+            throw ToolFailure("cannot stat \(path): \(String(cString: strerror(errno)))")
         }
         let isRegular = status.st_mode & S_IFMT == S_IFREG
         let isShared = status.st_mode & 0o037 == 0 && status.st_uid == 0 && getuid() != 0 && isOwn(group: status.st_gid)
         guard !isRegular || status.st_mode & 0o077 == 0 || isShared else {
             throw ToolFailure(
-                "others can read the secret in \(path): chmod 600 \(path), or give it in the variable RAFTCTL_TOKEN")
+                "other users can read the token in \(path): run chmod 600 \(path), or set RAFTCTL_TOKEN instead")
         }
         let bytes = try readAll(descriptor, name: path)
         return bytes.isEmpty && !isRegular ? nil : bytes

@@ -51,8 +51,8 @@ struct Access {
         guard let found, !maySendToken(to: endpoint) else { return }
         throw ToolFailure(
             """
-            the token of \(found.source) would go to \(endpoint) in plain text: use https://, --insecure to send it all \
-            the same, or --token-file /dev/null to send none
+            the token from \(found.source) would be sent to \(endpoint) in plain text: use https://, --insecure to send it \
+            anyway, or --token-file /dev/null to send none
             """)
     }
 }
@@ -61,17 +61,17 @@ struct Access {
 extension Access {
     /// The error of a node's refusal; exit 77 if it is about the token.
     func failure(_ error: ServerError, from endpoint: Endpoint) -> ToolFailure {
-        let sender = found.map { "the token \($0.token.idText) of \($0.source)" }
+        let sender = found.map { "the token \($0.token.idText) from \($0.source)" }
         switch error.status.code {
         case 401:
-            let cure = "give one with --token-file, or put it into ~/.config/raftctl/token"
-            let what = sender.map { "does not accept \($0)" } ?? "asks for a token: \(cure)"
+            let cure = "give one with --token-file, or save it in ~/.config/raftctl/token"
+            let what = sender.map { "does not accept \($0)" } ?? "requires a token: \(cure)"
             return ToolFailure("\(endpoint) \(what): \(error.message)", ToolExit.accessDenied)
         case 403:
             return ToolFailure(
-                "\(endpoint) does not allow this to \(sender ?? "requests without a token"): \(error.message)",
+                "\(endpoint) denied permission to \(sender ?? "requests without a token"): \(error.message)",
                 ToolExit.accessDenied)
-        default: return ToolFailure("\(endpoint) answers: \(error.message)", error.failure.status)
+        default: return ToolFailure("\(endpoint) responded: \(error.message)", error.failure.status)
         }
     }
 
@@ -79,7 +79,7 @@ extension Access {
     func reason(_ error: HTTPClientError, at endpoint: Endpoint) -> String {
         let text = "\(endpoint): \(error)"
         guard !hasOwnAuthority, text.contains("not trusted here") else { return text }
-        return "\(text) (only the system's authorities are trusted: name the cluster's with --ca)"
+        return "\(text) (only the system's CAs are trusted: give the cluster's CA file with --ca)"
     }
 
     /// The status in a response to `GET /raft/status`.
@@ -96,10 +96,10 @@ extension Access {
         switch answer {
         case .success(let response) where response.status == .ok:
             if let document = JSONObject(reading: response.body) { return .success(document) }
-            return .failure(ToolFailure("\(endpoint) does not answer as raftd does: is this one of its ports?"))
+            return .failure(ToolFailure("\(endpoint) returned an unexpected response: check that it is a raftd port"))
         case .success(let response) where response.status.hundreds == 5:
             return .failure(
-                ToolFailure("\(endpoint) answers: \(ServerError(response).message)", ToolExit.unavailable))
+                ToolFailure("\(endpoint) responded: \(ServerError(response).message)", ToolExit.unavailable))
         case .success(let response): return .failure(failure(ServerError(response), from: endpoint))
         case .failure(let error): return .failure(ToolFailure(reason(error, at: endpoint), ToolExit.unavailable))
         }

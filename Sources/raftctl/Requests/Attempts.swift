@@ -36,11 +36,11 @@ struct Attempts {
     ) throws(ToolFailure) -> HTTPClientResponse? {
         switch answer {
         case .success(let response) where response.status == .gatewayTimeout:
-            lastAnswer = "\(address) answers: \(ServerError(response).message)"
+            lastAnswer = "\(address) responded: \(ServerError(response).message)"
             try doubt(lastAnswer)
         case .success(let response) where response.status == .serviceUnavailable:
             let error = ServerError(response)
-            lastAnswer = "\(address) answers: \(error.message)"
+            lastAnswer = "\(address) responded: \(error.message)"
             guard error.isTemporary else {
                 // An earlier attempt may have removed the member that this one does not find.
                 if doubt != nil { throw unknown }
@@ -77,13 +77,16 @@ struct Attempts {
         let places = endpoints.map(\.description).joined(separator: ",")
         let reason =
             lastAnswer ?? lastFailure ?? silence
-            ?? "is raftd running, and are these cluster ports of nodes that have a client port?"
-        return ToolFailure("no node of \(places) does it: \(reason)", ToolExit.unavailable)
+            ?? "check that raftd is running there and has a client port"
+        let summary: String = lastAnswer == nil ? "cannot connect to" : "request failed at"
+        // With a single endpoint, the reason usually begins with it.
+        return ToolFailure("\(summary) \(places): \(reason.trimmingPrefix("\(places): "))", ToolExit.unavailable)
     }
 
     private var unknown: ToolFailure {
         let reasons = [doubt, lastAnswer == doubt ? nil : lastAnswer].compactMap(\.self).joined(separator: "; ")
         return ToolFailure(
-            "it may or may not have happened, look before you repeat it: \(reasons)", ToolExit.outcomeUnknown)
+            "outcome unknown, check whether the write was applied before you retry: \(reasons)", ToolExit.outcomeUnknown
+        )
     }
 }

@@ -211,7 +211,7 @@ extension ClusterClient {
             return
         }
         hasToldOfWaiting = true
-        Console.complain("\(reason()); trying on for \((timeoutMilliseconds - passed + 500) / 1000) s (--timeout)")
+        Console.complain("\(reason()); retrying for \((timeoutMilliseconds - passed + 500) / 1000) s (--timeout)")
     }
 
     /// True if a node answers that the cluster has no such member.

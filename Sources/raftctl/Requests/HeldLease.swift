@@ -58,7 +58,7 @@ final class HeldLease {
             throw ToolFailure(ServerError(response).message, ToolExit.compareFailed)
         }
         guard let token = try response.document()["token"]?.uint64 else {
-            throw ToolFailure("the node's answer has no token: is this a port of raftd?")
+            throw ToolFailure("the response has no fencing token: check that the endpoint is a raftd port")
         }
         self.token = token
         last(from: begin)
@@ -117,7 +117,7 @@ final class HeldLease {
             let request = HTTPClientRequest(.delete, "\(path)?token=\(token)", headers: [IdempotencyHeader.make(nil)])
             _ = try client.send(request, effect: .once).document()
         } catch {
-            Console.complain("\(name) is not released, and ends within \(ttl) s: \(error.message)")
+            Console.complain("cannot release \(name), which expires within \(ttl) s: \(error.message)")
         }
     }
 

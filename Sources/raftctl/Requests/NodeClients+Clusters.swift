@@ -41,7 +41,7 @@ extension NodeClients {
                 return .stranger(
                     ToolFailure(
                         """
-                        \(endpoint), which \(status.nodeID) announced, does not respond as raftd does. Nothing was sent there: give a \
+                        \(endpoint), which \(status.nodeID) advertised, is not a raftd port. Nothing was sent there: give a \
                         client port with --endpoints
                         """))
             case .success(let response):
@@ -51,7 +51,7 @@ extension NodeClients {
                     ToolFailure(
                         """
                         \(endpoint) belongs to cluster \(cluster), and --endpoints to cluster \(own). Nothing was sent there: the address, which \
-                        \(status.nodeID) told, means another node here, as through a tunnel. Lead the tunnel to a client port, and give its end with --endpoints
+                        \(status.nodeID) advertised, reaches a different node from this host. If you use a tunnel, forward it to a client port and give its local address with --endpoints
                         """))
             }
         }
@@ -91,7 +91,7 @@ extension NodeClients {
         let known = clusters.compactMap { endpoint, cluster in cluster.map { (endpoint, $0) } }
         guard let first = known.first, let other = known.first(where: { $0.1 != first.1 }) else { return nil }
         return ToolFailure(
-            "--endpoints names two clusters: \(first.0) belongs to \(first.1), \(other.0) to \(other.1). Name nodes of one"
+            "--endpoints names two clusters: \(first.0) belongs to \(first.1), \(other.0) to \(other.1). Give nodes of one cluster only"
         )
     }
 }

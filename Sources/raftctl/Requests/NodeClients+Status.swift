@@ -72,6 +72,6 @@ extension NodeClients {
     static func silence<Answer>(_ answers: [Result<Answer, ToolFailure>]) -> ToolFailure {
         let failures = answers.compactMap { answer in if case .failure(let failure) = answer { failure } else { nil } }
         return failures.first { $0.status == ToolExit.unavailable } ?? failures.first
-            ?? ToolFailure("no node is known that serves clients", ToolExit.unavailable)
+            ?? ToolFailure("no known node has a client port", ToolExit.unavailable)
     }
 }

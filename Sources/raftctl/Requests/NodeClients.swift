@@ -63,7 +63,7 @@ final class NodeClients {
         }
         // Responses to earlier requests stop the loop, too.
         while !round.isOver { loop.run() }
-        return round.results.map { $0 ?? .failure(.notSent("another node answered first")) }
+        return round.results.map { $0 ?? .failure(.notSent("another node responded first")) }
     }
 
     /// Sends one request; the loop must run for `completion` to be called.

@@ -91,8 +91,8 @@ extension HTTPClientResponse {
         do {
             if let object = try JSONParser.parse(body).object { return object }
         } catch {
-            throw ToolFailure("the node's answer is no JSON (\(error)): is this a port of raftd?")
+            throw ToolFailure("the response is not valid JSON (\(error)): check that the endpoint is a raftd port")
         }
-        throw ToolFailure("the node's answer is no JSON object: is this a port of raftd?")
+        throw ToolFailure("the response is not a JSON object: check that the endpoint is a raftd port")
     }
 }

@@ -36,7 +36,8 @@ struct FoundToken: Equatable {
         guard words.count == 1, let token = BearerToken(Array(String(words[0]).utf8)[...]) else {
             // The text may be another secret.
             throw ToolFailure(
-                "\(source) has no token: one is raftd_, 16 digits, _ and 32 digits, as `token create` printed it")
+                "\(source) contains no valid token: expected raftd_, 16 hex digits, _ and 32 hex digits, as printed by `token create`"
+            )
         }
         return FoundToken(token: token, source: source)
     }

@@ -32,11 +32,11 @@ struct NewAuthorityCommand: ParsableCommand {
             var random = SystemRandomNumberGenerator()
             // Two authorities in one file differ by name.
             let name = "raftd cluster " + Hex.encode(random.next() as UInt64).prefix(8)
-            let text = try TLSError.told("cannot make \(name)") { () throws(TLSError) in
+            let text = try TLSError.told("cannot create \(name)") { () throws(TLSError) in
                 try CertificateAuthority.makePEM(name: name, now: CertificateCommand.now)
             }
             try NewFile.write(text, to: file)
-            Console.say("\(file) has the certificate of \"\(name)\" and its key: keep it secret")
+            Console.say("\(file) contains the certificate of \"\(name)\" and its key: keep it secret")
         }
     }
 }
@@ -65,21 +65,24 @@ struct IssueCertificateCommand: ParsableCommand {
     var out: String
 
     func validate() throws {
-        guard (1...36_500).contains(days) else { throw ValidationError("--days is a number from 1 to 36500") }
-        guard !name.isEmpty else { throw ValidationError("--name is empty") }
+        guard (1...36_500).contains(days) else { throw ValidationError("--days must be 1 to 36500") }
+        guard !name.isEmpty else { throw ValidationError("--name cannot be empty") }
     }
 
     func run() throws {
         try ToolFailure.reported {
             let authority = try CertificateAuthority(file: ca)
-            guard authority.canIssue else { throw ToolFailure("\(ca) has no private key, which it takes to issue") }
+            guard authority.canIssue else {
+                throw ToolFailure("\(ca) has no private key, which is required to issue certificates")
+            }
             let all = [name] + names.flatMap { $0.split(separator: ",") }.map { String($0.filter { $0 != " " }) }
             let text = try TLSError.told("cannot issue a certificate for \(name)") { () throws(TLSError) in
                 try authority.issuePEM(names: all, days: days, now: CertificateCommand.now)
             }
             try NewFile.write(text, to: out)
             Console.say(
-                "\(out) has the certificate of \(all.joined(separator: ", ")) and its key, valid for \(days) days")
+                "\(out) contains the certificate of \(all.joined(separator: ", ")) and its key, valid for \(ShownText.count(days, "day"))"
+            )
         }
     }
 }
@@ -100,7 +103,7 @@ struct ShowCertificateCommand: ParsableCommand {
         try ToolFailure.reported {
             let text = try StandardIO.readPEM(file: file)
             let certificates = try TLSError.told(file) { () throws(TLSError) in try Certificate.all(inPEM: text) }
-            guard !certificates.isEmpty else { throw ToolFailure("\(file) has no certificate") }
+            guard !certificates.isEmpty else { throw ToolFailure("\(file) contains no certificate") }
             let reports = certificates.map { CertificateReport($0, now: CertificateCommand.now) }
             switch output {
             case .table: Console.say(reports.map(\.text).joined(separator: "\n\n"))

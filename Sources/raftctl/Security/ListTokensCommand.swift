@@ -19,9 +19,10 @@ struct ListTokensCommand: ClusterCommand {
             let tokens = answer["tokens"]?.array?.compactMap(\.object) ?? []
             if !tokens.isEmpty { Console.say(TextTable([TokenRow.head] + tokens.map(TokenRow.cells)).text) }
             let isClosed = answer["closed"]?.bool ?? !tokens.isEmpty
-            if !isClosed { Console.say("the cluster is open: whoever reaches a node may do everything") }
+            if !isClosed { Console.say("authentication is disabled: any client that can reach a node has full access") }
             if isClosed, tokens.isEmpty {
-                Console.say("there is no token, and the cluster is closed: only operator-token of each node opens it")
+                Console.say(
+                    "authentication is enabled, but no tokens exist: only each node's operator-token is accepted")
             }
         }
     }

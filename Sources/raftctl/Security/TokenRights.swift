@@ -19,7 +19,7 @@ struct TokenRights: ParsableArguments, CustomStringConvertible {
 
     func validate() throws {
         guard admin || !(read.paths + write.paths).isEmpty else {
-            throw ValidationError("say what the token may do: --read, --write or --admin")
+            throw ValidationError("give the token's permissions: --read, --write or --admin")
         }
     }
 

@@ -56,7 +56,7 @@ struct CreateTokenCommand: ClusterCommand {
         let request = HTTPClientRequest.json(.post, "/v1/tokens", JSONValue.object(body).encoded)
         let answer = try client.send(request, to: .cluster, effect: .once).document()
         let end = expires.map { ", for \($0)" } ?? ""
-        let sender = token == nil ? "whoever has no token" : name
+        let sender = token == nil ? "unauthenticated clients" : name
         cluster.report(token, of: name, answer, "\(sender) may \(rights)\(end)")
     }
 }
@@ -84,7 +84,7 @@ struct RotateTokenCommand: ClusterCommand {
             .post, TokensCommand.path(name) + "/rotate", JSONValue.object(body).encoded)
         let answer = try client.send(request, to: .cluster, effect: .once).document()
         cluster.report(
-            token, of: name, answer, "the old secret of \(name) works for \(overlap?.description ?? "1h") more")
+            token, of: name, answer, "the old secret of \(name) expires in \(overlap?.description ?? "1h")")
     }
 }
 
@@ -103,7 +103,7 @@ struct RevokeTokenCommand: ClusterCommand {
         let request = HTTPClientRequest(.delete, TokensCommand.path(name))
         let answer = try client.send(request, to: .cluster, effect: .once).document()
         switch cluster.output {
-        case .table: Console.say(answer["deleted"]?.bool == true ? "\(name) is revoked" : "there was no token \(name)")
+        case .table: Console.say(answer["deleted"]?.bool == true ? "\(name) is revoked" : "token \(name) did not exist")
         case .json: Console.say(JSONValue.object(answer).text)
         }
     }
@@ -122,14 +122,14 @@ struct OpenClusterCommand: ClusterCommand {
     func validate() throws {
         guard yes else {
             throw ValidationError(
-                "this deletes all tokens, and whoever reaches a node may then do everything; repeat it with --yes")
+                "this deletes all tokens and gives full access to any client that can reach a node; confirm with --yes")
         }
     }
 
     func run(on client: ClusterClient) throws {
         let request = HTTPClientRequest(.delete, "/v1/tokens?confirm=open")
         _ = try client.send(request, to: .cluster, effect: .once).document()
-        reportDone("all tokens are deleted: whoever reaches a node may do everything")
+        reportDone("all tokens are deleted: any client that can reach a node has full access")
     }
 }
 

@@ -54,12 +54,18 @@ def test_a_contents_folder_receives_only_new_chunks(raftctl, source):
     expect(source, "third", store(source, "third"))
 
 
+def test_a_backup_expands_a_tilde_and_drops_a_carriage_return(raftctl, source, tmp_path):
+    store(source, "h", b"data")
+    raftctl("backup", "~/file\r", "--contents", "~/chunks\r")
+    assert raftctl.json("verify", tmp_path / "file", "--contents", tmp_path / "chunks")["complete"]
+
+
 def test_a_backup_replaces_corrupt_files_in_its_contents_folder(raftctl, source, tmp_path):
     data = store(source, "h", b"sound")
     raftctl("backup", "first", "--contents", "chunks")
     (file,) = (tmp_path / "chunks").iterdir()
     file.write_bytes(b"round")
-    assert f"{file.name} is damaged" in raftctl("backup", "second", "--contents", "chunks").errors
+    assert f"{file.name} is corrupt" in raftctl("backup", "second", "--contents", "chunks").errors
     assert file.read_bytes() == data
 
 
@@ -116,7 +122,7 @@ def test_only_one_backup_writes_a_name_and_a_killed_one_leaves_it_free(raftctl, 
 
     raftctl("backup", "file")
     written = (tmp_path / "file").read_bytes()
-    assert "file exists" in raftctl("backup", "file", status=1).errors
+    assert "file already exists" in raftctl("backup", "file", status=1).errors
     assert [path.read_bytes() for path in tmp_path.glob("file*")] == [written]
     assert raftctl.json("verify", "file")["complete"]
 

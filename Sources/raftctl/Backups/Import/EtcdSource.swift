@@ -64,7 +64,7 @@ struct EtcdSource: RestoreSource {
             """
             \(node == nil ? "can import" : "imported") \(ShownText.count(state.count, "key")), \
             \(ShownText.count(store.leaseCount, "lease")) and \(ShownText.count(keyspace.changeCount, "change")) of \
-            history at etcd revision \(keyspace.revision); the state takes \(Printable.size(UInt64(state.contentBytes)))
+            history at etcd revision \(keyspace.revision); the state size is \(Printable.size(UInt64(state.contentBytes)))
             """)
         guard let node else { return }
         let directory: String = PrivateFolder.parent(of: node.path)
@@ -73,7 +73,7 @@ struct EtcdSource: RestoreSource {
         Console.say("start the other nodes on empty directories, with --join \(node.address)\(condition)")
         if requiresTokens {
             Console.say(
-                "authentication is on: run `raftctl token create` with --token-file \(node.path)/operator-token")
+                "authentication is enabled: run `raftctl token create` with --token-file \(node.path)/operator-token")
         }
     }
 
@@ -93,7 +93,7 @@ struct EtcdSource: RestoreSource {
             throw ToolFailure(
                 """
                 \(file.path) has authentication enabled, and its roles and users (\(users)) cannot be imported. Give \
-                --authentication on to reject all clients until you create tokens, or --authentication off to admit everyone
+                --authentication on to reject all clients until you create tokens, or --authentication off to allow unauthenticated access
                 """)
         }
         if database.hasSpaceAlarm { Console.complain("warning: etcd's NOSPACE alarm is not imported") }
@@ -107,7 +107,7 @@ struct EtcdSource: RestoreSource {
             throw ToolFailure("\(file.path) has a corrupt meta page, and may lack etcd's last writes. \(remedy)")
         }
         guard let log = try file.writeAheadLog(after: database.appliedIndex) else {
-            let risk: String = file.isSnapshot ? "took a write after this snapshot" : "was not stopped with SIGTERM"
+            let risk: String = file.isSnapshot ? "accepted a write after this snapshot" : "was not stopped with SIGTERM"
             return Console.complain("note: if etcd \(risk), import with --bump-revision, or watchers can miss changes")
         }
         let missing: String = "\(ShownText.count(log.missingWriteCount, "write request")) of etcd's WAL"
@@ -145,7 +145,7 @@ struct EtcdSource: RestoreSource {
             return "\(name(id)) has a TTL of \(seconds) s, not 1 to \(EtcdLease.seconds.upperBound): revoke it"
         case .largeState(let size):
             return
-                "the state takes \(size) bytes, more than \(settings.maximumStateSize): raise --max-state-size here and on every node"
+                "the state size is \(size) bytes, more than \(settings.maximumStateSize): raise --max-state-size here and on every node"
         }
     }
 }

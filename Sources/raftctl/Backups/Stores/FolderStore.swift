@@ -19,7 +19,7 @@ final class FolderStore: ObjectStore {
             if stat(path(folder, name), &status) == 0 {
                 listing[name] = UInt64(status.st_size)
             } else if errno != ENOENT {
-                throw DiskFailure(operation: "look at", path: path(folder, name), code: errno)
+                throw DiskFailure(operation: "stat", path: path(folder, name), code: errno)
             }
         }
         return listing

@@ -47,7 +47,7 @@ final class Rclone {
             let reason: String =
                 code == ENOENT ? "it is not installed, or not in PATH" : String(cString: strerror(code))
             throw BackupFailure(
-                "\(location) needs rclone, but \(reason): apt install rclone. For a local folder, start the path with ./"
+                "\(location) needs rclone, but \(reason): apt install rclone. For a local directory, start the path with ./"
             )
         }
         pid = child

@@ -15,7 +15,7 @@ final class StagingFolder {
         let name: String = "\(StagingFolder.prefix)\(String(UInt64.random(in: 0 ... .max), radix: 16))"
         path = "\(parent)/\(name)"
         guard mkdir(path, PrivateFolder.mode) == 0 else {
-            throw DiskFailure(operation: "make directory", path: path, code: errno)
+            throw DiskFailure(operation: "create directory", path: path, code: errno)
         }
         // The lock has its name only once it is held.
         lock = try FileSink("\(path)/new").file
@@ -39,7 +39,7 @@ final class StagingFolder {
     func newFolder() throws -> String {
         let folder: String = newPath()
         guard mkdir(folder, PrivateFolder.mode) == 0 else {
-            throw DiskFailure(operation: "make directory", path: folder, code: errno)
+            throw DiskFailure(operation: "create directory", path: folder, code: errno)
         }
         return folder
     }
