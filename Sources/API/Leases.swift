@@ -9,13 +9,17 @@ enum Leases {
 
     static func get(_ request: APIRequest) throws(APIError) -> APICall {
         let name = try request.name()
-        return APICall(
-            .read(.lease(.get(name: name)), try request.consistency()), wait: try successor(of: name, request)
+        let consistency: Consistency = try request.consistency()
+        let withRemaining: Bool = try request.flag("remaining") ?? false
+        let call: APICall = APICall(
+            .read(.lease(.get(name: name)), consistency), wait: try successor(of: name, request)
         ) { answer in
             guard case .lease(.lease(let lease)) = answer else { return answer.refusal }
             guard let lease else { return Absence(.lease, name).response("nobody holds this lease") }
+            if withRemaining { return response(of: lease, remaining: nil) }
             return .object(reserving: 256) { $0.pairs(of: lease) }
         }
+        return call
     }
 
     /// With `after=TOKEN&wait=SECONDS` the answer comes when somebody else than the owner of that token holds the lease.
@@ -33,12 +37,16 @@ enum Leases {
         let query = LeaseQuery.list(
             prefix: request.parameters.first("prefix") ?? [], startAfter: request.parameters.first("start_after"),
             limit: try request.limit(), maxBytes: PageLimit.maxBytes)
+        let withKeys: Bool = try request.flag("keys") ?? false
+        let rules: AccessRules = request.caller.rules
         return APICall(.read(.lease(query), try request.consistency())) { answer in
             guard case .lease(.page(let leases, let next)) = answer else { return answer.refusal }
-            return .object(reserving: 64 + answer.byteCount) { json in
+            let keyBytes: Int = withKeys ? leases.reduce(0) { $0 + $1.lease.attachedKeyBytes } : 0
+            return .object(reserving: 64 + answer.byteCount + keyBytes) { json in
                 json.list("leases", leases) { named, json in
                     json.pair("name", utf8: named.name)
                     json.pairs(of: named.lease)
+                    if withKeys { json.pair(keysOf: named.lease, readableBy: rules) }
                 }
                 json.pair("next", optional: next)
             }
@@ -65,10 +73,10 @@ enum Leases {
         let claims = try request.readObject("invalid_body") { object in
             guard let leases = try Arguments(object, allowed: ["renew"]).value("renew")?.array,
                 (1...maxRenewed).contains(leases.count)
-            else { throw ArgumentFailure("renew", "is a list of 1 to \(maxRenewed) leases") }
+            else { throw ArgumentFailure("renew", "must be a list of 1 to \(maxRenewed) leases") }
             return try leases.map { lease in
                 guard let object = lease.object else {
-                    throw ArgumentFailure("renew", "has objects of `name` and `token`")
+                    throw ArgumentFailure("renew", "must contain objects with `name` and `token`")
                 }
                 let arguments = try Arguments(object, allowed: ["name", "token"])
                 return LeaseClaim(
@@ -104,7 +112,7 @@ enum Leases {
 
     static func release(_ request: APIRequest) throws(APIError) -> APICall {
         guard let token = try request.number("token") else {
-            throw .badRequest("invalid_query", "token=TOKEN says which lease ends: the one that its owner was granted")
+            throw .badRequest("invalid_query", "token=TOKEN is required: the fencing token of the lease to release")
         }
         let name = try request.name()
         return try write(.release(LeaseClaim(name: name, token: token)), name, request)
@@ -124,7 +132,7 @@ enum Leases {
             return .object { $0.pairs(ofGrant: token, milliseconds: milliseconds) }
         case .held(let lease):
             let owner = String(decoding: lease.owner, as: UTF8.self)
-            let message = "`\(owner)` holds this lease; it ends when it is released, or not renewed in time"
+            let message = "`\(owner)` holds this lease; retry after it is released or has expired"
             return .json(.conflict, .error(message, code: "lease_held") { $0.pairs(of: lease) })
         case .released(let revision, let existed): return .deleted(revision, existed)
         case .grantedBefore, .expired, .tooManyKeys: return answer.refusal

@@ -6,15 +6,15 @@ extension LeaseCommand {
     /// A grant, from the members of a client's request: `owner`, `ttl` in seconds, and `value`.
     public init(granting name: [UInt8], _ arguments: Arguments) throws(ArgumentFailure) {
         guard let milliseconds = try arguments.time("ttl", within: Lease.seconds) else {
-            throw ArgumentFailure("ttl", "is missing: the seconds after which the lease ends unless it is renewed")
+            throw ArgumentFailure("ttl", "is missing: give the TTL of the lease in seconds")
         }
         guard !name.starts(with: Lease.keyPrefix) else {
             throw ArgumentFailure(
-                "name", "begins with kv/, as only leases of keys do: they come with `PUT /v1/kv/KEY?ttl=`")
+                "name", "must not start with kv/, which is reserved for key TTLs: use `PUT /v1/kv/KEY?ttl=`")
         }
         let value = try arguments.text("value") ?? []
         guard value.count <= Lease.maximumValueCount else {
-            throw ArgumentFailure("value", "has at most \(Lease.maximumValueCount) bytes, not \(value.count)")
+            throw ArgumentFailure("value", "has \(value.count) bytes; the limit is \(Lease.maximumValueCount)")
         }
         self = .grant(
             name: name, owner: try arguments.requiredName("owner"), value: value, milliseconds: milliseconds)
@@ -32,7 +32,7 @@ extension Arguments {
         guard let value = value(name) else { return nil }
         guard let seconds = value.double, Double(range.lowerBound) <= seconds, seconds <= Double(range.upperBound)
         else {
-            throw ArgumentFailure(name, "is a time of \(range.lowerBound) to \(range.upperBound) seconds")
+            throw ArgumentFailure(name, "must be \(range.lowerBound) to \(range.upperBound) seconds")
         }
         return UInt64(seconds * 1000)
     }
@@ -40,7 +40,7 @@ extension Arguments {
     /// The token of a lease, which must be there.
     public func requiredLeaseToken(_ name: String) throws(ArgumentFailure) -> UInt64 {
         guard let token = value(name)?.wholeNumber else {
-            throw ArgumentFailure(name, "is missing, or no token: the number that the owner of the lease was given")
+            throw ArgumentFailure(name, "is missing or invalid: give the fencing token of the lease")
         }
         return token
     }
@@ -53,7 +53,7 @@ extension LeaseClaim {
         let parts = text.split(separator: ";", omittingEmptySubsequences: false)
         guard parts.count == 2, let name = RequestTarget.percentDecoded(Array(parts[0].utf8)[...]),
             let token = Decimal.number(String(parts[1]))
-        else { throw ArgumentFailure(source, "is NAME;TOKEN, such as task-7;91, as the lease was granted") }
+        else { throw ArgumentFailure(source, "must be a lease's NAME;TOKEN, such as task-7;91") }
         self.init(name: try Arguments.checkedName(name, source), token: token)
     }
 }
