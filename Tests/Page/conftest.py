@@ -2,6 +2,7 @@
 
 import os
 import shutil
+from pathlib import Path
 
 import pytest
 from playwright.sync_api import sync_playwright
@@ -12,6 +13,7 @@ from world import World, fill, fill_many
 
 def pytest_addoption(parser):
     parser.addoption("--keys", type=int, default=20_000, help="keys under one prefix")
+    parser.addoption("--tour", type=Path, help="an absolute path for the screenshots of tour.py")
 
 
 @pytest.fixture(scope="session")

@@ -81,11 +81,17 @@ class Filler:
     def __init__(self, node: Node):
         self._client = Client(node.client_port, timeout=30.0)
 
-    def write(self, method: str, path: str, body: object) -> None:
+    def write(self, method: str, path: str, body: object) -> bytes:
         data = body if isinstance(body, bytes) else json.dumps(body).encode()
         answer = self._client.request(method, path, data, {"Content-Type": "application/json"})
         if answer.status >= 300:
             raise NodeFailure(f"{method} {path} was answered {answer.status}: {answer.body.decode()}")
+        return answer.body
+
+    def lease(self, name: str, owner: str, ttl: float, value: str = "") -> int:
+        """Returns its fencing token."""
+        body = self.write("PUT", f"/v1/leases/{quote(name, safe='')}", {"owner": owner, "ttl": ttl, "value": value})
+        return int(json.loads(body)["token"])
 
     def heap(self, name: str, contents: bytes | None = None, tags: dict[str, str] | None = None) -> None:
         path = f"/v1/heaps/{quote(name, safe='')}"
@@ -157,8 +163,7 @@ def fill(node: Node) -> None:
         filler.heap(f"heap-{number:02}", None if number % 4 else b"saved state", tags)
     filler.heap(f"{HOSTILE}-0", HOSTILE.encode(), {HOSTILE: HOSTILE})
     for number in range(4):
-        lease = {"owner": f"worker-{number}", "ttl": 3600, "value": f"10.0.0.{number}:8000"}
-        filler.write("PUT", f"/v1/leases/task-{number}", lease)
+        filler.lease(f"task-{number}", f"worker-{number}", 3600, f"10.0.0.{number}:8000")
 
 
 def fill_many(node: Node, count: int) -> None:
