@@ -32,7 +32,7 @@ extension Arguments {
         guard let value = value(name) else { return nil }
         guard let seconds = value.double, Double(range.lowerBound) <= seconds, seconds <= Double(range.upperBound)
         else {
-            throw ArgumentFailure(name, "must be \(range.lowerBound) to \(range.upperBound) seconds")
+            throw ArgumentFailure(name, "must be a duration of \(range.lowerBound) to \(range.upperBound) seconds")
         }
         return UInt64(seconds * 1000)
     }
