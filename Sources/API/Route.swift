@@ -1,8 +1,6 @@
 public import Diagnostics
-import Bytes
 public import HTTP
 public import Raft
-import StateMachine
 
 /// An operation of the HTTP API: its path, its methods, and how its requests are handled. A class, since each request looks at several.
 public final class Route: Sendable {
@@ -95,13 +93,10 @@ public final class Route: Sendable {
     public let parameters: [QueryParameter]?
     public let body: Body
     public let action: Action
-    /// The entry in `/openapi.json`; `nil` if there is none.
-    let operation: OpenAPIOperation?
 
     init(
         _ methods: [HTTPMethod], _ path: PathPattern, _ access: Access, _ action: Action, on ports: Ports = .client,
-        body: Body = .document,
-        parameters: [QueryParameter]? = [], _ operation: OpenAPIOperation? = nil
+        body: Body = .document, parameters: [QueryParameter]? = []
     ) {
         self.ports = ports
         self.methods = methods
@@ -110,7 +105,6 @@ public final class Route: Sendable {
         self.parameters = parameters
         self.body = body
         self.action = action
-        self.operation = operation
     }
 
     /// True if errors are sent as JSON-RPC errors.
@@ -195,82 +189,4 @@ public struct PathPattern: Sendable, ExpressibleByStringLiteral {
     private func isNamed(in request: HTTPRequest) -> Bool {
         request.query != nil && QueryParameters(request.query)?.first("name") != nil
     }
-}
-
-/// A query parameter of a route.
-public struct QueryParameter: Sendable {
-    public let name: String
-    /// The JSON schema in `/openapi.json`.
-    let schema: JSONValue
-    var isRequired = false
-
-    private static let index: JSONValue = ["type": "integer", "minimum": 0, "maximum": .unsigned(.max)]
-
-    private static func seconds(_ range: ClosedRange<UInt64>) -> JSONValue {
-        ["type": "number", "minimum": .unsigned(range.lowerBound), "maximum": .unsigned(range.upperBound)]
-    }
-
-    static let consistency = QueryParameter(
-        name: "consistency", schema: ["type": "string", "enum": ["linearizable", "stale"], "default": "linearizable"])
-    static let limit = QueryParameter(
-        name: "limit",
-        schema: [
-            "type": "integer", "minimum": .integer(Int64(PageLimit.range.lowerBound)),
-            "maximum": .integer(Int64(PageLimit.range.upperBound)), "default": .integer(Int64(PageLimit.standard)),
-        ])
-    static let prefix = QueryParameter(name: "prefix", schema: ["type": "string"])
-    /// The last name or key of the previous page.
-    static let startAfter = QueryParameter(name: "start_after", schema: ["type": "string"])
-    /// The last index of the previous page.
-    static let startAfterIndex = QueryParameter(name: "start_after", schema: index)
-    static let order = QueryParameter(
-        name: "order",
-        schema: [
-            "type": "string", "enum": .array(SessionOrder.allCases.map { .string($0.rawValue) }),
-            "default": .string(SessionOrder.oldestFirst.rawValue),
-        ])
-    static let listOrder: QueryParameter = QueryParameter(
-        name: "order",
-        schema: [
-            "type": "string", "enum": .array(SessionListOrder.allCases.map { .string($0.rawValue) }),
-            "default": .string(SessionListOrder.name.rawValue),
-        ])
-    static let state: QueryParameter = QueryParameter(name: "state", schema: ["type": "boolean", "default": false])
-    static let sessionPrefix: QueryParameter = QueryParameter(
-        name: "prefix", schema: OpenAPISchemas.reference("Name"), isRequired: true)
-    static let contains = QueryParameter(name: "contains", schema: ["type": "string"])
-    static let sessions = QueryParameter(name: "sessions", schema: ["type": "string"])
-    static let heaps = QueryParameter(name: "heaps", schema: ["type": "string"])
-    static let wantedPrefix = QueryParameter(name: "prefix", schema: ["type": "string"], isRequired: true)
-    static let after = QueryParameter(name: "after", schema: index)
-    static let wait = QueryParameter(name: "wait", schema: seconds(0...LeaseWait.maximumSeconds))
-    static let ttl = QueryParameter(name: "ttl", schema: seconds(Lease.seconds))
-    static let lease = QueryParameter(name: "lease", schema: ["type": "string", "pattern": "^[^;]+;[0-9]+$"])
-    static let fromRevision = QueryParameter(name: "from_revision", schema: index)
-    static let confirm = QueryParameter(name: "confirm", schema: ["const": "open"], isRequired: true)
-    static let token = QueryParameter(name: "token", schema: index, isRequired: true)
-    static let before = QueryParameter(name: "before", schema: index, isRequired: true)
-    static let fields = QueryParameter(
-        name: "fields",
-        schema: [
-            "type": "string", "description": "A comma-separated list of fields to return.",
-            "pattern": .string("^(\(fieldNames))(,(\(fieldNames)))*$"),
-        ])
-    static let delimiter = QueryParameter(
-        name: "delimiter",
-        schema: [
-            "type": "string", "pattern": "^[!-~]$",
-            "description": "Shows one level of the tree that this character makes of the keys, without their values.",
-        ])
-    static let values = QueryParameter(name: "values", schema: ["type": "boolean"])
-    static let contents = QueryParameter(name: "contents", schema: ["type": "boolean", "default": false])
-    static let detail = QueryParameter(name: "detail", schema: ["type": "boolean", "default": false])
-    static let tag = QueryParameter(
-        name: "tag",
-        schema: [
-            "type": "array", "maxItems": .integer(Int64(Heaps.maxQueryTags)),
-            "items": ["type": "string", "pattern": "^[^=]{1,64}=", "description": "key=value"],
-        ])
-
-    private static let fieldNames = SessionFields.Field.allCases.map(\.rawValue).joined(separator: "|")
 }

@@ -38,7 +38,7 @@ import Testing
         let ids = paths.members.flatMap { path in
             (path.value.object?.members ?? []).compactMap { $0.value.object?["operationId"]?.string }
         }
-        #expect(ids.count == 33 && Set(ids).count == 33)
+        #expect(ids.count == 72 && Set(ids).count == 72)
     }
 
     @Test func whoWritesAKeyLearnsOfAllConditions() throws {
@@ -48,6 +48,18 @@ import Testing
             names == ["If-Match", "If-None-Match", "Idempotency-Key", "If-Lease", "End-Lease", "ttl", "lease"])
         let created = put?["responses"]?.object?["201"]?.object
         #expect(created?["headers"]?.object?["ETag"] != nil)
+    }
+
+    @Test func operationsNameTheirPortsAndCallers() throws {
+        let paths = try #require(try document()["paths"]?.object)
+        let join = try #require(paths["/raft/join"]?.object?["post"]?.object)
+        #expect(join["x-ports"]?.array?.compactMap(\.string) == ["cluster"])
+        let tokens = try #require(paths["/v1/tokens"]?.object?["get"]?.object)
+        #expect(tokens["x-ports"]?.array?.compactMap(\.string) == ["client", "cluster"])
+        #expect(tokens["x-access"]?.string == "administrator")
+        #expect(!tokens.members.map(\.key).contains("security"))
+        let probe = try #require(paths["/livez"]?.object?["get"]?.object)
+        #expect(probe["security"]?.array?.isEmpty == true)
     }
 
     @Test func itIsOnlyRead() throws {

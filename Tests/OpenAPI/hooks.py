@@ -3,7 +3,13 @@
 from urllib.parse import unquote
 
 import schemathesis
-from schemathesis import Case, HookContext
+from schemathesis import BaseSchema, Case, HookContext
+
+
+@schemathesis.hook
+def after_load_schema(context: HookContext, schema: BaseSchema) -> None:
+    # Against the JSON Schema of OpenAPI 3.1, which covers the excluded operations too.
+    schema.validate()
 
 
 @schemathesis.hook
@@ -20,6 +26,13 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
     for first, second in (("If-Lease", "End-Lease"), ("If-Match", "If-None-Match")):
         if first in case.headers and second in case.headers:
             del case.headers[second]
+    # A digest must be that of the body, and an event ID one that the server has sent.
+    case.headers.pop("Repr-Digest", None)
+    if "Last-Event-ID" in case.headers:
+        case.headers["Last-Event-ID"] = "1.0"
+    # The event ID takes precedence, and the revision is then not validated.
+    if "from_revision" in case.query:
+        case.headers.pop("Last-Event-ID", None)
     # A key ends after a time or with a lease, not both, and then has at most 509 bytes.
     if {"ttl", "lease"} <= case.query.keys():
         del case.query["lease"]
@@ -56,6 +69,14 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
     for comparison in case.body.get("compare") or [] if isinstance(case.body, dict) else []:
         if isinstance(comparison, dict) and isinstance(comparison.get("revision"), float):
             comparison["revision"] = int(comparison["revision"])
+    if "/backups/" in case.path and isinstance(case.body, dict):
+        # So are the numbers of a backup.
+        for name, value in case.body.items():
+            if isinstance(value, float) and value.is_integer():
+                case.body[name] = int(value)
+        # The limit of a location counts bytes, not characters.
+        if isinstance(case.body.get("location"), str):
+            case.body["location"] = case.body["location"].encode("ascii", "replace").decode()
     # Only keys have leases of such names.
     if "/leases/" in case.path and unquote(str(case.path_parameters.get("name"))).startswith("kv/"):
         case.path_parameters["name"] = "task-7"

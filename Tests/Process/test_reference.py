@@ -1,8 +1,8 @@
 """docs/reference says what the code says, and its generator notices when it does not."""
 
 import os
+import re
 import subprocess
-import tomllib
 
 import pytest
 from reference.errors import error_table
@@ -11,6 +11,7 @@ from reference.markdown import prose, table
 from reference.metrics import metric_sections
 from reference.parts import read
 from reference.routes import route_sections
+from reference.server import ask_node
 from reference.swift import SwiftSources
 from reference.template import render
 from testbed.programs import REPOSITORY
@@ -63,6 +64,11 @@ def server_files():
     return read(REPOSITORY / "Sources", "[AHMNT]*/**/*.swift")
 
 
+@pytest.fixture(scope="module")
+def openapi(programs):
+    return ask_node(programs).openapi
+
+
 @pytest.mark.parametrize(
     "added, removed, complaint",
     [
@@ -73,18 +79,24 @@ def server_files():
         ("", '"lease_held"', "remove the error code `lease_held`"),
     ],
 )
-def test_error_codes_and_their_descriptions_must_agree(server_files, added, removed, complaint):
-    described = tomllib.loads((REPOSITORY / "scripts/lib/reference/errors.toml").read_text())
+def test_error_codes_and_their_descriptions_must_agree(server_files, openapi, added, removed, complaint):
     files = {path: text.replace(removed, "") for path, text in server_files.items()} | {"API/New.swift": added}
     with pytest.raises(SourceMismatch, match=complaint):
-        error_table(SwiftSources(files), described)
+        error_table(SwiftSources(files), openapi)
 
 
-def test_a_route_outside_openapi_needs_a_description():
-    sources = swift(Routes='Route(read, "/v1/new[/]", .everybody, .tell(new), on: .both)')
-    with pytest.raises(SourceMismatch, match="describe the route `GET /v1/new`"):
-        route_sections(sources, {"paths": {}}, {})
-    assert "| `GET /v1/new` | New. | both ports;" in route_sections(sources, {"paths": {}}, {"GET /v1/new": "New."})
+@pytest.mark.parametrize(
+    "added, removed, complaint",
+    [
+        ('Route(read, "/v1/new[/]", .everybody, .tell(new), on: .both)', "", "describe the route `GET /v1/new`"),
+        ('Route([.patch], "/v1/kv/{key...}", .permitted, .ask(new))', "", "describe the route `PATCH /v1/kv/{key}`"),
+        ("", "txn", "serves `POST /v1/txn`, which is not in Routes.swift"),
+    ],
+)
+def test_routes_and_their_descriptions_must_agree(server_files, openapi, added, removed, complaint):
+    files = server_files | {"API/Routes.swift": server_files["API/Routes.swift"].replace(removed, "") + added}
+    with pytest.raises(SourceMismatch, match=re.escape(complaint)):
+        route_sections(SwiftSources(files), openapi)
 
 
 def test_metrics_come_from_the_sources_and_are_checked_against_a_node():

@@ -1,9 +1,9 @@
-"""The table of error codes. The codes come from the Swift sources, their meanings from errors.toml."""
+"""The table of error codes. It comes from /openapi.json, which must have exactly the codes of the Swift sources."""
 
 import re
 from collections import defaultdict
 
-from .failure import SourceMismatch, require_described
+from .failure import DOCUMENT, SourceMismatch, require_described
 from .markdown import table
 from .server import JSON
 from .swift import SwiftSources
@@ -26,7 +26,8 @@ def codes_in(sources: SwiftSources) -> dict[str, set[int]]:
     """Each code, with those of its HTTP statuses that appear next to it."""
     statuses = dict(re.findall(r"var (\w+): HTTPStatus \{ HTTPStatus\((\d+)\)", sources.text("HTTPStatus")))
     matches = list(re.finditer(PARSE_ERRORS, sources.text("HTTPParseError")))
-    text = " ".join(" ".join(text for text in sources.files.values() if re.search(CODE, text)).split())
+    texts = [text for path, text in sources.files.items() if not path.startswith(DOCUMENT) and re.search(CODE, text)]
+    text = " ".join(" ".join(texts).split())
     matches += [match for pattern in WITH_STATUS for match in re.finditer(pattern, text) if match["status"] in statuses]
     matches += [match for pattern in WITHOUT_STATUS for match in re.finditer(pattern, text)]
     found: dict[str, set[int]] = defaultdict(set)
@@ -36,14 +37,13 @@ def codes_in(sources: SwiftSources) -> dict[str, set[int]]:
     return dict(found)
 
 
-def error_table(sources: SwiftSources, described: JSON) -> str:
+def error_table(sources: SwiftSources, openapi: JSON) -> str:
     found = codes_in(sources)
-    require_described("error code", found, described, "errors.toml")
+    described = openapi["components"]["schemas"]["ErrorCode"]["x-codes"]
+    require_described("error code", found, described, "ErrorCodes.swift")
     rows = []
-    for code, (statuses, meaning, remedy) in sorted(described.items()):
-        if missing := found[code] - set(statuses):
-            raise SourceMismatch(f"in scripts/lib/reference/errors.toml, add the status {min(missing)} to `{code}`")
-        if not meaning or not remedy:
-            raise SourceMismatch(f"in scripts/lib/reference/errors.toml, give `{code}` a meaning and a remedy")
-        rows.append([f"`{code}`", ", ".join(map(str, statuses)), meaning, remedy])
+    for code, details in sorted(described.items()):
+        if missing := found[code] - set(details["statuses"]):
+            raise SourceMismatch(f"in Sources/{DOCUMENT}ErrorCodes.swift, add the status {min(missing)} to `{code}`")
+        rows.append([f"`{code}`", ", ".join(map(str, details["statuses"])), details["meaning"], details["remedy"]])
     return table(["Code", "Status", "Meaning", "Remedy"], rows)

@@ -1,6 +1,9 @@
-"""The generator's error, and the check that keeps its own descriptions in step with the code."""
+"""The generator's error, and the check that keeps /openapi.json in step with the code."""
 
 from collections.abc import Iterable
+
+DOCUMENT = "API/OpenAPI/"
+"""The folder under Sources from which /openapi.json is made."""
 
 
 class SourceMismatch(Exception):
@@ -13,4 +16,4 @@ def require_described(kind: str, found: Iterable[str], described: Iterable[str],
     problems = [f"describe the {kind} `{name}`" for name in sorted(wanted - present)]
     problems += [f"remove the {kind} `{name}`, which is no longer needed" for name in sorted(present - wanted)]
     if problems:
-        raise SourceMismatch(f"in scripts/lib/reference/{file}, {'; '.join(problems)}")
+        raise SourceMismatch(f"in Sources/{DOCUMENT}{file}, {'; '.join(problems)}; then rebuild raftd")

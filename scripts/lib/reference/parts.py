@@ -1,7 +1,6 @@
 """What each placeholder of the templates stands for, and where it is read from."""
 
 import json
-import tomllib
 from collections.abc import Callable
 from functools import cache
 from pathlib import Path
@@ -13,7 +12,6 @@ from .declarations import Declarations
 from .javascript import javascript_sections
 from .python import python_sections
 from .python_source import Package
-from .server import JSON
 from .swift import SwiftSources
 
 CLIENTS = REPOSITORY / "clients"
@@ -24,22 +22,19 @@ def read(folder: Path, pattern: str) -> dict[str, str]:
     return {str(file.relative_to(folder)): file.read_text(encoding="utf-8") for file in sorted(folder.glob(pattern))}
 
 
-def descriptions(name: str) -> JSON:
-    return tomllib.loads(Path(__file__).with_name(name).read_text(encoding="utf-8"))
-
-
 def parts(swift: SwiftSources) -> dict[str, Callable[[], str]]:
     """The binaries are only found and run when a page needs them."""
     programs = cache(Programs.find)
     node = cache(lambda: server.ask_node(programs()))
     raftctl = cache(lambda: server.help_of(programs().raftctl))
     return {
-        "routes": lambda: routes.route_sections(swift, node().openapi, descriptions("routes.toml")["routes"]),
-        "parameters": lambda: routes.parameter_table(node().openapi, descriptions("routes.toml")["parameters"]),
+        "routes": lambda: routes.route_sections(swift, node().openapi),
+        "parameters": lambda: routes.parameter_table(node().openapi),
         "headers": lambda: routes.header_table(node().openapi),
+        "response headers": lambda: routes.response_header_table(node().openapi),
         "bodies": lambda: routes.body_table(node().openapi),
         "events": lambda: routes.event_names(node().openapi),
-        "errors": lambda: errors.error_table(swift, descriptions("errors.toml")),
+        "errors": lambda: errors.error_table(swift, node().openapi),
         "raftd": lambda: cli.daemon(server.help_of(programs().raftd)),
         "raftd recover": lambda: cli.subcommand("raftd recover", server.help_of(programs().raftd, "recover"), []),
         "raftctl": lambda: cli.description(raftctl()),

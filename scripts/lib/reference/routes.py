@@ -1,7 +1,6 @@
-"""The tables of HTTP routes. Routes.swift lists them; /openapi.json describes most, and routes.toml the others."""
+"""The tables of HTTP routes. They come from /openapi.json, which must have every route of Routes.swift."""
 
 import re
-from dataclasses import dataclass
 
 from .failure import SourceMismatch, require_described
 from .markdown import blocks, codes, prose, table
@@ -9,63 +8,35 @@ from .schemas import shape, type_of
 from .server import JSON
 from .swift import SwiftSources
 
-SECTIONS = {
-    "Keys and watches": r"/v1/(kv|txn|watch)",
-    "Session logs": r"/v1/sessions",
-    "Heaps": r"/v1/heaps",
-    "Leases": r"/v1/leases",
-    "Tokens": r"/v1/tokens",
-    "Backups": r"/v1/(backup|chunks)",
-    "Cluster": r"/v1/cluster|/raft/",
-    "Probes and metrics": r"/(livez|readyz|metrics)$",
-    "MCP": r"/(mcp|sse|message|\.well-known)",
-    "etcd": r"/(v3|version|health|livez/|readyz/)",
-    "Other routes": r"",
-}
-"""A route belongs to the first section whose pattern matches the start of its path."""
-
 ACCESS = {
-    "permitted": "",
-    "etcd": "",
+    "token": "",
     "everybody": "no token needed",
     "metrics": "needs `metrics` access",
     "administrator": "administrators",
-    "joiningNode": "administrators, or the joining node",
+    "joining-node": "administrators, or the joining node",
 }
+PORTS = {("client",): "", ("cluster",): "cluster port", ("client", "cluster"): "both ports"}
 BETWEEN_NODES = {"node", "relay"}
-PORTS = {"client": "", "cluster": "cluster port", "both": "both ports"}
+"""The values of Route.Access that mark the internal routes."""
 WRITE_HEADERS = {"Idempotency-Key", "If-Lease", "End-Lease"}
 """Nearly all writes take them, so the rows of routes leave them out."""
 MEDIA = {"application/octet-stream": "bytes", "*/*": "bytes"}
 
 
-@dataclass(frozen=True)
-class Route:
-    methods: str
-    """Separated by commas, without HEAD."""
-    path: str
-    access: str
-    ports: str
-
-    def __str__(self) -> str:
-        return f"{self.methods} {self.path}"
-
-
-def routes_in(sources: SwiftSources) -> list[Route]:
-    """In the order of the table, without those that only nodes call."""
-    routes = []
+def routes_in(sources: SwiftSources) -> set[str]:
+    """Methods and paths, without HEAD and the routes that only nodes call. A route for any method counts as GET."""
+    routes = set()
     for call in re.split(r"\bRoute\( ?", " ".join(sources.text("Routes").split()))[1:]:
         head = re.match(r'(.+?), (?:"([^"]+)"|PathPattern\([^)]*\)), \.(\w+),', call)
         if head and head[3] in BETWEEN_NODES:
             continue
-        if not head or not head[2] or head[3] not in ACCESS:
+        if not head or not head[2]:
             raise SourceMismatch(f"scripts/lib/reference/routes.py cannot read `Route({call[:60]}` in Routes.swift")
-        methods = re.findall(r"\w+", head[1].replace("read", "get")) or ["get", "post", "delete"]
-        ports = re.search(r"\bon: \.(\w+)", call)
         path = head[2].replace("...", "").replace("[/]", "")
-        routes.append(Route(", ".join(methods).upper(), path, head[3], ports[1] if ports else "client"))
+        methods = re.findall(r"\w+", head[1].replace("read", "get")) or ["get"]
+        routes |= {f"{method.upper()} {path}" for method in methods}
     probes = re.findall(r'\broute\("(\w+)", "(\w+)"\)', sources.text("EtcdProbes"))
-    return routes + [Route("GET", f"/{probe}/{check}", "everybody", "both") for probe, check in probes]
+    return routes | {f"GET /{probe}/{check}" for probe, check in probes}
 
 
 def operations_in(openapi: JSON) -> dict[str, JSON]:
@@ -78,20 +49,27 @@ def operations_in(openapi: JSON) -> dict[str, JSON]:
     }
 
 
-def route_sections(sources: SwiftSources, openapi: JSON, described: dict[str, str]) -> str:
+def route_sections(sources: SwiftSources, openapi: JSON) -> str:
+    """One section for each tag. Raises SourceMismatch unless the document has exactly the routes of the sources."""
     routes, operations = routes_in(sources), operations_in(openapi)
-    if unknown := set(operations) - set(map(str, routes)):
+    known = {request for request in operations if {request, f"GET {request.split()[1]}"} & routes}
+    if unknown := set(operations) - known:
         raise SourceMismatch(f"the binary serves `{min(unknown)}`, which is not in Routes.swift: rebuild it")
-    require_described("route", set(map(str, routes)) - set(operations), described, "routes.toml")
-    rows: dict[str, list[list[str]]] = {title: [] for title in SECTIONS}
-    for route in routes:
-        title = next(title for title, pattern in SECTIONS.items() if re.match(pattern, route.path))
-        operation = operations.get(str(route))
-        details = _details(operation) if operation else [described[str(route)], "", "", ""]
-        notes = "; ".join(filter(None, [PORTS[route.ports], ACCESS[route.access]]))
-        rows[title].append([f"`{route}`", *details, notes])
+    require_described("route", routes, routes & known, "OpenAPITag+*.swift")
     head = ["Request", "Description", "Parameters", "Body", "Response", "Access"]
-    return blocks(*(blocks(f"## {title}", table(head, rows[title])) for title in SECTIONS if rows[title]))
+    sections = []
+    for tag in openapi["tags"]:
+        rows = [
+            [f"`{request}`", *_details(operation), _access(operation)]
+            for request, operation in operations.items()
+            if tag["name"] in operation["tags"]
+        ]
+        sections.append(blocks(f"## {tag['x-displayName']}", prose(tag["description"]), table(head, rows)))
+    return blocks(*sections)
+
+
+def _access(operation: JSON) -> str:
+    return "; ".join(filter(None, [PORTS[tuple(operation["x-ports"])], ACCESS[operation["x-access"]]]))
 
 
 def _details(operation: JSON) -> list[str]:
@@ -101,7 +79,8 @@ def _details(operation: JSON) -> list[str]:
         if parameter["name"] not in WRITE_HEADERS
     ]
     statuses = sorted(status for status in operation["responses"] if status.startswith("2"))
-    response = f"{', '.join(statuses)} {_content(operation['responses'][statuses[0]])}"
+    statuses = statuses or [next(iter(operation["responses"]))]
+    response = f"{', '.join(statuses)} {_content(operation['responses'][statuses[0]])}".strip()
     return [prose(operation["summary"]), ", ".join(parameters), _content(operation.get("requestBody", {})), response]
 
 
@@ -111,9 +90,12 @@ def _schema_names(message: JSON) -> list[str]:
 
 
 def _content(message: JSON) -> str:
-    if names := _schema_names(message):
-        return f"[{names[0]}](#json-bodies)"
-    return ", ".join(MEDIA.get(media, f"`{media}`") for media in message.get("content", {}))
+    return ", ".join(
+        f"[{content['schema']['$ref'].rpartition('/')[2]}](#json-bodies)"
+        if "schema" in content
+        else MEDIA.get(media, f"`{media}`")
+        for media, content in message.get("content", {}).items()
+    )
 
 
 def _parameters(openapi: JSON, place: str) -> dict[str, list[JSON]]:
@@ -126,22 +108,32 @@ def _parameters(openapi: JSON, place: str) -> dict[str, list[JSON]]:
     return dict(sorted(found.items()))
 
 
-def parameter_table(openapi: JSON, described: dict[str, str]) -> str:
-    parameters = _parameters(openapi, "query")
-    require_described("query parameter", parameters, described, "routes.toml")
-    rows = []
-    for name, uses in parameters.items():
-        types = dict.fromkeys(type_of(use["schema"]) for use in uses)
-        rows.append([f"`{name}`", "<br>".join(types), described[name]])
+def _descriptions(uses: list[JSON]) -> str:
+    return "<br>".join(dict.fromkeys(prose(use["description"]) for use in uses))
+
+
+def parameter_table(openapi: JSON) -> str:
+    rows = [
+        [f"`{name}`", "<br>".join(dict.fromkeys(type_of(use["schema"]) for use in uses)), _descriptions(uses)]
+        for name, uses in _parameters(openapi, "query").items()
+    ]
     return table(["Parameter", "Type", "Description"], rows)
 
 
 def header_table(openapi: JSON) -> str:
-    rows = [
-        [f"`{name}`", "<br>".join(dict.fromkeys(prose(use["description"]) for use in uses))]
-        for name, uses in _parameters(openapi, "header").items()
-    ]
+    rows = [[f"`{name}`", _descriptions(uses)] for name, uses in _parameters(openapi, "header").items()]
     return table(["Header", "Description"], rows)
+
+
+def response_header_table(openapi: JSON) -> str:
+    responses = [
+        response for operation in operations_in(openapi).values() for response in operation["responses"].values()
+    ]
+    found: dict[str, list[JSON]] = {}
+    for response in [*responses, *openapi["components"]["responses"].values()]:
+        for name, header in response.get("headers", {}).items():
+            found.setdefault(name, []).append(header)
+    return table(["Header", "Description"], [[f"`{name}`", _descriptions(found[name])] for name in sorted(found)])
 
 
 def body_table(openapi: JSON) -> str:
@@ -152,7 +144,11 @@ def body_table(openapi: JSON) -> str:
         successes = [response for status, response in operation["responses"].items() if status.startswith("2")]
         used |= {name for message in [operation.get("requestBody", {}), *successes] for name in _schema_names(message)}
     used |= {word for name in used for word in re.findall(r"\w+", shape(schemas[name])) if word in schemas}
-    return table(["Name", "Fields"], [[name, f"`{shape(schemas[name])}`"] for name in sorted(used)])
+    return table(["Name", "Fields"], [[name, _fields(schemas[name])] for name in sorted(used)])
+
+
+def _fields(schema: JSON) -> str:
+    return f"`{fields}`" if (fields := shape(schema)) else prose(schema["description"])
 
 
 def event_names(openapi: JSON) -> str:

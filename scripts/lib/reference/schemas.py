@@ -56,4 +56,4 @@ def _shape(leaves: list[JSON]) -> str:
     if any(isinstance(leaf.get("additionalProperties"), dict) for leaf in leaves):
         return "{NAME: VALUE, …}"
     references = [leaf["$ref"].rpartition("/")[2] for leaf in leaves if "$ref" in leaf]
-    return next((name for name in references if name not in ("Name", "Key")), "")
+    return next((name for name in references if name not in ("Name", "Key", "Identifier", "ErrorCode")), "")

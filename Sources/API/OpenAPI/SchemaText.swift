@@ -1,0 +1,88 @@
+import Bytes
+import StateMachine
+
+/// JSON Schemas as text, which costs no compile time, unlike `JSONValue` literals.
+///
+/// The text is JSON Schema with four abbreviations in the place of a schema:
+/// - A name: a JSON type, one of `scalars`, or a capitalized schema of ``OpenAPISchemas``.
+/// - A name followed by `|null`.
+/// - `[SCHEMA]`: an array.
+/// - `{"fields": {…}}`: an object with only these properties. They are required unless their name ends in `?`.
+enum SchemaText {
+    /// The expanded schema. A lone name needs no quotes.
+    static func schema(_ text: String) -> JSONValue {
+        expanded(text.hasPrefix("{") || text.hasPrefix("[") ? json(text) : .string(text))
+    }
+
+    /// The expanded members of a JSON object of schemas.
+    static func schemas(_ text: String) -> [JSONObject.Member] {
+        (json(text).object?.members ?? []).map { JSONObject.Member(key: $0.key, value: expanded($0.value)) }
+    }
+
+    /// - Precondition: `text` is JSON.
+    static func json(_ text: String) -> JSONValue {
+        do {
+            return try JSONParser.parse(Array(text.utf8))
+        } catch {
+            preconditionFailure("a part of /openapi.json is not JSON (\(error)): \(text)")
+        }
+    }
+
+    /// A JSON array of strings, as text.
+    static func list(_ strings: [String]) -> String {
+        String(decoding: JSONValue.array(strings.map(JSONValue.string)).encoded, as: UTF8.self)
+    }
+
+    /// The pattern of `base64` is that of RFC 4648, section 4: with padding, and with unused bits zero.
+    private static let scalars: JSONValue = json(
+        """
+        {"any": {},
+         "count": {"type": "integer", "minimum": 0},
+         "index": {"type": "integer", "minimum": 0, "maximum": \(UInt64.max)},
+         "seconds": {"type": "number", "minimum": \(Lease.seconds.lowerBound), "maximum": \(Lease.seconds.upperBound)},
+         "time": {"type": "string", "format": "date-time"},
+         "base64": {"type": "string", "contentEncoding": "base64",
+            "pattern": "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$"},
+         "hex16": {"type": "string", "pattern": "^[0-9a-fA-F]{16}$"},
+         "hex64": {"type": "string", "pattern": "^[0-9a-fA-F]{64}$"}}
+        """)
+
+    @_optimize(none)
+    private static func expanded(_ schema: JSONValue) -> JSONValue {
+        if let name = schema.string { return named(name) }
+        if let items = schema.array?.first { return ["type": "array", "items": expanded(items)] }
+        guard var keywords = schema.object else { return schema }
+        for keyword in ["items", "additionalProperties"] { keywords[keyword] = keywords[keyword].map(expanded) }
+        for keyword in ["oneOf", "anyOf"] {
+            keywords[keyword] = keywords[keyword]?.array.map { JSONValue.array($0.map(expanded)) }
+        }
+        guard let fields = keywords["fields"]?.object else { return .object(keywords) }
+        var properties = JSONObject()
+        var required: [JSONValue] = []
+        for field in fields.members {
+            let isOptional = field.key.hasSuffix("?")
+            properties[isOptional ? String(field.key.dropLast()) : field.key] = expanded(field.value)
+            if !isOptional { required.append(.string(field.key)) }
+        }
+        keywords["fields"] = nil
+        keywords["type"] = "object"
+        keywords["properties"] = .object(properties)
+        keywords["required"] = .array(required)
+        keywords["additionalProperties"] = false
+        return .object(keywords)
+    }
+
+    @_optimize(none)
+    private static func named(_ name: String) -> JSONValue {
+        if name.hasSuffix("|null") {
+            let schema = named(String(name.dropLast("|null".count)))
+            guard var keywords = schema.object, let type = keywords["type"] else {
+                return ["anyOf": [schema, ["type": "null"]]]
+            }
+            keywords["type"] = [type, "null"]
+            return .object(keywords)
+        }
+        if name.first?.isUppercase == true { return ["$ref": .string("#/components/schemas/\(name)")] }
+        return scalars.object?[name] ?? ["type": .string(name)]
+    }
+}

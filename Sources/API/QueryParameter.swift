@@ -1,0 +1,107 @@
+import Bytes
+import StateMachine
+
+/// A query parameter of a route.
+public struct QueryParameter: Sendable {
+    public let name: String
+    /// The JSON schema in `/openapi.json`, with the parameter's description.
+    let schema: JSONValue
+    var isRequired = false
+}
+
+extension QueryParameter {
+    /// - Parameter schema: in the notation of ``SchemaText``.
+    @inline(never)
+    init(_ name: String, _ schema: String, _ description: String, isRequired: Bool = false) {
+        var described: JSONObject = SchemaText.schema(schema).object ?? JSONObject()
+        described["description"] = .string(description)
+        self.init(name: name, schema: .object(described), isRequired: isRequired)
+    }
+
+    private static let flag: String = #"{"type": "boolean", "default": false}"#
+    private static let fieldNames: String = SessionFields.Field.allCases.map(\.rawValue).joined(separator: "|")
+
+    private static func choice(_ values: [String], default standard: String) -> String {
+        #"{"type": "string", "enum": \#(SchemaText.list(values)), "default": "\#(standard)"}"#
+    }
+
+    // MARK: Reads and lists
+
+    static let consistency = QueryParameter(
+        "consistency", choice(["linearizable", "stale"], default: "linearizable"),
+        "`stale` reads this node's state without contacting the leader, and may miss recent writes.")
+    static let limit = QueryParameter(
+        "limit",
+        """
+        {"type": "integer", "minimum": \(PageLimit.range.lowerBound), "maximum": \(PageLimit.range.upperBound),
+         "default": \(PageLimit.standard)}
+        """, "The maximum number of items in a page.")
+    static let prefix = QueryParameter("prefix", "string", prefixDescription)
+    static let wantedPrefix = QueryParameter("prefix", "string", prefixDescription, isRequired: true)
+    static let sessionPrefix = QueryParameter("prefix", "Name", prefixDescription, isRequired: true)
+    static let startAfter = QueryParameter("start_after", "string", startDescription)
+    static let startAfterIndex = QueryParameter("start_after", "index", startDescription)
+
+    private static let prefixDescription: String = "Only keys or names with this prefix."
+    private static let startDescription: String = "The `next` of the previous page."
+
+    // MARK: Keys and watches
+
+    static let delimiter = QueryParameter(
+        "delimiter", #"{"type": "string", "pattern": "^[!-~]$"}"#,
+        "One ASCII character. Lists one level of the key hierarchy, without values.")
+    static let values = QueryParameter(
+        "values", "boolean", "`false` returns the sizes of values instead of the values.")
+    static let ttl = QueryParameter("ttl", "seconds", "The written keys expire after this many seconds.")
+    static let lease = QueryParameter(
+        "lease", #"{"type": "string", "pattern": "^[^;]+;[0-9]+$"}"#,
+        "`NAME;TOKEN`. The written keys are deleted when this lease expires or is released.")
+    static let sessions = QueryParameter("sessions", "string", "Watch the session logs with this prefix.")
+    static let heaps = QueryParameter("heaps", "string", "Watch the heaps with this prefix.")
+    static let fromRevision = QueryParameter("from_revision", "index", "The revision at which the watch starts.")
+
+    // MARK: Session logs
+
+    static let order = QueryParameter(
+        "order", choice(SessionOrder.allCases.map(\.rawValue), default: SessionOrder.oldestFirst.rawValue),
+        "The sort order of entries.")
+    static let listOrder = QueryParameter(
+        "order", choice(SessionListOrder.allCases.map(\.rawValue), default: SessionListOrder.name.rawValue),
+        "The sort order of session logs.")
+    static let state = QueryParameter(
+        "state", flag, "Include the state of the session log. In a list of logs, it needs `detail=true`.")
+    static let detail = QueryParameter("detail", flag, "Return an object for each session log instead of its name.")
+    static let contains = QueryParameter("contains", "string", "Only entries whose code or data contains this text.")
+    static let before = QueryParameter("before", "index", "The index of the first entry to keep.", isRequired: true)
+    static let fields = QueryParameter(
+        "fields", #"{"type": "string", "pattern": "^(\#(fieldNames))(,(\#(fieldNames)))*$"}"#,
+        "The fields of each entry to return, separated by commas.")
+
+    // MARK: Heaps, leases and tokens
+
+    static let contents = QueryParameter(
+        "contents", flag, "List the heaps that have contents, with their sizes and digests.")
+    static let tag = QueryParameter(
+        "tag",
+        """
+        {"type": "array", "maxItems": \(Heaps.maxQueryTags),
+         "items": {"type": "string", "pattern": "^[^=]{1,\(HeapTag.maximumKeyCount)}="}}
+        """, "`KEY=VALUE`, with a key of at most \(HeapTag.maximumKeyCount) bytes. Repeat it to require several tags.")
+    static let after = QueryParameter(
+        "after", "index", "A lease token. With `wait`, the response waits until the lease has another holder.")
+    static let wait = QueryParameter(
+        "wait", #"{"type": "number", "minimum": 0, "maximum": \#(LeaseWait.maximumSeconds)}"#,
+        "The number of seconds to wait for a change.")
+    static let token = QueryParameter("token", "index", "The token with which the lease was granted.", isRequired: true)
+    static let confirm = QueryParameter(
+        "confirm", #"{"const": "open"}"#, "Confirms that authentication is to be disabled.", isRequired: true)
+
+    // MARK: Parameters that a handler reads itself
+
+    static let exclude = QueryParameter(
+        "exclude", #"["string"]"#, "A check of `/readyz` or an alarm of `/health` to ignore. May be repeated.")
+    static let serializable = QueryParameter("serializable", flag, "Succeed without a leader.")
+    static let verbose = QueryParameter("verbose", "string", "If present, the response names the check.")
+    static let sseSession = QueryParameter(
+        "sessionId", "string", "The HTTP+SSE session, from the `endpoint` event of `/sse`.", isRequired: true)
+}
