@@ -38,7 +38,7 @@ def test_a_hang_up_reads_the_log_level_again(new_node, tmp_path):
             '{"log-level": "loud"}',
             f"reload failed, and the configuration is unchanged: {file}: log-level loud is unknown",
         ),
-        ("{}", "log level info, which was error\n"),
+        ("{}", "log level info, previously error\n"),
     ]:
         file.write_text(text)
         node.send_signal(SIGHUP)
