@@ -69,7 +69,8 @@ extension RequestOp {
         case .txn(let txn):
             let count = max(txn.compare.count, txn.success.count, txn.failure.count)
             if count > operations { throw .tooManyOperations }
-            if txn.compare.contains(where: \.key.isEmpty) { throw .emptyKey }
+            // No key path: this one would be instantiated and interpreted at run time.
+            for place in txn.compare.indices where txn.compare[place].key.isEmpty { throw .emptyKey }
             for operation in txn.success { try operation.validate(longestKey, operations: operations - count) }
             for operation in txn.failure { try operation.validate(longestKey, operations: operations - count) }
         case .empty: throw .keyNotFound
