@@ -40,10 +40,12 @@ public struct ClientConnection {
 
     /// Encodes a request after those sent before. The connection must be open.
     ///
-    /// - Parameter takesParts: true to get the response in parts, of any length; false to get it whole.
-    public mutating func send(_ request: HTTPClientRequest, takesParts: Bool = false) {
+    /// - Parameters:
+    ///   - takesParts: true to get the response in parts, of any length; false to get it whole.
+    ///   - withBody: false if the caller sends the body itself, right after ``takeOutput()``.
+    public mutating func send(_ request: HTTPClientRequest, takesParts: Bool = false, withBody: Bool = true) {
         precondition(isOpen, "the connection has ended")
-        RequestEncoder.append(request, headers, authority: authority, to: &output)
+        RequestEncoder.append(request, headers, authority: authority, withBody: withBody, to: &output)
         pending.append(Pending(isHead: request.method == .head, takesParts: takesParts))
     }
 

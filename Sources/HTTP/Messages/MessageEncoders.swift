@@ -5,10 +5,13 @@ public enum RequestEncoder {
     /// - Parameters:
     ///   - headers: further header fields.
     ///   - authority: `host:port` for the `Host` header.
+    ///   - withBody: false if the caller sends the body itself.
     public static func append(
-        _ request: HTTPClientRequest, _ headers: [HTTPHeader] = [], authority: String, to output: inout [UInt8]
+        _ request: HTTPClientRequest, _ headers: [HTTPHeader] = [], authority: String, withBody: Bool = true,
+        to output: inout [UInt8]
     ) {
-        output.reserveCapacity(output.count + request.target.utf8.count + request.body.count + 256)
+        let body: [UInt8] = withBody ? request.body : []
+        output.reserveCapacity(output.count + request.target.utf8.count + body.count + 256)
         output.append(utf8: request.method.name)
         output.append(ASCII.space)
         output.append(utf8: request.target)
@@ -23,7 +26,7 @@ public enum RequestEncoder {
         for header in request.headers { output.appendHeader(header.name, header.value) }
         for header in headers { output.appendHeader(header.name, header.value) }
         output.append("\r\n")
-        output.append(contentsOf: request.body)
+        output.append(contentsOf: body)
     }
 
     /// The next part of a body that follows its head, as it is sent. An empty part is the end.

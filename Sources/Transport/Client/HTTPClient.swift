@@ -18,6 +18,9 @@ public final class HTTPClient {
         case closed
     }
 
+    /// The largest body that is copied into the buffer of its head.
+    private static let copiedBodyBytes: Int = 16 << 10
+
     /// Called when an established connection is lost, or closed by either side except by `close()`.
     public var onDisconnect: ((HTTPClientError) -> Void)?
 
@@ -153,9 +156,12 @@ public final class HTTPClient {
         while !isOutdated, sent < waiting.count, inFlight.count < options.maxInFlight, connection.isOpen,
             !tcp.isCongested
         {
-            connection.send(waiting[sent].request, takesParts: waiting[sent].receiver != nil)
+            let exchange: HTTPExchange = waiting[sent]
+            let isCopied: Bool = exchange.request.body.count <= HTTPClient.copiedBodyBytes
+            connection.send(exchange.request, takesParts: exchange.receiver != nil, withBody: isCopied)
             tcp.write(connection.takeOutput())
-            inFlight.append(waiting[sent])
+            if !isCopied { tcp.write(exchange.request.body) }
+            inFlight.append(exchange)
             sent += 1
         }
         waiting.removeFirst(sent)
