@@ -30,8 +30,9 @@ extension EtcdCall {
     }
 
     /// Sends the one, small response of a call.
-    func reply(_ response: some Response, revision: Int64? = nil) {
-        send(response, revision: revision)
+    /// - Parameter capacity: about the size of its keys and values.
+    func reply(_ response: some Response, revision: Int64? = nil, reserving capacity: Int = 0) {
+        send(response, revision: revision, byteCount: capacity)
         finish()
     }
 
@@ -98,10 +99,7 @@ extension EtcdCall {
 
     /// Sends the one response of a call, of any size, and keeps it while it waits for room.
     func reply(_ response: some Response, byteCount: Int, revision: Int64? = nil) {
-        guard byteCount > EtcdCall.smallBytes else {
-            send(response, revision: revision, byteCount: byteCount)
-            return finish()
-        }
+        guard byteCount > EtcdCall.smallBytes else { return reply(response, revision: revision, reserving: byteCount) }
         let retry: () -> Void = { [self] in reply(response, byteCount: byteCount, revision: revision) }
         guard makeRoom(for: byteCount, orRetry: retry) else { return }
         send([response], byteCount: byteCount, revision: revision) { [self] in finish() }

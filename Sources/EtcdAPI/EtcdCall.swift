@@ -30,6 +30,8 @@ public final class EtcdCall {
     var permit: ResponseBudget.Permit?
     /// True while a response waits for room or is being encoded. Nothing may overtake it.
     var isBlocked: Bool = false
+    /// The beginning of the next request of gRPC; see `EtcdCall+GRPC.swift`.
+    var incompleteFrame: [UInt8] = []
     /// Called when more should be sent.
     var onWritable: (() -> Void)?
     /// Called once when the call is over, in whatever way.
@@ -47,6 +49,8 @@ public final class EtcdCall {
     private var (handledBytes, heldBytes): (Int, Int) = (0, 0)
     /// `nil` once the call is over.
     private(set) var channel: (any EtcdChannel)?
+    /// True once `channel` is `nil`. Testing that would copy the channel.
+    private var isClosed: Bool = false
     private var waiting: FIFO<ArraySlice<UInt8>> = FIFO()
     private var isHandling = false
     private var isInLoop = false
@@ -67,7 +71,7 @@ public final class EtcdCall {
     /// True if it fails at once without a leader. A bidirectional call outlasts an election: the watches of a dead leader come back
     /// during one, and kube-apiserver drops its cache if they are refused.
     var isImpatient: Bool { requiresLeader && method.shape != .bidirectional }
-    public var isOpen: Bool { channel != nil && registration?.pendingEnd == nil }
+    public var isOpen: Bool { !isClosed && registration?.pendingEnd == nil }
     var hasClientLeft: Bool { channel?.hasClientLeft ?? true }
     var isWritable: Bool { isOpen && !isBlocked && (permit != nil || channel?.isWritable == true) }
 
@@ -75,7 +79,7 @@ public final class EtcdCall {
 
     /// Counts the beginning of a request, which the channel keeps.
     /// - Parameter byteCount: all that has come of it.
-    public func receivePart(byteCount: Int) throws(EtcdError) {
+    func receivePart(byteCount: Int) throws(EtcdError) {
         guard isOpen else { return }
         let becomesLarge = partBytes < EtcdCall.largeBytes && byteCount >= EtcdCall.largeBytes
         budget.bytes += byteCount - partBytes
@@ -123,10 +127,13 @@ public final class EtcdCall {
 
     /// Ends the call without a word: its client is gone, or has cancelled it.
     public func close() {
-        guard channel.take() != nil else { return }
+        guard !isClosed else { return }
+        isClosed = true
+        channel = nil
         for message in waiting.removeAll() { budget.bytes -= message.count + 64 }
         releasePart()
         releaseRequest()
+        incompleteFrame = []
         onWritable = nil
         permit = nil
         renewals = nil

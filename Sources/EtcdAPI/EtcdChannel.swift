@@ -2,7 +2,7 @@ public import Etcd
 public import HTTP
 
 /// The way on which a call has come: gRPC, or the JSON gateway.
-public protocol EtcdChannel: AnyObject {
+public protocol EtcdChannel {
     var encoding: Encoding { get }
     /// True if the call shares its connection with others.
     var isMultiplexed: Bool { get }

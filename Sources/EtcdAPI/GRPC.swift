@@ -25,20 +25,13 @@ public enum GRPC {
     }
 
     /// Inserts the prefix, in place if the message has spare capacity.
-    public static func frame(_ message: consuming [UInt8]) -> [UInt8] {
-        let count: Int = message.count
-        var bytes: [UInt8] = consume message
+    /// - Parameter byteCount: the size of the whole message, if `start` is only its beginning.
+    public static func frame(_ start: consuming [UInt8], byteCount: Int? = nil) -> [UInt8] {
+        var bytes: [UInt8] = consume start
+        let count: Int = if let byteCount { byteCount } else { bytes.count }
         bytes.insert(contentsOf: repeatElement(0, count: prefixBytes), at: 0)
         for place in 1..<prefixBytes { bytes[place] = UInt8(truncatingIfNeeded: count >> (32 - 8 * place)) }
         return bytes
-    }
-
-    /// The bytes that precede a message of this size.
-    public static func prefix(byteCount: Int) -> [UInt8] {
-        var writer: ByteWriter = ByteWriter(reserving: prefixBytes)
-        writer.append(0 as UInt8)
-        writer.append(UInt32(byteCount).byteSwapped)
-        return writer.bytes
     }
 
     /// Takes the first message off the bytes that have come; `nil` if it is not whole yet.

@@ -1,6 +1,6 @@
-import Raft
 import API
 import Etcd
+import Raft
 import ReplicaTypes
 import StateMachine
 
@@ -24,6 +24,7 @@ final class KeyOperation {
     }
 
     static func range(_ request: RangeRequest, _ call: EtcdCall) throws(EtcdError) {
+        if let lookup = KeyLookup(request, for: call) { return lookup.start() }
         try KeyOperation(.range(request), for: call).start()
     }
 

@@ -39,15 +39,21 @@ extension HTTP2Connection {
 
     private typealias Frame = UnsafePointer<nghttp2_frame>
 
-    private func stream(_ id: Int32) -> HTTP2Stream? {
+    func stream(_ id: Int32) -> HTTP2Stream? {
         nghttp2_session_get_stream_user_data(session, id).map { Unmanaged.fromOpaque($0).takeUnretainedValue() }
     }
 
     private func begin(_ frame: Frame) -> Int32 {
-        guard frame.pointee.isRequest else { return 0 }
+        guard frame.pointee.isRequest else {
+            headerBytes = stream(frame.pointee.hd.stream_id)?.headerBytes ?? 0
+            return 0
+        }
         let stream = HTTP2Stream(id: frame.pointee.hd.stream_id)
-        streams[stream.id] = stream
+        stream.place = streams.count
+        streams.append(stream)
         incompleteHead = stream.id
+        headerBytes = 0
+        isPost = false
         head.removeAll()
         keptFields.beginHead()
         // Streams take turns only if they are incremental. The client's priorities are ignored.
@@ -58,18 +64,17 @@ extension HTTP2Connection {
     }
 
     private func take(name nameBuffer: OpaquePointer, value valueBuffer: OpaquePointer, of frame: Frame) -> Int32 {
-        guard let stream = stream(frame.pointee.hd.stream_id) else { return 0 }
         let name: UnsafeBufferPointer<UInt8> = HTTP2Head.bytes(of: nameBuffer)
         let value: UnsafeBufferPointer<UInt8> = HTTP2Head.bytes(of: valueBuffer)
-        stream.headerBytes += name.count + value.count + 32
+        headerBytes += name.count + value.count + 32
         // This resets the stream.
-        guard stream.headerBytes <= Self.maximumHeaderBytes else {
+        guard headerBytes <= Self.maximumHeaderBytes else {
             return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue
         }
         guard frame.pointee.isRequest else { return 0 }
         head.append(name: nameBuffer, value: valueBuffer)
         if name.equals(":method") {
-            stream.isPost = value.equals("POST")
+            isPost = value.equals("POST")
         } else {
             keptFields.add(name: name, value: value)
         }
@@ -78,7 +83,7 @@ extension HTTP2Connection {
 
     private func take(_ data: UnsafeBufferPointer<UInt8>, of id: Int32) -> Int32 {
         let stream: HTTP2Stream? = stream(id)
-        if let stream { events.append(.data(stream, Array(data))) }
+        if let stream { events.append(.data(stream, stream.isClaimed ? input.slice(data) : Array(data)[...])) }
         // The connection's window always opens, so that a stream which is not read does not block the others.
         return stream?.isClaimed == false
             ? nghttp2_session_consume_connection(session, data.count) : nghttp2_session_consume(session, id, data.count)
@@ -86,8 +91,10 @@ extension HTTP2Connection {
 
     private func received(_ frame: Frame) -> Int32 {
         guard let stream = stream(frame.pointee.hd.stream_id) else { return 0 }
+        if frame.pointee.hd.type == NGHTTP2_HEADERS.rawValue { stream.headerBytes = headerBytes }
         if frame.pointee.isRequest {
             incompleteHead = nil
+            stream.isPost = isPost
             stream.fields = keptFields.endHead()
             stream.hasBody = !frame.pointee.endsStream
             stream.isClaimed = claims(stream)
@@ -126,7 +133,12 @@ extension HTTP2Connection {
     }
 
     private func closed(_ id: Int32) -> Int32 {
-        guard let stream = streams.removeValue(forKey: id) else { return 0 }
+        guard let stream = stream(id) else { return 0 }
+        let last: HTTP2Stream = streams.removeLast()
+        if last !== stream {
+            last.place = stream.place
+            streams[last.place] = last
+        }
         pendingBytes -= stream.pendingBytes
         if stream.isComplete { finishingStreams -= 1 }
         if incompleteHead == id { incompleteHead = nil }

@@ -5,7 +5,8 @@ public final class HTTP2Connection {
     public enum Event {
         /// The head of a request is complete.
         case request(HTTP2Stream)
-        case data(HTTP2Stream, [UInt8])
+        /// For a claimed stream the slice retains all input of one ``receive(_:)``: copy any part that is kept.
+        case data(HTTP2Stream, ArraySlice<UInt8>)
         /// The request is complete.
         case end(HTTP2Stream)
         /// All that was written to a stream that goes on is framed.
@@ -43,13 +44,17 @@ public final class HTTP2Connection {
     let claims: (HTTP2Stream) -> Bool
     /// The fields of the head that is arriving.
     var head: HTTP2Head = HTTP2Head()
+    /// The size of its stream's fields as RFC 9113, section 6.5.2 counts it.
+    var headerBytes: Int = 0
+    var isPost: Bool = false
     /// The id of its stream; `nil` between heads.
     public internal(set) var incompleteHead: Int32?
     /// The ids of the streams whose request has outlasted its response, in this second and in the one before.
     var halfClosed: (recent: [Int32], due: [Int32]) = ([], [])
     private(set) var isGoingAway: Bool = false
-    /// The open streams; nghttp2 refers to them without owning them.
-    var streams: [Int32: HTTP2Stream] = [:]
+    /// The open streams, each at its ``HTTP2Stream/place``. nghttp2 refers to them without owning them.
+    var streams: [HTTP2Stream] = []
+    var input: SharedInput = SharedInput()
     var events: [Event] = []
     /// The resets that are left.
     var resetCredit = HTTP2Connection.resets.burst
@@ -101,11 +106,13 @@ public final class HTTP2Connection {
     }
 
     /// Ascending by their ids.
-    public var openStreams: [HTTP2Stream] { streams.values.sorted { $0.id < $1.id } }
+    public var openStreams: [HTTP2Stream] { streams.sorted { $0.id < $1.id } }
 
     public func receive(_ bytes: UnsafeRawBufferPointer) {
         guard !hasFailed else { return }
+        input = SharedInput(bytes)
         hasFailed = nghttp2_session_mem_recv(session, bytes.baseAddress, bytes.count) < 0
+        input = SharedInput()
     }
 
     /// The next bytes to send: whole frames, until there are `limit` bytes or more.
@@ -186,7 +193,7 @@ public final class HTTP2Connection {
 
     /// Drops the responses of a connection that has closed.
     public func discardOutput() {
-        for stream in streams.values { stream.close() }
+        for stream in streams { stream.close() }
         pendingBytes = 0
     }
 
@@ -234,7 +241,7 @@ public final class HTTP2Connection {
     }
 
     private func resetStreams(_ ids: [Int32]) {
-        for id in ids { if let stream = streams[id] { reset(stream) } }
+        for id in ids { if let stream = stream(id) { reset(stream) } }
     }
 
     private func earnResets(_ count: Int) { resetCredit = min(Self.resets.burst, resetCredit + count) }

@@ -6,6 +6,8 @@ public typealias HTTP2Field = (name: String, value: String)
 /// One request of a connection, and its response.
 public final class HTTP2Stream {
     let id: Int32
+    /// Its index among the open streams of the connection.
+    var place: Int = 0
     /// The fields of the request that the connection was told to keep, in the order of their names; `nil` for those that it lacks.
     public internal(set) var fields: [[UInt8]?] = []
     /// Any object of the owner; released when the stream has closed.
@@ -38,7 +40,8 @@ public final class HTTP2Stream {
     var isComplete: Bool = false
     /// They follow the body.
     var trailers: HTTP2Fields?
-    var hasResponded = false
+    /// True once the head of the response was written.
+    public internal(set) var hasResponded: Bool = false
     var isDeferred = false
     var isReset: Bool = false
 

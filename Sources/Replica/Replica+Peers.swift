@@ -149,7 +149,7 @@ extension Replica {
         case (.propose(let answer), .forward(let batch)):
             receiveForwarded(answer, batch: batch, from: response.header.sender, now: now)
         case (.readIndex(let answer), .readIndex(let round)):
-            receiveReadIndex(answer, round: round, from: response.header.sender, now: now)
+            receiveReadIndex(answer, round: round, header: response.header, now: now)
         case (.hello(let answer), .hello(let address)):
             receiveHello(answer, header: response.header, address: address)
         case (.hello(let answer), .knock): knockAnswered(answer, response.header, now: now)

@@ -1,3 +1,4 @@
+public import Etcd
 public import StateMachine
 
 /// The answer to a client's request. What is large and rare is `indirect`, since the others are moved a lot.
@@ -21,6 +22,8 @@ public enum Answer: Sendable {
     case leaseTime(UInt64)
     /// To a read of etcd's API that takes long: whoever has asked is to carry it out on these keys, on another thread.
     indirect case keyspace(Keyspace)
+    /// - Parameter revision: etcd's revision of the state that was read.
+    case etcdKey(KeyValue?, revision: Int64)
     case revision(UInt64)
     indirect case snapshot(StateMachine)
     /// - Parameter isClosed: true if whoever has none is refused.
@@ -39,6 +42,7 @@ extension Answer {
             }
         case .outcome(.heap(.tags(let tags, _))), .heap(.tags(let tags)): tags.reduce(0) { $0 + $1.byteCount }
         case .value(let found): found?.value.count ?? 0
+        case .etcdKey(let found, _): found?.byteCount ?? 0
         case .page(let page): page.entries.reduce(0) { $0 + item + $1.key.count + $1.value.count }
         case .session(.names(let names, _)): names.reduce(0) { $0 + $1.count }
         case .session(.summaries(let logs, _)):

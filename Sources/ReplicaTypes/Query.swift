@@ -20,6 +20,8 @@ public enum Query: Sendable {
     case leaseTime(UInt64)
     /// An operation of etcd's API that cannot write.
     case etcd(RequestOp)
+    /// The present version of one key, as etcd's clients see it.
+    case etcdKey([UInt8])
     /// The index of the last entry applied.
     case revision
     /// The whole state.
@@ -30,7 +32,7 @@ public enum Query: Sendable {
     /// True if it reads one key, or nothing.
     public var isPointLookup: Bool {
         switch self {
-        case .get, .revision: true
+        case .get, .etcdKey, .revision: true
         case .etcd(.range(let range)): range.keys.isSingle && range.revision <= 0
         default: false
         }
@@ -43,7 +45,7 @@ public enum Query: Sendable {
         case .session(let query): query.isPage
         case .heap(.heaps), .heap(.withContents): true
         case .heap, .excerpt, .lease: false
-        case .get, .etcd, .leaseTime, .renew, .regrant, .revision, .snapshot: false
+        case .get, .etcd, .etcdKey, .leaseTime, .renew, .regrant, .revision, .snapshot: false
         }
     }
 }

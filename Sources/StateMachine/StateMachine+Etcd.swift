@@ -18,6 +18,10 @@ extension StateMachine {
         return max(1, Int64(clamping: history.keys.last?.revision ?? history.keys.floor - 1))
     }
 
+    /// The present version of a key; `nil` if it is absent.
+    @inline(__always)
+    public func etcdKey(_ key: [UInt8]) -> KeyValue? { keys.map.get(key).map { KeyValue(key, $0) } }
+
     /// The alarms that were raised by hand.
     public var etcdAlarms: [AlarmMember] { alarms.all }
 

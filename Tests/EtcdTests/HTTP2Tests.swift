@@ -25,7 +25,7 @@ private enum Frame: UInt8 {
         let events = connection.takeEvents().flatMap { event -> [UInt8] in
             switch event {
             case .request(let stream): stream.fields[0] ?? []
-            case .data(_, let data): data
+            case .data(_, let data): Array(data)
             case .end: bytes(".")
             case .drained, .closed: []
             }

@@ -135,7 +135,7 @@ extension Caller {
 
     private func admit(_ query: Query) throws(Forbidden) -> Query {
         switch query {
-        case .get(let key): try require(.read, .keys, key)
+        case .get(let key), .etcdKey(let key): try require(.read, .keys, key)
         case .list(let prefix, let startAfter, let limit, let maxBytes):
             return .list(
                 prefix: try narrowed(.keys, prefix), startAfter: startAfter, limit: limit, maxBytes: maxBytes)

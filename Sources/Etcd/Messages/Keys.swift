@@ -49,6 +49,8 @@ public struct RangeRequest: RangedMessage {
 
     public init() {}
 
+    public var isFiltered: Bool { minModRevision | maxModRevision | minCreateRevision | maxCreateRevision != 0 }
+
     public mutating func visit(_ fields: inout some FieldVisitor) {
         fields.field(1, "key", &key)
         fields.field(2, "range_end", &rangeEnd)
@@ -79,6 +81,22 @@ public struct RangeResponse: Response {
         fields.field(1, "header", &header)
         fields.field(2, "kvs", &kvs)
         fields.field(3, "more", &more)
+        fields.field(4, "count", &count)
+    }
+}
+
+/// A ``RangeResponse`` for one key that needs no array. It is the same in protobuf, but not in JSON.
+public struct KeyResponse: Response {
+    public var header: ResponseHeader?
+    private var kv: KeyValue?
+
+    public init() {}
+    public init(_ kv: KeyValue?) { self.kv = kv }
+
+    public mutating func visit(_ fields: inout some FieldVisitor) {
+        var count: Int64 = if case .some = kv { 1 } else { 0 }
+        fields.field(1, "header", &header)
+        fields.field(2, "kvs", &kv)
         fields.field(4, "count", &count)
     }
 }

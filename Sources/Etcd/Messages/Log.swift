@@ -56,8 +56,11 @@ public struct EtcdResult: Message {
         fields.field(4, "alarms", &alarms)
     }
 
+    /// The bytes that it counts for without keys and values.
+    public static var overhead: Int { 256 }
+
     /// About the bytes that it takes in memory.
-    public var byteCount: Int { 256 + (response?.byteCount ?? 0) }
+    public var byteCount: Int { Self.overhead + (response?.byteCount ?? 0) }
 }
 
 extension ResponseOp {

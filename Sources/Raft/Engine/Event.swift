@@ -16,6 +16,8 @@ public enum Event: Sendable {
     case persisted(LogPosition)
     /// A linearizable read that has just arrived.
     case read(id: UInt64)
+    /// The leader's response to a ReadIndex request: the index, with the term of the response.
+    case readIndexHeard(LogPosition)
     /// Entries that a `Ready.LogRead` asked for, read from disk; empty when the disk or the log no longer had them.
     case entriesRead([LogEntry], for: Member.Number)
     /// A majority of the listed members has answered: this configuration is in force until the first leader's entry replaces it.

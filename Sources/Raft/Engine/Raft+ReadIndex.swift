@@ -74,6 +74,16 @@ extension Raft {
         broadcastHeartbeat(now: now)
     }
 
+    /// Commits a read index at a follower. A heartbeat commits only what the follower had acknowledged when it was sent,
+    /// so the read would otherwise wait for the next one.
+    ///
+    /// The index is committed, so the leader of the response's term has the committed entry there. If this log has an
+    /// entry of that term at the index, the two logs are identical up to it (thesis 3.5).
+    mutating func commitReadIndex() {
+        guard readIndexHeard.index > commitIndex, log.matches(readIndexHeard) else { return }
+        advanceCommit(to: readIndexHeard.index)
+    }
+
     /// The highest round that a majority has answered.
     private var confirmedRound: UInt64 {
         var rounds: [UInt64] = []

@@ -53,6 +53,8 @@ public struct Raft: Sendable {
     public internal(set) var lagging: [Member.Number] = []
     /// The last entry that a leader has called committed since this node started.
     var committedHeard = LogPosition.zero
+    /// The last read index from a leader; see ``commitReadIndex()``.
+    var readIndexHeard: LogPosition = .zero
     /// The commit index at which this node has back the entries that its disk has lost; `nil` if it has lost none.
     var levelIndex: LogIndex?
     /// The fault tolerance that the leader last gave.
@@ -144,6 +146,7 @@ public struct Raft: Sendable {
         case .hardStatePersisted: countOwnVote(now: now)
         case .persisted(let position): markPersisted(position)
         case .read(let id): addRead(id)
+        case .readIndexHeard(let position): readIndexHeard = position
         case .entriesRead(let entries, let member): sendEntriesRead(entries, to: member, now: now)
         case .bootstrap(let configuration): bootstrap(configuration, now: now)
         case .admitted: isAdmitted = true
@@ -173,6 +176,8 @@ public struct Raft: Sendable {
             replicate(now: now)
             continueTransfer(now: now)
             stepDownIfRemoved(now: now)
+        } else {
+            commitReadIndex()
         }
         handOutCommitted()
         checkInvariants()

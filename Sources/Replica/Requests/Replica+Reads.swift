@@ -176,16 +176,17 @@ extension Replica {
         reads.nextRound += 1
     }
 
-    func receiveReadIndex(_ response: ReadIndexResponse, round: UInt64, from sender: Identity, now: Instant) {
+    func receiveReadIndex(_ response: ReadIndexResponse, round: UInt64, header: PeerHeader, now: Instant) {
         guard let asked = reads.asked, asked.round == round else { return }
         reads.asked = nil
         switch response {
         case .index(let index, let ending):
+            raft.step(.readIndexHeard(LogPosition(index: index, term: header.term)), now: now)
             freshness.confirmed(index, applied: stateMachine.lastApplied, at: asked.since)
             reads.confirmed.append(
                 PendingReads.Confirmed(index: index, ids: asked.ids, ending: Set(ending), since: asked.since))
             answerReads()
-        case .notLeader: retryReads(asked.ids, after: sender, now: now)
+        case .notLeader: retryReads(asked.ids, after: header.sender, now: now)
         }
     }
 
@@ -273,9 +274,13 @@ extension Replica {
     /// The answer to a query by the present state, which may be newer than the one that a read has waited for.
     public func result(of query: Query, ending: Set<UInt64> = []) -> Answer {
         if let corruptionReason { return .failed(.unavailable(reason: corruptionReason)) }
-        // The usual question, which need not copy the state.
-        if case .get(let key) = query { return .value(stateMachine.get(key)) }
-        if case .etcd(let operation) = query { return stateMachine.keyspace.answer(operation) }
-        return stateMachine.answer(query, ending: ending)
+        // The frequent queries do not copy the state.
+        return switch query {
+        case .get(let key): .value(stateMachine.get(key))
+        case .etcdKey(let key): .etcdKey(stateMachine.etcdKey(key), revision: stateMachine.etcdRevision)
+        case .etcd(let operation): stateMachine.keyspace.answer(operation)
+        case .revision: .revision(stateMachine.lastApplied)
+        default: stateMachine.answer(query, ending: ending)
+        }
     }
 }

@@ -23,6 +23,7 @@ extension StateMachine {
                     ?? .leaseLost)
         case .leaseTime: .leaseTime(.max)
         case .etcd(let operation): keyspace.answer(operation)
+        case .etcdKey(let key): .etcdKey(etcdKey(key), revision: etcdRevision)
         case .revision: .revision(lastApplied)
         case .snapshot: .snapshot(self)
         case .tokens: .tokens(allTokens, isClosed: isClosed)

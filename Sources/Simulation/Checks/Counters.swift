@@ -97,7 +97,7 @@ public struct Counters: Sendable {
         case .outcome(.session(.forked)): add(.logForked)
         case .outcome(.heap): add(.tagsChanged)
         case .outcome, .value, .page, .level, .session, .heap, .lease, .renewed, .revision, .snapshot, .tokens,
-            .excerpt, .leaseTime, .keyspace, .bytes, .done, .failed:
+            .excerpt, .leaseTime, .keyspace, .etcdKey, .bytes, .done, .failed:
             break
         }
     }

@@ -97,7 +97,6 @@ extension RangeRequest {
     var isInReverseKeyOrder: Bool { sortTarget == .key && sortOrder == .descend }
     /// Without an order etcd sorts only the first `limit + 1` keys, whatever the target is.
     var stopsAtLimit: Bool { sortTarget == .key || sortOrder == .none && !isFiltered }
-    var isFiltered: Bool { minModRevision | maxModRevision | minCreateRevision | maxCreateRevision != 0 }
 
     fileprivate func admits(_ entry: KeyEntry) -> Bool {
         entry.modified >= minModRevision && (maxModRevision == 0 || entry.modified <= maxModRevision)

@@ -76,13 +76,6 @@ public struct KeyspaceRead: Sendable {
 extension Keyspace {
     /// Executes an operation that cannot write, in one piece.
     public func read(_ operation: RequestOp) -> EtcdResult {
-        // The most common read needs no plan.
-        if case .range(let request) = operation, request.keys.isSingle, request.revision <= 0 {
-            return .with {
-                $0.revision = revision
-                $0.response = .range(range(request))
-            }
-        }
         var read: KeyspaceRead = KeyspaceRead(operation, in: self)
         guard case .finished(let result) = read.advance(budget: nil) else {
             preconditionFailure("a read without a budget did not finish")

@@ -47,7 +47,7 @@ enum EtcdPromises {
         for start in stride(from: 0, to: bytes.count, by: 23) {
             bytes[start...].prefix(23).withUnsafeBytes(connection.receive)
             for event in connection.takeEvents() {
-                if case .data(let stream, let data) = event { connection.write(data, to: stream, head: head) }
+                if case .data(let stream, let data) = event { connection.write(Array(data), to: stream, head: head) }
                 if case .end(let stream) = event { connection.finish(stream, head) }
             }
             try promise(connection.takeOutput(atMost: .max).count <= 256 + 8 * bytes.count, "few bytes lead to many")

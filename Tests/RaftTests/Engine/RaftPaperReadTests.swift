@@ -111,6 +111,20 @@ import Testing
         #expect(answerRound(round, by: 2, &peer).reads.map(\.index) == [1])
     }
 
+    @Test("A follower commits a read index once it has the leader's entry there, without a further heartbeat")
+    func followerCommitsReadIndex() {
+        var peer = Peer(terms: [1, 1, 1])
+        peer.step(.readIndexHeard(LogPosition(index: 3, term: 2)))
+        // Its own entry 3 is from an earlier leader.
+        #expect(peer.raft.commitIndex == 0)
+        peer.append([Peer.entry(2, 2)], after: LogPosition(index: 1, term: 1), term: 2)
+        #expect(peer.raft.commitIndex == 0)
+        peer.append([Peer.entry(3, 2), Peer.entry(4, 2)], after: LogPosition(index: 2, term: 2), term: 2)
+        #expect(peer.raft.commitIndex == 3)
+        peer.step(.readIndexHeard(LogPosition(index: 4, term: 2)))
+        #expect(peer.raft.commitIndex == 4)
+    }
+
     @Test("Who does not lead refuses a read, and who stops leading refuses those that wait")
     func refusesReads() {
         var follower = Peer()

@@ -6,8 +6,10 @@ import HTTP
 import HTTP2
 import Transport
 
-/// A call of etcd's API on a stream of HTTP/2.
-final class GRPCChannel: EtcdChannel {
+/// A call of etcd's API on a stream of HTTP/2. The stream's context is the call.
+///
+/// Two references fit into the call's existential, so a channel takes no allocation.
+struct GRPCChannel: EtcdChannel {
     private enum Field: Int {
         case path, contentType, timeout, hasLeader, token, authorization, origin
 
@@ -22,20 +24,15 @@ final class GRPCChannel: EtcdChannel {
 
     private let stream: HTTP2Stream
     private let session: HTTP2Session
-    private let server: EtcdServer
-    private var call: EtcdCall?
-    /// The beginning of the next request.
-    private var input: ArraySlice<UInt8> = []
-    private var hasSent = false
 
     static func service(of server: EtcdServer) -> HTTP2Service {
         HTTP2Service(keeping: Field.names, claims: claims) { event, session in
             switch event {
-            case .request(let stream): GRPCChannel(stream, session, server).begin()
-            case .data(let stream, let bytes): of(stream)?.receive(bytes)
-            case .end(let stream): of(stream)?.call?.receiveEnd()
-            case .drained(let stream): of(stream)?.call?.becameWritable()
-            case .closed(let stream): of(stream)?.call.take()?.close()
+            case .request(let stream): GRPCChannel(stream: stream, session: session).begin(at: server)
+            case .data(let stream, let bytes): call(on: stream)?.receive(framed: bytes)
+            case .end(let stream): call(on: stream)?.receiveEnd()
+            case .drained(let stream): call(on: stream)?.becameWritable()
+            case .closed(let stream): call(on: stream)?.close()
             }
         }
     }
@@ -47,17 +44,13 @@ final class GRPCChannel: EtcdChannel {
             path: stream.fields[Field.path.rawValue] ?? [], contentType: stream.fields[Field.contentType.rawValue])
     }
 
-    private static func of(_ stream: HTTP2Stream) -> GRPCChannel? {
-        stream.context.map { unsafeDowncast($0, to: GRPCChannel.self) }
-    }
-
-    private init(_ stream: HTTP2Stream, _ session: HTTP2Session, _ server: EtcdServer) {
-        (self.stream, self.session, self.server) = (stream, session, server)
+    private static func call(on stream: HTTP2Stream) -> EtcdCall? {
+        stream.context.map { unsafeDowncast($0, to: EtcdCall.self) }
     }
 
     private subscript(field: Field) -> [UInt8]? { stream.fields[field.rawValue] }
 
-    private func begin() {
+    private func begin(at server: EtcdServer) {
         guard GRPC.isContentType(self[.contentType]) else {
             return reject("415", EtcdError(.invalidArgument, "a call of gRPC needs the content type application/grpc"))
         }
@@ -72,25 +65,13 @@ final class GRPCChannel: EtcdChannel {
             requiresLeader: self[.hasLeader]?.elementsEqual("true".utf8) == true, timeoutMilliseconds: timeout)
         if let error = method.rejection { return call.finish(error) }
         guard timeout != 0 else { return call.finish(.deadlineExceeded) }
-        (self.call, stream.context) = (call, self)
+        stream.context = call
         server.begin(call)
     }
 
     private func reject(_ status: String, _ error: EtcdError, _ more: [HTTP2Field] = []) {
         let head: [HTTP2Field] = [(":status", status), ("content-type", "application/grpc")]
         session.finish(stream, HTTP2Fields(head + more + GRPC.status(error)))
-    }
-
-    private func receive(_ bytes: [UInt8]) {
-        guard let call, call.isOpen else { return }
-        if input.isEmpty { input = bytes[...] } else { input += bytes }
-        call.attempt { () throws(EtcdError) in
-            while let message = try GRPC.takeMessage(from: &input, maximumSize: server.maximumMessageBytes) {
-                call.receive(message)
-            }
-            if !input.isEmpty { try call.receivePart(byteCount: input.count) }
-        }
-        if !call.isOpen { input = [] }
     }
 
     var encoding: Encoding { .protobuf }
@@ -103,17 +84,16 @@ final class GRPCChannel: EtcdChannel {
 
     func reserve(_ byteCount: Int, then granted: @escaping (ResponseBudget.Permit) -> Void) {
         session.account.reserve(
-            byteCount, isStreamed: hasSent, while: { [self] in call?.isOpen == true }, then: granted)
+            byteCount, isStreamed: stream.hasResponded, while: { [stream] in Self.call(on: stream)?.isOpen == true },
+            then: granted)
     }
 
     func send(_ message: consuming [UInt8]) {
-        hasSent = true
         session.write(GRPC.frame(message), to: stream, head: GRPCChannel.head)
     }
 
     func send(pieces: [[UInt8]], holding permit: ResponseBudget.Permit?) {
-        hasSent = true
-        for piece in [GRPC.prefix(byteCount: pieces.byteCount)] + pieces {
+        for piece in [GRPC.frame([], byteCount: pieces.byteCount)] + pieces {
             session.write(piece, to: stream, head: GRPCChannel.head)
         }
         permit?.keep(pieces)
@@ -121,9 +101,8 @@ final class GRPCChannel: EtcdChannel {
     }
 
     func finish(_ error: EtcdError?) {
-        guard error != nil || !hasSent else { return session.finish(stream, GRPCChannel.success) }
-        session.finish(
-            stream,
-            HTTP2Fields((hasSent ? [] : GRPCChannel.headFields) + (error.map(GRPC.status) ?? [("grpc-status", "0")])))
+        guard error != nil || !stream.hasResponded else { return session.finish(stream, GRPCChannel.success) }
+        let head: [HTTP2Field] = stream.hasResponded ? [] : GRPCChannel.headFields
+        session.finish(stream, HTTP2Fields(head + (error.map(GRPC.status) ?? [("grpc-status", "0")])))
     }
 }

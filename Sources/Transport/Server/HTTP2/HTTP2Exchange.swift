@@ -69,7 +69,7 @@ final class HTTP2Exchange: Responder {
         switch event {
         case .request: break
         case .data(_, let bytes):
-            read { () throws(HTTPParseError) in try reader?.receive(bytes) }
+            read { () throws(HTTPParseError) in try reader?.receive(Array(bytes)) }
             if let overload = session.overload(ofBody: load.bodyBytes) { reject(overload) }
             session.openWindow(of: stream, unreadBytes: load.unreadBytes)
         case .end: read { () throws(HTTPParseError) in try reader?.receiveEnd() }
