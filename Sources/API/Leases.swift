@@ -11,7 +11,7 @@ enum Leases {
         let name = try request.name()
         let consistency: Consistency = try request.consistency()
         let withRemaining: Bool = try request.flag("remaining") ?? false
-        let call: APICall = APICall(
+        var call: APICall = APICall(
             .read(.lease(.get(name: name)), consistency), wait: try successor(of: name, request)
         ) { answer in
             guard case .lease(.lease(let lease)) = answer else { return answer.refusal }
@@ -19,6 +19,7 @@ enum Leases {
             if withRemaining { return response(of: lease, remaining: nil) }
             return .object(reserving: 256) { $0.pairs(of: lease) }
         }
+        if withRemaining, consistency == .linearizable { call.followUp = remainingTime }
         return call
     }
 

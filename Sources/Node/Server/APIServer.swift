@@ -278,6 +278,7 @@ final class APIServer {
     private func submit(_ call: APICall, by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
         if case .write(.token(.create), _) = call.question { try checkClusterPort() }
         if let wait = call.wait { return leaseWaits.begin(call, wait, for: caller, handle) }
+        if let followUp = call.followUp { return replica.submit(call, then: followUp, by: caller, handle) }
         replica.submit(call.question, by: caller, for: .response(handle, call.respond))
     }
 
