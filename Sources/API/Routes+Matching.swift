@@ -120,7 +120,7 @@ public struct Routes: Sendable {
     private func parameters(of request: HTTPRequest, _ route: Route) throws(APIError) -> QueryParameters {
         let known = route.parameters ?? []
         guard let given = QueryParameters(route.parameters == nil ? nil : request.query) else {
-            throw .badRequest("invalid_query", "the query is not well percent-encoded")
+            throw .badRequest("invalid_query", "the query has invalid percent-encoding")
         }
         for parameter in given.parameters {
             let name = String(decoding: parameter.name, as: UTF8.self)
@@ -132,7 +132,7 @@ public struct Routes: Sendable {
             let names = known.map(\.name).joined(separator: ", ")
             throw .badRequest(
                 "invalid_query",
-                "there is no query parameter `\(name)` here; \(names.isEmpty ? "this request takes none" : "there are \(names)")"
+                "unknown query parameter `\(name)`; \(names.isEmpty ? "this request accepts none" : "expected one of \(names)")"
             )
         }
         return given

@@ -77,7 +77,7 @@ def announcing(address):
 def test_raftctl_believes_no_other_web_server(programs, serve, command, status):
     endpoint = serve(announcing(serve(lambda _: (status, {}, {}))))
     outcome = run(programs.raftctl, *command.split(), "--endpoints", endpoint)
-    assert outcome.status == 1 and "does not respond as raftd does" in outcome.output, outcome
+    assert outcome.status == 1 and "is not a raftd port" in outcome.output, outcome
 
 
 @pytest.mark.parametrize("command", ["get a", "heap get a"])

@@ -175,7 +175,7 @@ def test_what_cannot_be_imported_is_named_and_nothing_is_written(etcd, restore, 
         (intact[:8192], "ends after 2 of"),
         (intact[:100], "truncated"),
         (bytes(4096) + intact[4096:-32], "corrupt meta page"),
-        (intact[:8192].ljust(len(intact) - 32, b"\0"), "id of another page"),
+        (intact[:8192].ljust(len(intact) - 32, b"\0"), "ID of another page"),
     ]:
         damaged.write_bytes(content)
         assert reason in failure(damaged)

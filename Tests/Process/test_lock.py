@@ -78,7 +78,7 @@ def test_nothing_outlives_a_lock_that_is_ended(lock, signal):
 def test_what_a_command_leaves_behind_is_named(lock, member):
     command = lock("sleep 301 > /dev/null 2>&1 & exit 4")
     assert command.wait() == 4
-    line = command.output.rpartition("left running: ")[2]
+    line = command.output.rpartition("left processes running: ")[2]
     assert "sleep 301" in line, command.output
     left = int(re.match(r"\d+", line)[0])
     assert runs(left)
