@@ -32,13 +32,15 @@ def test_degraded(world: World) -> None:
     try:
         page = world.open()
         page.wait_for_timeout(CHARTED_MILLISECONDS)
+        # A follower, so that the writer needs no retries.
+        leader = world.cluster.wait_leader()
+        world.kill([node for node in world.cluster.nodes if node is not leader][-1])
+        expect(page.locator("h1")).to_contain_text("DEGRADED")
+        page.wait_for_timeout(LOSS_MILLISECONDS)
+        save(page, "degraded")
     finally:
         is_over.set()
         writer.join()
-    world.cluster.nodes[2].kill()
-    expect(page.locator("h1")).to_contain_text("DEGRADED")
-    page.wait_for_timeout(LOSS_MILLISECONDS)
-    save(page, "degraded")
 
 
 def write(world: World, is_over: threading.Event) -> None:
