@@ -32,8 +32,9 @@ import Testing
         let isAsked = { follower.reads.asked != nil }
         try #require(simulation.run(withinMilliseconds: 100, until: isAsked), "\(simulation.troubles)")
         let round = try #require(follower.reads.asked).round
-        let leader = try #require(follower.raft.leader)
-        follower.receiveReadIndex(.index(1_000_000), round: round, from: leader, now: simulation.now)
+        let leader = try #require(simulation.nodes[try simulation.roles().leader].replica)
+        let header = leader.raft.header(for: follower.identity.instance)
+        follower.receiveReadIndex(.index(1_000_000), round: round, header: header, now: simulation.now)
         #expect(follower.reads.confirmed.count == 1)
         simulation.run(forMilliseconds: 2000)
         #expect(follower.reads.confirmed.isEmpty)
