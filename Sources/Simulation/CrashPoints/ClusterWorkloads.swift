@@ -57,17 +57,15 @@ extension Workload {
         try recorder.start([0, 1, 2])
         try recorder.run("the cluster") { simulation.hasConverged }
         for round in 0..<2 {
-            simulation.network.isolate((simulation.leader?.place ?? 0) == 0 ? 1 : 0)
-            while simulation.leader?.place != 0 {
-                // The others may have elected one of them: it goes to where the watched node is.
-                simulation.network.heal()
-                let leader = simulation.leader?.place ?? 1
+            // Deposes leaders until the watched node wins, which it can only with a complete log.
+            for _ in 0..<20 {
+                guard let leader = simulation.leader?.place, leader != 0 else { break }
                 simulation.network.isolate(leader)
                 try recorder.run("another leader") { (simulation.leader?.place ?? leader) != leader }
+                simulation.network.heal()
+                try recorder.run("peace") { simulation.hasConverged }
             }
-            simulation.network.heal()
-            try recorder.run("peace") { simulation.hasConverged }
-            guard simulation.leader?.place == 0 else { continue }
+            guard simulation.leader?.place == 0 else { throw Violation("the watched node won none of 20 elections") }
             try recorder.put(20 + round, at: 0)
             simulation.network.isolate(0)
             for size in [50, 700, 600] {

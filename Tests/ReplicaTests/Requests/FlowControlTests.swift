@@ -75,6 +75,8 @@ import Testing
     /// It confirms nothing for seconds: whoever waited for it would wait for ever.
     @Test func nobodyWaitsForADiskThatHangs() throws {
         let simulation = try Simulation.formed(Self.settings)
+        // The disk hangs in a cluster at rest, one heartbeat after its formation.
+        simulation.run(forMilliseconds: 100)
         let (leader, followers) = try simulation.roles()
         simulation.nodes[followers[0]].diskMicroseconds = 3_600_000_000...3_600_000_000
         let (mostLag, written) = try load(
