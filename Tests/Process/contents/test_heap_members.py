@@ -49,7 +49,7 @@ def test_a_copy_that_is_needed_goes_only_by_force(new_cluster):
     assert raftctl(cluster, "leave", "node3").status == 0
     expect(full, "h", data)
     status, output = raftctl(cluster, "leave", "node2")
-    assert status == 1 and "without node2 no majority would have the contents" in output
+    assert status == 1 and "without node2, no majority would have the contents" in output
     assert raftctl(cluster, "leave", "node2", "--lose-copies").status == 0
 
 
