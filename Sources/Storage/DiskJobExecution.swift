@@ -4,9 +4,8 @@ import Raft
 
 /// One list of operations under way.
 struct DiskJobExecution {
-    /// Zeros are written and synced in slices of so many bytes, so that a sync of the log beside waits for one of them at most.
-    static let sliceSize: UInt64 = 1 << 20
-    /// A gentle job gives the device so many bytes at a time.
+    /// Zeros and the writes of a gentle job reach the device so many bytes at a time, so that a concurrent fsync of the log waits for one
+    /// slice at most.
     static let gentleSliceSize = 256 << 10
 
     var files: FileCache
@@ -80,25 +79,33 @@ struct DiskJobExecution {
             let (slice, offset) = (bytes[start...].prefix(Self.gentleSliceSize), offset + UInt64(start))
             try write([slice], to: path, at: offset)
             guard slice.endIndex < bytes.count else { return }
-            let code = writeback_range(try files.file(at: path).descriptor, Int64(offset), Int64(slice.count))
-            // A sandbox may lack the call. Any other error is told only once, so the sync that follows would not know of it.
-            guard [0, ENOSYS, EPERM].contains(code) else {
-                hasFailedToSync = true
-                throw failure("write back", path, code: code)
-            }
+            try writeBack(slice.count, of: path, at: offset)
         }
     }
 
     private mutating func writeZeros(to path: String, at offset: UInt64, count: UInt64) throws(DiskFailure) {
-        let zeros = [UInt8](repeating: 0, count: Int(min(count, Self.sliceSize)))
+        let zeros = [UInt8](repeating: 0, count: min(Int(clamping: count), Self.gentleSliceSize))
         var done: UInt64 = 0
         while done < count {
-            let slice = zeros[..<Int(min(count - done, Self.sliceSize))]
-            try write([slice], to: path, at: offset + done)
+            let (slice, offset) = (zeros.prefix(Int(clamping: count - done)), offset + done)
+            try write([slice], to: path, at: offset)
             done += UInt64(slice.count)
             // The last slice is synced by whoever needs it.
-            if done < count { try sync(path) }
+            if done < count, try !writeBack(slice.count, of: path, at: offset) { try sync(path) }
         }
+    }
+
+    /// Waits until the device has a range of the file. Unlike an fsync, this neither commits the journal nor flushes the device's cache.
+    /// - Returns: false if the system lacks the call, as some sandboxes do.
+    @discardableResult
+    private mutating func writeBack(_ count: Int, of path: String, at offset: UInt64) throws(DiskFailure) -> Bool {
+        let code: Int32 = writeback_range(try files.file(at: path).descriptor, Int64(offset), Int64(count))
+        // The kernel reports an I/O error only once, so the next fsync would not see it.
+        guard [0, ENOSYS, EPERM].contains(code) else {
+            hasFailedToSync = true
+            throw failure("write back", path, code: code)
+        }
+        return code == 0
     }
 
     private mutating func truncate(_ path: String, to size: UInt64) throws(DiskFailure) {

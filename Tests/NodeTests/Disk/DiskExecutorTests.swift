@@ -61,13 +61,14 @@ import Testing
         #expect(try folder.contents("b") == [0])
     }
 
-    @Test func zerosAreWrittenInSlices() throws {
-        let count = DiskJobExecution.sliceSize * 2 + 5
+    /// An fsync for each slice would delay those of the log.
+    @Test func zerosAreWrittenInSlicesAndSyncedOnce() throws {
+        let count = UInt64(DiskJobExecution.gentleSliceSize) * 2 + 5
         let timings = try perform([
             .create(path: "a"), .writeZeros(path: "a", offset: 1, count: count), .sync(path: "a"),
         ])
         #expect(try folder.contents("a") == [UInt8](repeating: 0, count: Int(count) + 1))
-        #expect(timings.syncNanoseconds.count == 3)
+        #expect(timings.syncNanoseconds.count == 1)
         #expect(timings.bytesWritten == count)
     }
 
