@@ -108,7 +108,8 @@ public enum SessionWrites {
         case .appendedToEmpty(let revision): return written(.outcome(.session(.appended(index: 0, revision: revision))))
         case .headMismatch(let head):
             let known = head.map { "is `\(String(decoding: $0, as: UTF8.self))`" } ?? "does not exist: it is empty"
-            let message = "the latest entry's output_heap \(known); read that entry, then continue from it"
+            // The released text: a retry with an Idempotency-Key gets the same body after an upgrade.
+            let message = "the latest entry's output_heap \(known); read what it did, then go on from there"
             return .json(
                 .preconditionFailed, .error(message, code: "head_mismatch") { $0.pair("head", optional: head) })
         case .indexMismatch(let next):
