@@ -1,1 +1,1 @@
-"""The parts of scripts/measure/etcd-api and scripts/measure/leader-thread."""
+"""The parts of scripts/measure/etcd-api."""

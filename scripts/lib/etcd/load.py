@@ -17,14 +17,6 @@ WARM_SECONDS = 1
 MEMORY = Path("/dev/shm")
 
 
-@dataclass(frozen=True)
-class Shape:
-    """The requests that are on their way at any time: so many on each connection."""
-
-    connections: int
-    each: int = 1
-
-
 class Server(Protocol):
     """What is measured: started on entry to a `with`, stopped on exit."""
 
@@ -55,14 +47,14 @@ class Run:
     """Why the figures do not count, if they do not."""
 
 
-def measure(server: Server, operation: str, shape: Shape, seconds: int) -> dict:
+def measure(server: Server, operation: str, connections: int, seconds: int) -> dict:
     """The figures of a run of `seconds` after a warm-up."""
     revision = server.revision()
     used = processor_seconds(server.pids)
     with tempfile.TemporaryDirectory(prefix="raftd-load-", dir=MEMORY) as folder:
         log = Path(folder) / "requests"
-        command = ["h2load", f"--duration={seconds + WARM_SECONDS}", f"--log-file={log}", f"-c{shape.connections}"]
-        command += [f"-m{shape.each}", *server.request(operation)]
+        command = ["h2load", f"--duration={seconds + WARM_SECONDS}", f"--log-file={log}", f"-c{connections}"]
+        command += server.request(operation)
         output = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
         used = processor_seconds(server.pids) - used
         requests = [line.split() for line in log.read_text().splitlines()]

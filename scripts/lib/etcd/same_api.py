@@ -15,7 +15,7 @@ from testbed.figures import median
 from testbed.ports import LOOPBACK
 
 from .load import KEY, VALUE
-from .systems import OPERATIONS, Etcd, Raftd, field, framed
+from .systems import Etcd, Raftd, field, framed
 
 RANGE = {"key": b64encode(KEY.encode()).decode()}
 PUT = RANGE | {"value": b64encode(VALUE).decode()}
@@ -24,7 +24,7 @@ PUT = RANGE | {"value": b64encode(VALUE).decode()}
 class SameApi:
     """The JSON gateway of a running system's leader, as a `Server`."""
 
-    operations = OPERATIONS[:2]
+    operations = ["put", "linearizable read"]
 
     def __init__(self, system: Etcd | Raftd, folder: Path):
         self.name, self.pids, self.port = system.name, system.pids, system.leader_port

@@ -11,44 +11,28 @@ from testbed.node import NodeFailure
 from testbed.ports import LOOPBACK, free_ports
 from testbed.programs import Programs
 
-from .load import KEY, VALUE
 from .processes import find
 
-OPERATIONS = ["put", "linearizable read", "stale read"]
 START_SECONDS = 30.0
 
 
 class Raftd:
-    """Started on entry to a `with`, stopped on exit. Speaks HTTP/1.1."""
+    """Started on entry to a `with`, stopped on exit."""
 
     name = "raftd"
-    operations = OPERATIONS
 
     def __init__(self, programs: Programs, folder: Path):
         self._cluster = Cluster.on_free_ports(programs, folder)
-        self._body = folder / "body"
-        self._body.write_bytes(VALUE)
 
     def __enter__(self) -> "Raftd":
         self._cluster.start()
         self.pids = [node.process.pid for node in self._cluster.nodes]
         self.leader = self._cluster.wait_leader()
         self.leader_port = self.leader.client_port
-        with Client(self.leader_port) as client:
-            client.put(f"/v1/kv/{KEY}", VALUE)
         return self
 
     def __exit__(self, *_: object) -> None:
         self._cluster.stop()
-
-    def request(self, operation: str) -> list[str]:
-        url = f"{self.leader.url}/v1/kv/{KEY}"
-        if operation == "put":
-            return ["--h1", "--header=:method: PUT", f"--data={self._body}", url]
-        return ["--h1", f"{url}?consistency=stale" if operation == "stale read" else url]
-
-    def revision(self) -> int:
-        return self.leader.get(f"/v1/kv/{KEY}").revision or 0
 
 
 class Etcd:
