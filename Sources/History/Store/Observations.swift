@@ -1,3 +1,5 @@
+import Bytes
+
 /// The values that clients saw at revisions which no acknowledged write has: traces of writes without an answer.
 struct Observations {
     struct Observation {
@@ -138,7 +140,7 @@ struct RevisionTimes {
 
     /// The highest revision named before `time`: what begins then has a higher one.
     func revision(before time: UInt64) -> UInt64 {
-        let count = ends.partitionPoint { $0.time < time }
+        let count = ends.partitionPoint { $0.time >= time }
         return count == 0 ? 0 : ends[count - 1].revision
     }
 }

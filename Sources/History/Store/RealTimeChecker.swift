@@ -1,3 +1,5 @@
+import Bytes
+
 /// The check that the order of the revisions agrees with real time: an operation that ended before another began comes before it.
 ///
 /// Each operation has a place in the order: a write and a list by their revision; a get, and a write that was refused for its condition,
@@ -144,7 +146,7 @@ struct RealTimeChecker {
     }
 
     /// The number of writes with `revision` or a lower one.
-    private func count(upTo revision: UInt64) -> Int { checker.order.partitionPoint { $0.revision <= revision } }
+    private func count(upTo revision: UInt64) -> Int { checker.order.partitionPoint { $0.revision > revision } }
 
     private func describe(_ place: StoreModel.Place) -> String { "revision \((place + 1) / 2)" }
 

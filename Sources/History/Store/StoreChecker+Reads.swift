@@ -1,3 +1,5 @@
+import Bytes
+
 // A list is a page of the whole store at its revision.
 
 extension StoreChecker {
@@ -103,7 +105,7 @@ extension StoreChecker {
             case .events(let events, let until) = operation.result
         else { return }
         try checkForm(operation, events, prefix, from)
-        var expected = changes[changes.partitionPoint { $0.revision < from }...]
+        var expected = changes[changes.partitionPoint { $0.revision >= from }...]
         for event in events {
             if let next = expected.first, next == event {
                 expected.removeFirst()

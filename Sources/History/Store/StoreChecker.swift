@@ -1,3 +1,5 @@
+import Bytes
+
 /// The check that all answers come from one store that carries out all writes one after the other, in the order of their revisions, and
 /// agree with real time (strict serializability; Papadimitriou, "The serializability of concurrent database updates", 1979).
 ///
@@ -65,7 +67,7 @@ struct StoreChecker {
 
     /// The line of the write with this revision.
     func line(ofRevision revision: UInt64) -> Int? {
-        let place = order.partitionPoint { $0.revision < revision }
+        let place = order.partitionPoint { $0.revision >= revision }
         return place < order.count && order[place].revision == revision ? operations[order[place].write].line : nil
     }
 
@@ -100,20 +102,6 @@ struct SortedKeys {
 
     /// The number of keys, from the first on, that are below a bound.
     private func count(where isBelow: ([UInt8]) -> Bool) -> Int {
-        keys.partitionPoint { isBelow(symbols[$0]) }
-    }
-}
-
-extension Array {
-    /// The number of elements, from the first on, that are below a bound.
-    /// - Precondition: those below it come first.
-    /// - Complexity: O(log n)
-    func partitionPoint(where isBelow: (Element) -> Bool) -> Int {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if isBelow(self[middle]) { low = middle + 1 } else { high = middle }
-        }
-        return low
+        keys.partitionPoint { !isBelow(symbols[$0]) }
     }
 }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The whole store as writes make it, one after the other, in the order of their revisions; all that it ever held is kept.
 struct StoreModel {
     /// A point between two states of the store: behind the write of revision r it is 2r. Between two writes there is room for one more,
@@ -158,6 +160,6 @@ struct StoreModel {
 
     /// The number of changes before `place`.
     private static func count(_ changes: [Change], before place: Place) -> Int {
-        changes.partitionPoint { $0.place < place }
+        changes.partitionPoint { $0.place >= place }
     }
 }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The offsets and sizes that appends and recovery keep.
 extension SegmentedLog {
     /// The segment with `header` is the newest now.
@@ -149,7 +151,7 @@ extension SegmentedLog {
     public func bytes(after index: LogIndex) -> UInt64 {
         var bytes: UInt64 = 0
         for segment in segments.reversed() where segment.lastIndex > index {
-            let next = segment.marks.partitionPoint { $0.firstIndex <= index + 1 }
+            let next = segment.marks.partitionPoint { $0.firstIndex > index + 1 }
             bytes += segment.end - (next == 0 ? SegmentHeader.size : segment.marks[next - 1].offset)
         }
         return bytes

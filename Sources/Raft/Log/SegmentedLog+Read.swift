@@ -21,8 +21,8 @@ extension SegmentedLog {
     /// - Complexity: O(log segments + log offsets kept of one, and the offsets of `maxBytes`)
     public func read(from index: LogIndex, maxBytes: Int) -> LogRead? {
         guard index >= firstIndex, index <= lastPosition.index else { return nil }
-        let segment = segments[segments.partitionPoint { $0.firstIndex <= index } - 1]
-        let next = segment.marks.partitionPoint { $0.firstIndex <= index }
+        let segment = segments[segments.partitionPoint { $0.firstIndex > index } - 1]
+        let next = segment.marks.partitionPoint { $0.firstIndex > index }
         precondition(next > 0, "every entry of a segment lies behind its first offset")
         let start = segment.marks[next - 1].offset
         var end = segment.end
@@ -46,7 +46,7 @@ extension SegmentedLog {
     /// - Parameter bytes: the `read.count` bytes that were read.
     /// - Throws: the place at which the bytes are damaged.
     public func entries(of read: LogRead, bytes: [UInt8]) throws(CorruptionError) -> [LogEntry] {
-        let place = segments.partitionPoint { $0.number < read.segment }
+        let place = segments.partitionPoint { $0.number >= read.segment }
         guard place < segments.count, segments[place].number == read.segment else { return [] }
         let segment = segments[place]
         var wanted: [LogEntry] = []
@@ -68,20 +68,6 @@ extension SegmentedLog {
             position += header.length
         }
         return wanted
-    }
-}
-
-extension Array {
-    /// The index of the first element for which `isBefore` is false; it must be true for all before it.
-    /// - Complexity: O(log n)
-    func partitionPoint(where isBefore: (Element) -> Bool) -> Int {
-        var low = 0
-        var high = count
-        while low < high {
-            let middle = (low + high) / 2
-            if isBefore(self[middle]) { low = middle + 1 } else { high = middle }
-        }
-        return low
     }
 }
 
