@@ -30,7 +30,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: backup
-              image: localhost/raftd:0.5.0
+              image: localhost/raftd:0.6.0
               command: [/usr/bin/raftctl, backup, --every=1h, --keep-last=24, --keep-days=7]
               env:
                 - {name: RAFTCTL_REPO, value: "remote:bucket/raftd"}
