@@ -2,10 +2,10 @@
 
 import os
 import re
+import sys
 
 from support.commands import output_of, run
 from testbed import manual
-from testbed.packages import install
 from testbed.ports import free_base
 from testbed.programs import REPOSITORY
 
@@ -34,9 +34,8 @@ def test_the_agent_of_the_readme_survives_its_leader(programs, tmp_path):
     (program,) = manual.blocks("README.md", "python")
     (expected,) = re.findall(r"print\(.*\)  # (.+)", program)
     client = REPOSITORY / "clients/python"
-    python = install("python-client", client / "requirements.txt")
     environment = os.environ | {"RAFTD_BIN_DIR": str(programs.raftd.parent), "TMPDIR": str(tmp_path)}
-    assert output_of(python, "-Bc", program, cwd=client / "src", env=environment) == f"{expected}\n"
+    assert output_of(sys.executable, "-Bc", program, cwd=client / "src", env=environment) == f"{expected}\n"
 
 
 def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):

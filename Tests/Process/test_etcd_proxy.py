@@ -8,7 +8,7 @@ from dataclasses import replace
 from http.client import HTTPConnection
 
 import pytest
-from proxy.nginx import Nginx
+from scenarios.proxy.nginx import Nginx
 from support.callers import Caller, api
 from support.commands import output_of
 from support.etcd import call, etcdctl

@@ -1,7 +1,7 @@
 """The load generator of the measurements counts only correct responses."""
 
 import pytest
-from loadgen.driver import Generator, Load, build
+from benchmarks.loadgen.driver import Generator, Load, build
 from testbed.etcd_server import every_key
 from testbed.node import NodeFailure
 

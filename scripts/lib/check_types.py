@@ -4,7 +4,10 @@ mypy: strictly on the Python client with its tests and the examples, or by mypy.
 """
 
 import subprocess
+import sys
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests" / "Support"))
 
 from testbed.packages import install
 from testbed.programs import REPOSITORY

@@ -4,7 +4,7 @@ import socket
 from dataclasses import replace
 
 import pytest
-from proxy.nginx import Nginx
+from scenarios.proxy.nginx import Nginx
 from support.callers import refusal
 from support.heaps import MIB, Transfer, chunk_files, expect, get, noise, put
 from support.waiting import eventually

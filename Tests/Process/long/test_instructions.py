@@ -1,7 +1,7 @@
 """The cost of a request. It runs alone: on a busy machine more heartbeats fall between two counts."""
 
-from instructions import callgrind, record
-from loadgen.compiler import compile_c
+from benchmarks.instructions import callgrind, record
+from benchmarks.loadgen.compiler import compile_c
 from support.commands import output_of
 from testbed.programs import REPOSITORY
 

@@ -1,1 +1,1 @@
-"""What the process tests need beside scripts/lib/testbed."""
+"""What the process tests need beside Tests/Support/testbed."""

@@ -1,0 +1,66 @@
+"""The pytest plugin of all suites: markers assign tests to tiers, and a failure names the command that reruns it."""
+
+import os
+import shlex
+from collections.abc import Iterable
+from pathlib import Path
+
+import pytest
+from testbed.packages import require_debian
+from testbed.programs import REPOSITORY
+
+MARKERS = {
+    "nightly": ("nightly", "runs in the nightly tier"),
+    "serial": ("serial", "runs in the extended tier, while no other test runs"),
+    "extended": ("extended", "takes over 3 s of CPU time, or waits for a timer of 10 s or more"),
+    "debian": ("extended", "needs the Debian packages that are its arguments"),
+    "root": ("extended", "mounts file systems; is skipped for other users"),
+}
+"""The tier that each marker implies, and its meaning. The first one that a test has decides."""
+RERUN = "rerun: "
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--tier", choices=["default", "extended", "serial", "nightly"], help="only the tests of this tier")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    for name, (_, meaning) in MARKERS.items():
+        config.addinivalue_line("markers", f"{name}: {meaning}")
+
+
+def tier_of(item: pytest.Item) -> str:
+    return next((tier for name, (tier, _) in MARKERS.items() if item.get_closest_marker(name)), "default")
+
+
+def is_selected(item: pytest.Item) -> bool:
+    if tier := item.config.getoption("tier"):
+        return bool(tier_of(item) == tier)
+    return tier_of(item) != "nightly" or item.session.isinitpath(item.path)
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    config.hook.pytest_deselected(items=[item for item in items if not is_selected(item)])
+    items[:] = filter(is_selected, items)
+
+
+def pytest_collection_finish(session: pytest.Session) -> None:
+    if not session.config.getoption("collectonly") and (packages := debian_packages(session.items)):
+        require_debian(*packages)
+
+
+def debian_packages(items: Iterable[pytest.Item]) -> list[str]:
+    return sorted({package for item in items for marker in item.iter_markers("debian") for package in marker.args})
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    if item.get_closest_marker("root") and os.geteuid() != 0:
+        pytest.skip("needs root, to mount a file system")
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    command = os.environ.get("RAFTD_TEST_COMMAND", "scripts/test")
+    reports = terminalreporter.getreports("failed") + terminalreporter.getreports("error")
+    for name in dict.fromkeys(report.nodeid for report in reports):
+        test = f"{Path(config.rootpath).relative_to(REPOSITORY)}/{name}"
+        terminalreporter.write_line(f"{RERUN}{command} {shlex.quote(test)}")

@@ -1,0 +1,83 @@
+"""The parts of each tier. Markers (plugin.py) and the trait `.extended` assign single tests to a tier."""
+
+from dataclasses import dataclass
+
+from .builds import SWIFT_TEST
+
+LAST_RELEASE = "0.5"
+
+
+@dataclass(frozen=True)
+class Part:
+    name: str
+    command: str
+    """For Bash, in the repository."""
+    short: str | None = None
+    """Of a nightly job: the form that takes a few minutes, if the extended tier does not have one."""
+    is_alone: bool = False
+    """It starts after all other parts have ended."""
+    needs_binaries: bool = True
+    """False if it builds its own."""
+
+
+def pytest(suite: str, tier: str | None, workers: int, more: str = "--dist loadfile") -> str:
+    """The tests of a file share fixtures, so one worker runs them. Most tests wait, so workers outnumber cores."""
+    return f"scripts/prove/{suite} {f'--tier {tier} ' if tier else ''}-n {workers} {more}"
+
+
+DEFAULT = [
+    Part("swift", f"nice {SWIFT_TEST}"),
+    Part("processes", pytest("processes", "default", 5)),
+    Part("python-client", pytest("python-client", "default", 2)),
+]
+
+EXTENDED = [
+    Part("scenarios", pytest("processes", "extended", 2, "--dist load --maxschedchunk 1 long")),
+    Part("processes", pytest("processes", "extended", 4, "--dist loadfile --ignore long")),
+    Part("mutants", "nice scripts/prove/mutants --rotate 2", needs_binaries=False),
+    Part("langgraph", pytest("langgraph", None, 2)),
+    Part("agent-sdks", pytest("agent-sdks", None, 2)),
+    Part("mcp-sdk", pytest("mcp-sdk", None, 0)),
+    Part("page", pytest("page", None, 0)),
+    Part("javascript", pytest("javascript", None, 2, "--dist load")),
+    Part("python-client", pytest("python-client", "extended", 2)),
+    Part("python-frameworks", pytest("python-frameworks", None, 0)),
+    Part("swift", f"RAFTD_TIER=extended nice {SWIFT_TEST} --filter Extended", needs_binaries=False),
+    Part("serial", pytest("processes", "serial", 0), is_alone=True),
+]
+
+UPGRADE = f'scripts/prove/upgrade --from "$(scripts/build-release {LAST_RELEASE})/raftd"'
+
+NIGHTLY = [
+    Part("mutants", "scripts/prove/mutants", "scripts/prove/mutants --draw 4", needs_binaries=False),
+    Part("crash-points", "scripts/prove/crash-points", "scripts/prove/crash-points --every 10"),
+    Part("seeds", "scripts/prove/sim --runs 1000", "scripts/prove/sim --seed 31 --runs 100"),
+    Part("fuzz", "scripts/prove/fuzz --all --seconds 600", "scripts/prove/fuzz --all --seconds 2", needs_binaries=False),
+    Part("sanitizers", "scripts/check address thread", "scripts/check --short address thread", needs_binaries=False),
+    Part(
+        "fleets",
+        "scripts/prove/conversation-fleet && scripts/prove/langgraph-fleet",
+        "scripts/prove/conversation-fleet --seconds 30",
+    ),
+    Part(
+        "kubernetes",
+        "scripts/prove/processes --tier nightly",
+        "scripts/prove/processes long/test_kubernetes.py",
+    ),
+    Part(
+        "packaging",
+        "env -u RAFTD_BIN_DIR scripts/prove/package",
+        "scripts/prove/package --only portable",
+    ),
+    Part("release-upgrade", UPGRADE, f"{UPGRADE} --rounds 1"),
+    Part("coverage", "scripts/prove/sim-coverage", "scripts/prove/sim-coverage --runs 20", needs_binaries=False),
+    Part("torture", "scripts/prove/torture --minutes 30"),
+    Part("stalls", "scripts/prove/stalls"),
+    Part("proxy", "scripts/prove/proxy"),
+    Part("contents", "scripts/prove/contents"),
+    Part("bounded", "scripts/prove/bounded --gib 10"),
+    Part("verdict", "scripts/prove/verdict"),
+    Part("openapi", "scripts/prove/openapi-check --examples 1000"),
+]
+
+TIERS = {"default": DEFAULT, "extended": EXTENDED, "nightly": NIGHTLY}

@@ -1,0 +1,88 @@
+"""Usage: scripts/prove/contents [--uploads N] [--mb N] [--large-mb N] [--memory-mib N]
+
+Sends many different heaps and a large one to three nodes, all at once. When a third of the bytes is on the leader's
+disk, that is killed and started again; a client that fails goes to the next node. Then every heap is read from every
+node. Exit status 1 if an upload fails at all nodes, a digest differs, or a node's peak resident memory is too high.
+"""
+
+import argparse
+import time
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from pathlib import Path
+
+from testbed.cluster import Cluster
+from testbed.node import Node, NodeFailure
+from testbed.programs import Programs
+from testbed.running import Arguments, conclude, fresh_folder
+from testbed.streams import MB, digest, download, pieces, upload, wait_complete
+
+
+def main() -> int:
+    options = parse()
+    sizes = {"large": options.large_mb * MB} | {f"heap-{number}": options.mb * MB for number in range(options.uploads)}
+    folder = fresh_folder("contents")
+    with Cluster.on_free_ports(Programs.find(), folder, ["--max-heap-size=16GiB"]) as cluster:
+        cluster.start()
+        peaks = write_all(cluster, sizes)
+        violations = read_all(cluster, sizes)
+        wait_complete(cluster)
+        peaks |= {node.node_id: peak_mebibytes(node) for node in cluster.nodes}
+    print("peak memory:", ", ".join(f"{name} {peak} MiB" for name, peak in peaks.items()))
+    violations += [f"{name} took {peak} MiB" for name, peak in peaks.items() if peak > options.memory_mib]
+    return conclude(folder, violations + cluster.disorder)
+
+
+def write_all(cluster: Cluster, sizes: dict[str, int]) -> dict[str, int]:
+    """The peak memory of the process that was killed."""
+    victim, total, began = cluster.wait_leader(), sum(sizes.values()), time.monotonic()
+    with ThreadPoolExecutor(len(sizes)) as pool:
+        repeats = pool.map(partial(write, cluster.nodes), range(len(sizes)), sizes, sizes.values())
+        cluster.wait_for("a third of the bytes", lambda: victim.disk_bytes("contents") >= total / 3, 300)
+        peak = peak_mebibytes(victim)
+        victim.kill()
+        cluster.wait_leader()
+        cluster.start([victim])
+        repeated = sum(repeats)
+    print(f"{len(sizes)} uploads, {total // MB} MB, in {time.monotonic() - began:.1f} s; {repeated} were repeated")
+    return {f"{victim.node_id} until it was killed": peak}
+
+
+def write(nodes: list[Node], number: int, heap: str, size: int) -> int:
+    """The number of attempts that failed."""
+    failures = []
+    for attempt in range(len(nodes)):
+        try:
+            upload(nodes[(number + attempt) % len(nodes)].client_port, heap, pieces(heap, size), size)
+            return attempt
+        except (OSError, NodeFailure) as failure:
+            failures.append(str(failure))
+    raise NodeFailure(f"no node takes {heap}: {'; '.join(failures)}")
+
+
+def read_all(cluster: Cluster, sizes: dict[str, int]) -> list[str]:
+    """The violations."""
+
+    def read(heap: str) -> list[str]:
+        written = digest(pieces(heap, sizes[heap]))
+        wrong = [node for node in cluster.nodes if digest(download(node.client_port, heap)) != written]
+        return [f"{heap} has another digest at {node.node_id}" for node in wrong]
+
+    with ThreadPoolExecutor(len(sizes)) as pool:
+        violations = [violation for found in pool.map(read, sizes) for violation in found]
+    print(f"{len(sizes) * len(cluster.nodes)} downloads, {len(violations)} with another digest")
+    return violations
+
+
+def peak_mebibytes(node: Node) -> int:
+    """The kernel's high-water mark of its resident memory."""
+    return int(Path(f"/proc/{node.process.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) >> 10
+
+
+def parse() -> argparse.Namespace:
+    parser = Arguments(__doc__)
+    parser.add_argument("--uploads", type=int, default=100, metavar="N", help="beside the large one (default: 100)")
+    parser.add_argument("--mb", type=int, default=20, metavar="N", help="of each (default: 20)")
+    parser.add_argument("--large-mb", type=int, default=1000, metavar="N", help="of the large one (default: 1000)")
+    parser.add_argument("--memory-mib", type=int, default=512, metavar="N", help="allowed to a node (default: 512)")
+    return parser.parse_args()

@@ -1,0 +1,142 @@
+"""Usage: scripts/prove/langgraph-fleet [--seconds SECONDS] [--seed SEED] [--unfenced]
+
+Twenty workers run graphs on ten threads, each under the thread's lease. Every 5 seconds one that holds a lease is
+stopped for three ttls, and then goes on. Exit status 1 if a checkpoint was stored after its writer's lease had ended,
+or a thread's history has a branch. With --unfenced the savers are given no lease, and it must fail.
+"""
+
+import os
+import signal
+import sys
+import time
+from collections.abc import Sequence
+from contextlib import suppress
+from itertools import pairwise
+from multiprocessing import get_context
+from random import Random, randrange
+from threading import Timer
+from typing import TypedDict
+
+from testbed.cluster import Cluster
+from testbed.packages import require
+from testbed.programs import REPOSITORY, Programs
+from testbed.running import Arguments, conclude, fresh_folder
+
+CLIENT = REPOSITORY / "clients" / "python"
+WORKERS = 20
+THREADS = 10
+TTL = 2.0
+SECONDS_BETWEEN_STOPS = 5
+STEPS_OF_A_RUN = 10
+STEP_SECONDS = 0.2
+
+
+class Count(TypedDict, total=False):
+    count: int
+
+
+def main() -> int:
+    parser = Arguments(__doc__)
+    parser.add_argument("--seconds", type=int, default=60, help="for how long workers are stopped")
+    parser.add_argument("--seed", type=int, default=randrange(1_000_000), help="chooses which workers are stopped")
+    parser.add_argument("--unfenced", action="store_true", help="show what happens without lease=")
+    options = parser.parse_args()
+    require("python-client", CLIENT / "requirements.txt")
+    sys.path.insert(0, str(CLIENT / "src"))
+    import langgraph.graph  # noqa: F401  (Once, and not in each worker.)
+
+    print(f"seed {options.seed}", flush=True)
+    folder = fresh_folder("langgraph-fleet")
+    with Cluster.on_free_ports(Programs.find(), folder) as cluster:
+        cluster.start()
+        urls = [node.url for node in cluster.nodes]
+        end = time.monotonic() + options.seconds + 4 * TTL
+        workers = [
+            get_context("fork").Process(target=work, args=(urls, number, end, not options.unfenced))
+            for number in range(WORKERS)
+        ]
+        try:
+            for worker in workers:
+                worker.start()
+            stop_holders(urls, options.seconds // SECONDS_BETWEEN_STOPS, Random(options.seed))
+            for worker in workers:
+                worker.join(max(0.0, end + 60 - time.monotonic()))
+        finally:
+            for worker in workers:
+                if worker.is_alive():
+                    worker.kill()
+        violations = [f"{worker.name} has failed" for worker in workers if worker.exitcode != 0] + judge(urls)
+    return conclude(folder, violations)
+
+
+def work(urls: Sequence[str], number: int, end: float, is_fenced: bool) -> None:
+    """Each run is named by the token of its lease, and `held/TOKEN` ends with that lease."""
+    from langgraph.graph import END, START, StateGraph
+    from raftd import Client, LeaseHeld, LeaseLost
+    from raftd.langgraph import RaftdSaver
+
+    def step(state: Count) -> Count:
+        time.sleep(STEP_SECONDS)
+        return {"count": state.get("count", 0) + 1}
+
+    client, thread = Client(*urls), str(number % THREADS)
+    # A claim is mere text: the cluster must refuse the write, not the worker's own clock.
+    claims: dict[str, str] = {}
+    builder = StateGraph(Count).add_node(step).add_edge(START, "step")
+    builder.add_conditional_edges("step", lambda state: "step" if state["count"] % STEPS_OF_A_RUN else END)
+    graph = builder.compile(checkpointer=RaftdSaver(client, lease=claims.get if is_fenced else None))
+    while time.monotonic() < end:
+        with suppress(LeaseHeld, LeaseLost), client.lease(thread, owner=str(os.getpid()), ttl=TTL, wait=TTL) as lease:
+            claims[thread] = lease.claim
+            client.put(f"held/{lease.token}", "", ends_with=lease, lease=lease)
+            try:
+                graph.invoke(Count(), {"configurable": {"thread_id": thread}, "metadata": {"run_id": str(lease.token)}})
+            except LeaseLost:
+                client.put(f"refused/{lease.token}", "")
+
+
+def stop_holders(urls: Sequence[str], count: int, random: Random) -> None:
+    from raftd import Client
+
+    stops = 0
+    with Client(*urls) as client:
+        for _ in range(count):
+            time.sleep(SECONDS_BETWEEN_STOPS)
+            if holders := list(client.holders()):
+                process = int(random.choice(holders).owner)
+                os.kill(process, signal.SIGSTOP)
+                waking = Timer(3 * TTL, os.kill, (process, signal.SIGCONT))
+                waking.daemon = True
+                waking.start()
+                stops += 1
+    print(f"{stops} workers were stopped for {3 * TTL:g} s")
+
+
+def judge(urls: Sequence[str]) -> list[str]:
+    """Holds the revision of each checkpoint against that at which the lease of its run ended."""
+    from raftd import Client
+    from raftd.langgraph import RaftdSaver
+
+    with Client(*urls) as client:
+        last = client.put("held/end", "")
+        ends = {}
+        with client.watch("held/", from_revision=1) as changes:
+            while (change := next(changes)).revision < last:
+                if change.value is None:
+                    ends[change.key.removeprefix("held/")] = change.revision
+        checkpoints = list(client.list("langgraph/runs/"))
+        late = [each.key for each in checkpoints if each.revision > ends.get(each.key.split("/")[2], last)]
+        refused = len(list(client.list("refused/")))
+        branches = sum(
+            newer.parent_config != older.config
+            for thread in range(THREADS)
+            for newer, older in pairwise(RaftdSaver(client).list({"configurable": {"thread_id": str(thread)}}))
+        )
+    print(f"{len(ends)} runs stored {len(checkpoints)} checkpoints; {refused} runs were refused with LeaseLost")
+    print(f"checkpoints of a lost owner: {len(late)}; checkpoints that do not follow the one before: {branches}")
+    violations = [f"stored after its lease had ended: {key}" for key in late]
+    if branches:
+        violations.append("a thread has a branch")
+    if not refused:
+        violations.append("no write was refused, so no fence was shown to hold")
+    return violations

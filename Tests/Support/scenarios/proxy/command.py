@@ -1,0 +1,112 @@
+"""Usage: scripts/prove/proxy [--clients N] [--period S] [--listeners N] [--volley N] [--seconds S] [--rounds N]
+                     [--modes MODE…] [--seed S]
+
+Three nodes behind the nginx of deploy/nginx.conf, and clients of the official Python SDK that write and listen through
+it, while each node in turn is killed and started again, and then each in turn stopped by SIGTERM and started again. No
+client may see a lost session; each log must have exactly its acknowledged entries; a call may fail only by a kill; no
+change may stay untold by a stop. Exit status 1 when one of these does not hold.
+"""
+
+import argparse
+import random
+import shutil
+import time
+from typing import TYPE_CHECKING
+
+from testbed.cluster import Cluster
+from testbed.packages import require
+from testbed.programs import REPOSITORY, Programs
+from testbed.running import Arguments, fresh_folder
+
+from scenarios.proxy.nginx import Nginx
+
+if TYPE_CHECKING:
+    from scenarios.proxy.faults import Fault
+    from scenarios.proxy.load import Load
+
+# A log is read in one page at its end.
+MAXIMUM_ENTRIES = 900
+SHOWN = 20
+
+
+def main() -> int:
+    options = parse()
+    require("mcp-sdk", REPOSITORY / "Tests" / "SDK" / "requirements.txt")
+    from scenarios.proxy.load import Load
+    from scenarios.proxy.repeats import check_repeats
+    from scenarios.proxy.report import report
+    from scenarios.proxy.verdict import judge
+
+    programs = Programs.find()
+    folder = fresh_folder("proxy")
+    print(f"seed {options.seed}, modes {', '.join(options.modes)}", flush=True)
+    broken = check_repeats(folder)
+    with Cluster.on_free_ports(programs, folder) as cluster:
+        cluster.start()
+        with Nginx(folder, cluster.nodes) as nginx:
+            load = Load(nginx.url, options.clients, options.listeners, options.modes, options.period, options.seed)
+            load.start()
+            faults = disturb(cluster, nginx, load, options)
+            load.finish()
+        cluster.wait_caught_up()
+        broken += judge(load, faults, nginx.passages(), cluster)
+        print(report(load, faults, nginx.passages()))
+    for sentence in broken[:SHOWN]:
+        print(f"BROKEN  {sentence}")
+    if broken:
+        print(f"{len(broken)} broken promises; logs are in {folder}")
+        return 1
+    shutil.rmtree(folder)
+    print("holds: no session lost, every acknowledged entry there once and in order, no change untold")
+    return 0
+
+
+def disturb(cluster: Cluster, nginx: Nginx, load: "Load", options: argparse.Namespace) -> "list[Fault]":
+    """The whole time is shared out evenly: a third of a node's share it is down, the rest it works."""
+    from scenarios.proxy.faults import one_fault
+    from scenarios.proxy.volley import Volley
+
+    share = options.seconds / (options.rounds * 2 * len(cluster.nodes))
+    faults: list[Fault] = []
+    for kind in ["SIGKILL", "SIGTERM"] * options.rounds:
+        for node in cluster.nodes:
+            ends = time.monotonic() + share
+            time.sleep(share / 3)
+            if load.tally.broken:
+                return faults
+            dice = random.Random(f"{options.seed}/volley/{len(faults)}")
+            volley = Volley(nginx.port, f"volley-{len(faults)}", options.volley, dice)
+            faults.append(one_fault(cluster, node, kind, share / 3, volley))
+            time.sleep(max(1.5, ends - time.monotonic()))
+    return faults
+
+
+def parse() -> argparse.Namespace:
+    modes = ["auto", "legacy", "2026-07-28"]
+    parser = Arguments(__doc__)
+    parser.add_argument("--clients", type=int, default=200, metavar="N", help="that write and read (default: 200)")
+    parser.add_argument(
+        "--period", type=float, default=5, metavar="S", help="from one call of a client to its next (default: 5)"
+    )
+    parser.add_argument("--listeners", type=int, default=12, metavar="N", help="that hear of changes (default: 12)")
+    parser.add_argument(
+        "--volley",
+        type=int,
+        default=60,
+        metavar="N",
+        help="writes sent at once around each signal; 0 for none (default: 60)",
+    )
+    parser.add_argument("--seconds", type=float, default=300, metavar="S", help="of kills and stops (default: 300)")
+    parser.add_argument(
+        "--rounds", type=int, default=1, metavar="N", help="how often each node is killed, and stopped (default: 1)"
+    )
+    parser.add_argument(
+        "--modes", nargs="+", choices=modes, default=modes, help="of the clients, in turn (default: all)"
+    )
+    parser.add_argument("--seed", type=int, default=1, metavar="S", help="of when clients call (default: 1)")
+    options = parser.parse_args()
+    if options.seconds / options.period > MAXIMUM_ENTRIES:
+        parser.error(
+            f"a client can make {MAXIMUM_ENTRIES} entries at most: --seconds may be {MAXIMUM_ENTRIES} times --period"
+        )
+    return options

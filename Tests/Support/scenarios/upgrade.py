@@ -1,0 +1,135 @@
+"""Usage: scripts/prove/upgrade --from RAFTD [--rounds N] [--seed S]
+
+Upgrades a cluster of three under load, node by node, from an older program to this one; on the way one node goes back
+to the old one, as operators do who have doubts. From release 0.4 on, the load includes etcd's API and uploads of heap
+contents: every node must serve both after each restart, and never reject them for its release. With an older one,
+uploads must be rejected until the last node is upgraded, and then be accepted, also by a cluster with tokens. Exit
+status 1 if that fails, an acknowledged write or upload is lost, a watch misses a revision, or nodes differ.
+"""
+
+import argparse
+import subprocess
+from pathlib import Path
+
+from testbed.client import Answer
+from testbed.cluster import Cluster
+from testbed.node import Node
+from testbed.programs import Programs
+from testbed.running import Arguments, conclude, fresh_folder
+
+from scenarios.promises.ledger import Ledger
+from scenarios.promises.load import Load
+from scenarios.promises.mixed_load import MixedLoad
+from scenarios.promises.verify import verify
+
+CLIENTS = 8
+HEAP = "/v1/heaps/upgraded"
+CONTENTS = b"contents" * 100_000
+
+
+def main() -> int:
+    options = parse()
+    programs = Programs.find()
+    old = Programs(options.old, programs.raftctl)
+    for number in range(options.rounds):
+        folder = fresh_folder("upgrade")
+        ledger = Ledger.for_clients(CLIENTS)
+        violations = upgrade(old, programs, folder, ledger, options.seed + number)
+        upgrade_with_tokens(old, programs, folder / "closed")
+        if conclude(folder, violations):
+            return 1
+        print(
+            f"seed {options.seed + number}: {ledger.acknowledged} acknowledged writes, none lost; "
+            f"{ledger.unknown} unknown",
+            flush=True,
+        )
+    return 0
+
+
+def upgrade(old: Programs, new: Programs, folder: Path, ledger: Ledger, seed: int) -> list[str]:
+    """The violations of one upgrade."""
+    with Cluster.on_free_ports(old, folder) as cluster:
+        cluster.start()
+        first, second, third = cluster.nodes
+        # Release 0.4 brought both contents and etcd's API.
+        are_contents_new = "putHeap" not in third.get("/openapi.json").text
+        mixed = None if are_contents_new else start_mixed_load(cluster, seed)
+        load = Load(ledger, [node.client_port for node in cluster.nodes], CLIENTS, 400, seed)
+        load.start()
+
+        def restart(node: Node, programs: Programs) -> None:
+            cluster.restart(node, programs.raftd)
+            if mixed:
+                mixed.wait_served(f"after {node.node_id} restarted with {programs.raftd}")
+
+        for node, programs in [(first, new), (second, new), (first, old), (first, new)]:
+            restart(node, programs)
+        violations = refusal_of_contents(first, third) if are_contents_new else []
+        restart(third, new)
+        cluster.wait_for("contents to be taken", lambda: put_heap(first).status in (200, 201))
+        # Whoever leads now is the last to be started again with what all know by now.
+        restart(cluster.wait_leader(), new)
+        violations += load.stop() + (mixed.finish() if mixed else []) + verify(cluster, cluster.nodes, ledger)
+        violations += [f"{node.node_id} lacks the heap" for node in cluster.nodes if node.get(HEAP).body != CONTENTS]
+        if mixed and not violations:
+            print(f"seed {seed}: {mixed.summary}")
+        return violations + (refusal_of_directory(third, old) if are_contents_new else [])
+
+
+def start_mixed_load(cluster: Cluster, seed: int) -> MixedLoad:
+    """A new cluster rejects it until each node knows that all have confirmed their release."""
+    cluster.wait_for("/health", lambda: all(node.get("/health").status == 200 for node in cluster.nodes))
+    mixed = MixedLoad(cluster, seed)
+    mixed.wait_served("before the upgrade")
+    return mixed
+
+
+def upgrade_with_tokens(old: Programs, new: Programs, folder: Path) -> None:
+    """Members show each other no token. Does nothing if the old program has none."""
+    if b"--cluster-ca" not in subprocess.check_output([old.raftd, "--help"]):
+        return
+    authority = folder.with_suffix(".pem")
+    subprocess.run([new.raftctl, "cert", "new", authority], capture_output=True, check=True)
+    flags = [f"--cluster-ca={authority}", "--http-cert=auto"]
+    with Cluster.on_free_ports(old, folder, flags, authorities=authority) as cluster:
+        cluster.start()
+        first = cluster.nodes[0]
+        create = [str(new.raftctl), "token", "create", "administrator", "--admin", "--endpoints", first.url]
+        environment = {"RAFTCTL_TOKEN": first.operator_token.read_text().strip(), "RAFTCTL_CA": str(authority)}
+        subprocess.run(create, env=environment, capture_output=True, check=True)
+        for node in cluster.nodes:
+            cluster.restart(node, new.raftd)
+        cluster.wait_for("contents to be taken with tokens", lambda: put_heap(first).status in (200, 201))
+
+
+def put_heap(node: Node) -> Answer:
+    with node.client(node.client_port, 30) as client:
+        return client.put(HEAP, CONTENTS)
+
+
+def refusal_of_contents(upgraded: Node, old: Node) -> list[str]:
+    """A violation unless an upload is refused with the name of the old member."""
+    answer = put_heap(upgraded)
+    if answer.status == 503 and "needs release" in answer.text and old.node_id in answer.text:
+        return []
+    return [f"while {old.node_id} is old, an upload gets {answer.status} {answer.text}"]
+
+
+def refusal_of_directory(node: Node, old: Programs) -> list[str]:
+    """A violation unless the old program refuses the node's directory for its format."""
+    node.stop()
+    node.arguments[0] = str(old.raftd)
+    node.start()
+    if node.wait_stopped() > 0 and "written by a newer raftd" in node.logged:
+        return []
+    return [f"the old program does not refuse a directory with contents: {node.last_words()}"]
+
+
+def parse() -> argparse.Namespace:
+    parser = Arguments(__doc__)
+    parser.add_argument("--from", dest="old", type=Path, required=True, metavar="RAFTD", help="the older program")
+    parser.add_argument(
+        "--rounds", type=int, default=5, metavar="N", help="upgrades, each of a new cluster (default: 5)"
+    )
+    parser.add_argument("--seed", type=int, default=1, metavar="S", help="of the first load (default: 1)")
+    return parser.parse_args()

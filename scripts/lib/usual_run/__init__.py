@@ -1,1 +1,0 @@
-"""The usual run: all that scripts/test runs."""

@@ -1,0 +1,90 @@
+"""One run: a fresh cluster of one system under the load of one row."""
+
+import os
+import shutil
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from testbed.node import NodeFailure
+from testbed.running import fresh_folder
+
+from benchmarks.etcd.processes import processor_seconds, resident_mib
+from benchmarks.loadgen.driver import Generator
+
+from .etcd_system import EtcdSystem
+from .nats_system import NatsSystem
+from .raftd_system import RaftdSystem
+from .results import Run
+from .rows import Row
+from .system import System
+
+WARM_UP_SECONDS = 0.5
+
+
+@dataclass(frozen=True)
+class Trial:
+    binaries: dict[str, Path]
+    """By system."""
+    generator: Path
+    row: Row
+    seconds: float
+
+    def run(self, name: str) -> Run:
+        """Raises NodeFailure if the run yields no figures, and then keeps its data and logs."""
+        folder = fresh_folder(f"peers-{name}")
+        system = self._system(name, folder)
+        try:
+            system.start()
+            result = self._measure(name, system)
+        except NodeFailure as failure:
+            raise NodeFailure(f"{failure}; data and logs are in {folder}") from None
+        finally:
+            system.kill()
+        shutil.rmtree(folder)
+        # The next run must not pay for the writeback of this one.
+        os.sync()
+        return result
+
+    def _system(self, name: str, folder: Path) -> System:
+        if name == "nats":
+            return NatsSystem(self.binaries[name], folder, self.row.load.operation)
+        return (EtcdSystem if name == "etcd" else RaftdSystem)(self.binaries[name], folder)
+
+    def _measure(self, name: str, system: System) -> Run:
+        leader = system.wait_leader()
+        ports = system.client_ports if self.row.uses_all_nodes else [system.client_ports[leader]]
+        pids = [process.pid for process in system.processes]
+        load = self.row.load_for(name)
+        if load.operation in ("get", "stale-get"):
+            with Generator(self.generator, replace(load, operation="put", clients_per_connection=50), ports) as writer:
+                writer.send(load.keys).check()
+        with Generator(self.generator, load, ports) as generator:
+            generator.run_for(WARM_UP_SECONDS)
+            old_snapshots = system.snapshot_indexes()
+            nodes_start = processor_seconds(pids)
+            loop_start = _main_thread_seconds(pids[leader])
+            phase = generator.run_for(self.seconds)
+            nodes_seconds = processor_seconds(pids) - nodes_start
+            loop_seconds = _main_thread_seconds(pids[leader]) - loop_start
+        if phase.succeeded == 0:
+            phase.check()
+        snapshots = zip(old_snapshots, system.snapshot_indexes(), strict=True)
+        return Run(
+            requests=phase.succeeded,
+            failed=phase.failed,
+            first_error=phase.first_error,
+            rate=round(phase.succeeded / phase.seconds),
+            p50_ms=phase.p50_ms,
+            p99_ms=phase.p99_ms,
+            max_ms=phase.max_ms,
+            nodes_cpu_us=round(1e6 * nodes_seconds / phase.succeeded, 2),
+            loop_cpu_us=round(1e6 * loop_seconds / phase.succeeded, 2) if name == "raftd" else None,
+            generator_cpu_us=round(1e6 * phase.cpu_seconds / phase.succeeded, 2),
+            memory_mib=round(max(map(resident_mib, pids))),
+            snapshot_advance=min(new - old for old, new in snapshots),
+            leader_changed=system.wait_leader() != leader,
+        )
+
+
+def _main_thread_seconds(pid: int) -> float:
+    return int(Path(f"/proc/{pid}/task/{pid}/schedstat").read_text().split()[0]) / 1e9
