@@ -2,11 +2,12 @@
 
 What a program of a released version asks, and what it has stored, works on: for each version in Tests/Released a node
 answers the recorded requests as that release did, and opens its data directory whole. Exit status 1 where it does not.
---record writes both with the programs in RAFTD_BIN_DIR, which are those of that version.
+--record writes both, and a backup repository, with the binaries in RAFTD_BIN_DIR, which are those of that version.
+The data is saved before the requests marked `is_last`, which are sent again after reopening it.
 """
 
 import json
-import shutil
+import subprocess
 import tarfile
 import time
 from pathlib import Path
@@ -19,12 +20,12 @@ from testbed.running import Arguments, conclude, fresh_folder
 
 RELEASED = REPOSITORY / "Tests" / "Released"
 JSON = {"Content-Type": "application/json"}
-COUNTED = {"revision", "timestamp", "token"}
+COUNTED = {"revision", "timestamp", "token", "epoch", "changed_at"}
 """Members of which only the kind is compared: a later release may have other entries between those of clients."""
 ETCD_VARYING = {"cluster_id", "member_id", "raft_term"}
 """The same for etcd's API, whose revisions count only changes of keys and are compared exactly."""
-SNAPSHOT_ENTRIES = 50
-"""For recording: with 50 to 99 writes, the data directory holds a snapshot and the log entries after it."""
+SNAPSHOT_ENTRIES = 64
+"""For recording: with 64 to 127 writes, the data directory holds a snapshot and the log entries after it."""
 
 
 def main() -> int:
@@ -56,13 +57,16 @@ def node(programs: Programs, data: Path, *flags: str) -> Node:
     return Node("node1", 0, port, [*command, "--max-value-size=16KiB", *flags], data, data.with_suffix(".log"))
 
 
-def answers(node: Node, requests: list[dict]) -> list[dict]:
-    """What a node says to the requests, one after the other."""
+def answers(node: Node, requests: list[dict], then: list[str | Path] | None = None) -> list[dict]:
+    """What a node says to the requests, one after the other. Runs the command `then` before the node stops."""
     node.start()
     try:
         wait_ready(node)
         with Client(node.client_port) as client:
-            return [answer(client, request) for request in requests]
+            found = [answer(client, request) for request in requests]
+        if then:
+            subprocess.run([*then, "--endpoints", node.url], check=True)
+        return found
     finally:
         node.stop()
 
@@ -97,17 +101,17 @@ def check(node: Node, requests: list[dict], title: str) -> list[str]:
 
 
 def differences(old: object, new: object, path: str, place: str = "") -> list[str]:
-    """Where the new response to `path` lacks something of the old one. Members may be added, except in etcd's API:
-    there an absent member means zero, false or empty."""
+    """Where the new response to `path` lacks something of the old one. Members may be added, except in a
+    conversation's state and data, and in etcd's API: there an absent member means zero, false or empty."""
     name = place.rpartition("/")[2]
     is_etcd = path.startswith("/v3/")
-    if isinstance(old, dict) and isinstance(new, dict):
+    if isinstance(old, dict) and isinstance(new, dict) and name not in {"state", "data"}:
         keys = old | new if is_etcd else old
         return [found for key in keys for found in differences(old.get(key), new.get(key), path, f"{place}/{key}")]
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         return [found for a, b in zip(old, new, strict=True) for found in differences(a, b, path, place)]
-    if name == "next":
-        # A place is for the server alone; only that there is one matters.
+    if name in {"next", "expires_in"}:
+        # A cursor is opaque, and the remaining time varies; only that there is one matters.
         is_same = (old is None) == (new is None)
     elif name == "TTL" and path == "/v3/lease/timetolive":
         # The remaining time varies; -1 means that the lease does not exist.
@@ -120,10 +124,12 @@ def differences(old: object, new: object, path: str, place: str = "") -> list[st
 def record(programs: Programs, folder: Path, target: Path) -> None:
     requests = json.loads((target / "requests.json").read_text())
     plain = [{key: value for key, value in request.items() if key not in {"status", "answer"}} for request in requests]
-    data = folder / "recorded"
-    found = answers(node(programs, data, f"--snapshot-entries={SNAPSHOT_ENTRIES}"), plain)
+    last = [request for request in plain if request.get("is_last")]
+    recorder = node(programs, folder / "data", f"--snapshot-entries={SNAPSHOT_ENTRIES}")
+    found = answers(recorder, plain[: -len(last)], then=[programs.raftctl, "backup", "--repo", folder / "repository"])
+    for name in ("data", "repository"):
+        with tarfile.open(target / f"{name}.tar.xz", "w:xz") as archive:
+            archive.add(folder / name, arcname=".")
+    found += answers(recorder, last)
     lines = [json.dumps(request | said, ensure_ascii=False) for request, said in zip(plain, found, strict=True)]
     (target / "requests.json").write_text("[\n" + ",\n".join(lines) + "\n]\n")
-    with tarfile.open(target / "data.tar.xz", "w:xz") as archive:
-        archive.add(data, arcname=".")
-    shutil.rmtree(data)
