@@ -1,0 +1,38 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash # With pipefail.
+        run: |
+          names=$(scripts/test --nightly --list | cut -d " " -f 1 | jq --raw-input . | jq --slurp --compact-output .)
+          echo "jobs=$names" >>"$GITHUB_OUTPUT"
+
+  nightly:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(needs.list.outputs.jobs) }}
+    uses: ./.github/workflows/run.yml
+    with:
+      name: ${{ matrix.job }}
+      command: scripts/test --nightly ${{ matrix.job }}
+      # Hosted runners allow at most 360.
+      minutes: ${{ contains(fromJSON('["mutants", "fuzz"]'), matrix.job) && 355 || 180 }}

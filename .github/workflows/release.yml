@@ -1,0 +1,67 @@
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]*"]
+
+permissions:
+  contents: read
+
+jobs:
+  package:
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:6.3.1-bookworm
+      options: --privileged --init # buildah mounts the image's layers.
+    timeout-minutes: 90
+    env:
+      STORAGE_DRIVER: vfs # The overlay driver does not work on a container's own overlay file system.
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      # The checkout belongs to the runner's user.
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Check that the tag is the version
+        run: |
+          version=$(sed -n 's/.*current = "\(.*\)"/\1/p' Sources/StateMachine/Members/Version.swift)
+          [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "::error::the tag must be v$version" && exit 1; }
+      - run: scripts/package --image --output dist
+      - name: Save the image and the checksums
+        working-directory: dist
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          buildah push "localhost/raftd:$version" "docker-archive:raftd-$version-image.tar:localhost/raftd:$version"
+          gzip --no-name "raftd-$version-image.tar"
+          sha256sum raft* >SHA256SUMS
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: dist
+          if-no-files-found: error
+          overwrite: true
+
+  # The only job that may write, and it runs no code of the repository.
+  publish:
+    needs: package
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+      - run: sha256sum --check SHA256SUMS
+      # The release exists already if the tag was created with it.
+      - run: |
+          if gh release view "$GITHUB_REF_NAME"; then
+            gh release upload "$GITHUB_REF_NAME" --clobber ./*
+          else
+            gh release create "$GITHUB_REF_NAME" --verify-tag \
+              --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)." ./*
+          fi
