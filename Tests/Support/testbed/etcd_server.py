@@ -56,13 +56,14 @@ def wait_serving(port: int, seconds: float = 120.0) -> None:
 
 @dataclass
 class EtcdServer:
-    """A member, run by the `etcd` in PATH."""
+    """A member of an etcd cluster."""
 
     data: Path
     port: int = field(default_factory=lambda: free_ports(1)[0])
     peer_port: int = field(default_factory=lambda: free_ports(1)[0])
     scheme: str = "http"
     """Of the client port. With `https`, start it with the flags for its certificates."""
+    binary: str = "etcd"
     process: children.Child = field(init=False, repr=False)
 
     @property
@@ -84,7 +85,7 @@ class EtcdServer:
     def start(self, *flags: str, members: list["EtcdServer"] | None = None) -> None:
         peer_url: str = self.peer.partition("=")[2]
         command: list[str] = [
-            "etcd",
+            self.binary,
             f"--name={self.data.name}",
             f"--data-dir={self.data}",
             f"--listen-client-urls={self.url}",

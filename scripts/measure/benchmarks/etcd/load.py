@@ -5,34 +5,13 @@ import subprocess
 import tempfile
 from dataclasses import asdict, dataclass
 from pathlib import Path
-from typing import Protocol
 
-from .processes import processor_seconds
+from .same_api import VALUE, SameApi
 
-KEY = "key-000000000001"
-VALUE = b"v" * 256
 # Connecting and warming up: left out of rates.
 WARM_SECONDS = 1
 # The list of requests lies in memory, since writing it would disturb the disk that is measured.
 MEMORY = Path("/dev/shm")
-
-
-class Server(Protocol):
-    """What is measured: started on entry to a `with`, stopped on exit."""
-
-    name: str
-    operations: list[str]
-    pids: list[int]
-
-    def __enter__(self) -> "Server": ...
-
-    def __exit__(self, *_: object) -> None: ...
-
-    def request(self, operation: str) -> list[str]:
-        """The arguments of h2load that say what to ask."""
-
-    def revision(self) -> int:
-        """The server's own count of writes."""
 
 
 @dataclass(frozen=True)
@@ -47,16 +26,16 @@ class Run:
     """Why the figures do not count, if they do not."""
 
 
-def measure(server: Server, operation: str, connections: int, seconds: int) -> dict:
+def measure(server: SameApi, operation: str, connections: int, seconds: int) -> dict:
     """The figures of a run of `seconds` after a warm-up."""
     revision = server.revision()
-    used = processor_seconds(server.pids)
+    used = server.system.cpu_seconds()
     with tempfile.TemporaryDirectory(prefix="raftd-load-", dir=MEMORY) as folder:
         log = Path(folder) / "requests"
         command = ["h2load", f"--duration={seconds + WARM_SECONDS}", f"--log-file={log}", f"-c{connections}"]
         command += server.request(operation)
         output = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
-        used = processor_seconds(server.pids) - used
+        used = server.system.cpu_seconds() - used
         requests = [line.split() for line in log.read_text().splitlines()]
     answered = sum(status.startswith("2") for _, status, _ in requests)
     found = Run(

@@ -7,37 +7,35 @@ import subprocess
 import time
 from base64 import b64encode
 from contextlib import ExitStack
-from pathlib import Path
 
 from testbed import children
-from testbed.client import Client
+from testbed.etcd_server import call
 from testbed.figures import median
 from testbed.ports import LOOPBACK
 
-from .load import KEY, VALUE
-from .systems import Etcd, Raftd, field, framed
+from benchmarks.peers.system import System
 
+KEY = "key-000000000001"
+VALUE = b"v" * 256
 RANGE = {"key": b64encode(KEY.encode()).decode()}
 PUT = RANGE | {"value": b64encode(VALUE).decode()}
 
 
 class SameApi:
-    """The JSON gateway of a running system's leader, as a `Server`."""
+    """The JSON gateway of a running system's leader."""
 
     operations = ["put", "linearizable read"]
 
-    def __init__(self, system: Etcd | Raftd, folder: Path):
-        self.name, self.pids, self.port = system.name, system.pids, system.leader_port
-        self._body = folder / "request"
-
-    def __enter__(self) -> "SameApi":
+    def __init__(self, name: str, system: System):
+        self.name = name
+        self.system = system
+        self.leader = system.wait_leader()
+        self.port = system.client_ports[self.leader]
+        self._body = system.folder / "request"
         self.call("put", PUT)
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        """The system runs on."""
 
     def request(self, operation: str) -> list[str]:
+        """The arguments of h2load."""
         path, document = ("put", PUT) if operation == "put" else ("range", RANGE)
         self._body.write_text(json.dumps(document))
         return ["--h1", f"--data={self._body}", f"http://{LOOPBACK}:{self.port}/v3/kv/{path}"]
@@ -47,9 +45,7 @@ class SameApi:
 
     def call(self, path: str, document: dict[str, str]) -> int:
         """Returns the revision of the answer."""
-        with Client(self.port, timeout=30) as client:
-            answer = client.request("POST", f"/v3/kv/{path}", json.dumps(document).encode())
-        return int(json.loads(answer.body)["header"]["revision"])
+        return int(call(self.port, f"kv/{path}", **document)["header"]["revision"])
 
 
 def events_per_second(gateway: SameApi, watches: int, seconds: int) -> float:
@@ -122,3 +118,15 @@ class WatchStream:
             payload = self._input.read(int.from_bytes(head[:3], "big"))
             if head[3] == self.DATA:
                 data += payload
+
+
+def framed(fields: bytes) -> bytes:
+    """A message as gRPC frames it: not compressed, four bytes of length."""
+    return bytes(1) + len(fields).to_bytes(4, "big") + fields
+
+
+def field(number: int, value: bytes) -> bytes:
+    """Protocol Buffers: number and kind, the length in groups of seven bits, the value."""
+    length = len(value)
+    size = bytes([length]) if length < 128 else bytes([length & 127 | 128, length >> 7])
+    return bytes([number << 3 | 2]) + size + value

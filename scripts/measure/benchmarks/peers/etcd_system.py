@@ -1,10 +1,8 @@
 """etcd with its default settings, except for the largest recommended quota."""
 
-from testbed import children
 from testbed.client import NoAnswer, NotSent
-from testbed.etcd_server import call
+from testbed.etcd_server import EtcdServer, call
 from testbed.node import NodeFailure
-from testbed.ports import LOOPBACK, free_ports
 
 from .system import NODES, System
 
@@ -13,22 +11,14 @@ QUOTA_BYTES = 8 << 30
 
 
 class EtcdSystem(System):
+    flags: tuple[str, ...] = (f"--quota-backend-bytes={QUOTA_BYTES}",)
+
     def start(self) -> None:
-        self.client_ports = free_ports(NODES)
-        peer_urls = {f"node{number}": f"http://{LOOPBACK}:{port}" for number, port in enumerate(free_ports(NODES))}
-        for name, port in zip(peer_urls, self.client_ports, strict=True):
-            settings = {
-                "name": name,
-                "data-dir": self.folder / name,
-                "listen-client-urls": f"http://{LOOPBACK}:{port}",
-                "advertise-client-urls": f"http://{LOOPBACK}:{port}",
-                "listen-peer-urls": peer_urls[name],
-                "initial-advertise-peer-urls": peer_urls[name],
-                "initial-cluster": ",".join(map("=".join, peer_urls.items())),
-                "quota-backend-bytes": QUOTA_BYTES,
-            }
-            flags = [f"--{flag}={value}" for flag, value in settings.items()]
-            self.processes.append(children.start([self.binary, *flags], self.folder / f"{name}.log"))
+        members = [EtcdServer(self.folder / f"node{number}", binary=str(self.binary)) for number in range(NODES)]
+        for member in members:
+            member.start(*self.flags, members=members)
+            self.processes.append(member.process)
+            self.client_ports.append(member.port)
 
     def find_leader(self) -> int | None:
         try:

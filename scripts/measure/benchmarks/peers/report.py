@@ -3,11 +3,10 @@
 import datetime
 import os
 import platform
+import subprocess
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
-
-from benchmarks.etcd.processes import version
 
 from .results import Runs, middle, ratio
 from .rows import Row
@@ -58,3 +57,10 @@ def row_record(row: Row, seconds: float, runs: Runs) -> dict[str, Any]:
         "ratio": None if lead is None else round(lead, 2),
         "runs": {system: [asdict(run) for run in rounds] for system, rounds in runs.items()},
     }
+
+
+def version(program: str, *arguments: str) -> str:
+    """The first number with dots in what the program says of itself."""
+    done = subprocess.run([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    words = [word.removeprefix("v") for word in done.stdout.replace("/", " ").split()]
+    return next(word for word in words if word[:1].isdigit() and "." in word)

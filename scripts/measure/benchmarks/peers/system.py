@@ -1,5 +1,6 @@
 """A cluster under measurement."""
 
+import os
 import time
 from abc import ABC, abstractmethod
 from pathlib import Path
@@ -42,5 +43,21 @@ class System(ABC):
             time.sleep(0.05)
         raise NodeFailure(f"no leader after {ELECTION_SECONDS:.0f} s")
 
+    def cpu_seconds(self) -> float:
+        """Of all threads of all nodes, to the nanosecond."""
+        threads = [thread for process in self.processes for thread in Path(f"/proc/{process.pid}/task").iterdir()]
+        return sum(map(_cpu_seconds, threads))
+
+    def main_thread_seconds(self, node: int) -> float:
+        return _cpu_seconds(Path(f"/proc/{self.processes[node].pid}"))
+
+    def largest_resident_mib(self) -> float:
+        pages = max(int(Path(f"/proc/{process.pid}/statm").read_text().split()[1]) for process in self.processes)
+        return pages * os.sysconf("SC_PAGE_SIZE") / (1 << 20)
+
     def kill(self) -> None:
         children.kill(*self.processes)
+
+
+def _cpu_seconds(thread: Path) -> float:
+    return int((thread / "schedstat").read_text().split()[0]) / 1e9

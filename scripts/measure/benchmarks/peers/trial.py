@@ -8,7 +8,6 @@ from pathlib import Path
 from testbed.node import NodeFailure
 from testbed.running import fresh_folder
 
-from benchmarks.etcd.processes import processor_seconds, resident_mib
 from benchmarks.loadgen.driver import Generator
 
 from .etcd_system import EtcdSystem
@@ -53,7 +52,6 @@ class Trial:
     def _measure(self, name: str, system: System) -> Run:
         leader = system.wait_leader()
         ports = system.client_ports if self.row.uses_all_nodes else [system.client_ports[leader]]
-        pids = [process.pid for process in system.processes]
         load = self.row.load_for(name)
         if load.operation in ("get", "stale-get"):
             with Generator(self.generator, replace(load, operation="put", clients_per_connection=50), ports) as writer:
@@ -61,11 +59,11 @@ class Trial:
         with Generator(self.generator, load, ports) as generator:
             generator.run_for(WARM_UP_SECONDS)
             old_snapshots = system.snapshot_indexes()
-            nodes_start = processor_seconds(pids)
-            loop_start = _main_thread_seconds(pids[leader])
+            nodes_start = system.cpu_seconds()
+            loop_start = system.main_thread_seconds(leader)
             phase = generator.run_for(self.seconds)
-            nodes_seconds = processor_seconds(pids) - nodes_start
-            loop_seconds = _main_thread_seconds(pids[leader]) - loop_start
+            nodes_seconds = system.cpu_seconds() - nodes_start
+            loop_seconds = system.main_thread_seconds(leader) - loop_start
         if phase.succeeded == 0:
             phase.check()
         snapshots = zip(old_snapshots, system.snapshot_indexes(), strict=True)
@@ -80,11 +78,7 @@ class Trial:
             nodes_cpu_us=round(1e6 * nodes_seconds / phase.succeeded, 2),
             loop_cpu_us=round(1e6 * loop_seconds / phase.succeeded, 2) if name == "raftd" else None,
             generator_cpu_us=round(1e6 * phase.cpu_seconds / phase.succeeded, 2),
-            memory_mib=round(max(map(resident_mib, pids))),
+            memory_mib=round(system.largest_resident_mib()),
             snapshot_advance=min(new - old for old, new in snapshots),
             leader_changed=system.wait_leader() != leader,
         )
-
-
-def _main_thread_seconds(pid: int) -> float:
-    return int(Path(f"/proc/{pid}/task/{pid}/schedstat").read_text().split()[0]) / 1e9
