@@ -19,9 +19,10 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        shell: bash # With pipefail.
+        shell: bash
         run: |
-          names=$(scripts/test --nightly --list | cut -d " " -f 1 | jq --raw-input . | jq --slurp --compact-output .)
+          list=$(scripts/test --nightly --list)
+          names=$(jq --raw-input --null-input --compact-output '[inputs | split(" ")[0]]' <<<"$list")
           echo "jobs=$names" >>"$GITHUB_OUTPUT"
 
   nightly:
