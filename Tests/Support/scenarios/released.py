@@ -7,6 +7,7 @@ The data is saved before the requests marked `is_last`, which are sent again aft
 """
 
 import json
+import shutil
 import subprocess
 import tarfile
 import time
@@ -42,8 +43,7 @@ def main() -> int:
         requests = json.loads((version / "requests.json").read_text())
         violations += check(node(programs, folder / version.name / "fresh"), requests, version.name)
         data = folder / version.name / "data"
-        with tarfile.open(version / "data.tar.xz") as archive:
-            archive.extractall(data, filter="data")
+        shutil.unpack_archive(version / "data.tar.xz", data)
         reads = [request for request in requests if request.get("is_last")]
         violations += check(node(programs, data), reads, f"{version.name}, stored")
     print(f"{len(violations)} differences")
