@@ -1,9 +1,8 @@
-"""kube-apiserver as docs/etcd/kubernetes.md sets it up. It and kubectl must be in PATH."""
+"""kube-apiserver as docs/etcd/kubernetes.md sets it up."""
 
 import json
 import re
-import time
-from concurrent.futures import ThreadPoolExecutor, wait
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from support.commands import output_of
@@ -13,6 +12,8 @@ from support.secure import secure_cluster
 from support.waiting import eventually
 from testbed import manual
 from testbed.programs import REPOSITORY
+
+pytestmark = pytest.mark.nightly
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 NAMES = [f"map-{number:04}" for number in range(2000)]
@@ -45,11 +46,9 @@ def test_objects_and_their_events_outlive_the_leaders(secure, apiserver, spawn, 
 
     events = tmp_path / "events"
     since = listing()["metadata"]["resourceVersion"]
-    spawn(*apiserver.curl(f"{MAPS}?watch=1&resourceVersion={since}"), "--max-time", 600, "--output", events)
+    spawn(*apiserver.curl(f"{MAPS}?watch=1&resourceVersion={since}"), "--max-time", 3600, "--output", events)
     for change, left in [(create, NAMES), (delete, [])]:
-        kills = while_leaders_die(secure.cluster, change)
-        print(f"{change.__name__}: {kills} leaders killed")
-        assert kills > 0
+        while_leaders_die(secure.cluster, change)
         assert [item["metadata"]["name"] for item in listing()["items"]] == left
     eventually("all events", lambda: events.read_text().count("}}\n") >= 2 * len(NAMES))
     seen = [json.loads(line) for line in events.read_text().splitlines() if line.startswith("{")]
@@ -59,24 +58,17 @@ def test_objects_and_their_events_outlive_the_leaders(secure, apiserver, spawn, 
 
 
 def while_leaders_die(cluster, change):
-    """Changes each object, slowly enough for some deaths, one in 5 s. Returns their number."""
-
-    def slowly(name):
-        change(name)
-        time.sleep(0.06)
-
-    kills = 0
+    """Changes each object. Kills the leader three times, each time with changes in flight."""
     with ThreadPoolExecutor(8) as pool:
-        changes = [pool.submit(slowly, name) for name in NAMES]
-        while wait(changes, timeout=5).not_done:
+        for first in range(0, len(NAMES), 700):
+            changes = [pool.submit(change, name) for name in NAMES[first : first + 700]]
             leader = cluster.wait_leader()
+            changes[100].result()
             leader.kill()
             leader.start()
-            kills += 1
-    for done in changes:
-        done.result()
+            for done in changes:
+                done.result()
     cluster.wait_ready()
-    return kills
 
 
 def test_the_file_for_kubernetes_is_accepted(apiserver, tmp_path):

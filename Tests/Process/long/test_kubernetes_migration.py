@@ -1,17 +1,21 @@
-"""Moves a running kube-apiserver from etcd to raftd as docs/etcd/ says. It, kubectl and etcd must be in PATH."""
+"""Moves a running kube-apiserver from etcd to raftd as docs/etcd/ says."""
 
 import json
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from itertools import count, pairwise
 
 import pytest
 from support.kubernetes import start_apiserver
 from support.migration import Migration
 from support.waiting import eventually
-from testbed.client import NoAnswer
+from testbed.client import NoAnswer, NotSent
 from testbed.etcd_server import call
+from testbed.node import NodeFailure
+
+pytestmark = [pytest.mark.nightly, pytest.mark.debian("etcd-server", "etcd-client")]
 
 MAPS, EVENTS = (f"/api/v1/namespaces/default/{kind}" for kind in ("configmaps", "events"))
 NAMES = [f"map-{number:04}" for number in range(2000)]
@@ -71,12 +75,20 @@ def test_clients_of_kubernetes_do_not_notice_the_move(migration, apiserver, spaw
             if is_done.wait(0.02):
                 return
 
+    def renew_leases(port):
+        """The events must not expire during the move, however long it takes."""
+        while not is_done.wait(1):
+            with suppress(NodeFailure, NotSent, NoAnswer):
+                for lease in call(port, "lease/leases").get("leases", []):
+                    call(port, "lease/keepalive", ID=lease["ID"])
+
     def wait_for_writes():
         target = len(acknowledged) + 20
         eventually("more writes", lambda: len(acknowledged) >= target, seconds=120)
 
-    with ThreadPoolExecutor(1) as pool:
+    with ThreadPoolExecutor(4) as pool:
         writer = pool.submit(write)
+        renewals = pool.map(renew_leases, [member.port for member in migration.members])
         try:
             wait_for_writes()
             migration.stop_etcd()
@@ -90,6 +102,7 @@ def test_clients_of_kubernetes_do_not_notice_the_move(migration, apiserver, spaw
         finally:
             is_done.set()
         writer.result()
+        list(renewals)
     began, ended = max(pairwise(acknowledged), key=lambda pair: pair[1] - pair[0])
     print(f"writes paused for {ended - began:.1f} s: {stopped - began:.1f} s until etcd had stopped", end=", ")
     print(f"{started - stopped:.1f} s to import, {ended - started:.1f} s until the next write")

@@ -1,6 +1,4 @@
-"""Updates of deploy/kubernetes.yaml under the real controllers, with a stand-in for the kubelet.
-
-kube-apiserver, kube-controller-manager and kubectl must be in PATH."""
+"""Updates of deploy/kubernetes.yaml under the real controllers, with a stand-in for the kubelet."""
 
 import json
 import os
@@ -12,6 +10,8 @@ from support.commands import output_of, run
 from support.kubernetes import start_apiserver, start_component
 from support.waiting import eventually
 from testbed.programs import REPOSITORY
+
+pytestmark = pytest.mark.nightly
 
 PODS = "/api/v1/namespaces/default/pods"
 STATEFUL_SET = "/apis/apps/v1/namespaces/default/statefulsets/raftd"
