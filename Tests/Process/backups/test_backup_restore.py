@@ -2,17 +2,18 @@
 
 import json
 import lzma
-import tarfile
+import shutil
 
 import pytest
 from support.backups import check, flip_bit, target
 from support.callers import api
 from support.commands import run
 from support.etcd import call
-from support.nodes import PATIENCE, start
+from support.nodes import start
 from support.waiting import eventually
 from testbed.programs import REPOSITORY
 
+pytestmark = pytest.mark.extended
 RELEASED = REPOSITORY / "Tests" / "Released"
 
 
@@ -48,7 +49,7 @@ def test_a_node_does_not_start_empty_beside_a_restore_for_another_id(raftctl, sa
 
 
 def test_nodes_that_share_a_path_join_a_restored_node(raftctl, saved, new_cluster):
-    cluster = new_cluster(*PATIENCE, joins=True)
+    cluster = new_cluster(joins=True)
     raftctl("restore", "complete", *target(cluster.nodes[0]))
     start(cluster.nodes[1])
     cluster.start([cluster.nodes[0], cluster.nodes[2]])
@@ -111,6 +112,9 @@ def check_recorded(node, version):
             found = api(node).ask("GET", path).json()["entries"]
             for old, new in zip(expected["entries"], found, strict=True):
                 assert old.items() <= new.items()
+        elif "ttl" in expected and "state" in expected:
+            found = api(node).ask("GET", path).json()
+            assert (found["state"], found["ttl"]) == (expected["state"], expected["ttl"])
         else:
             continue
         checked += 1
@@ -135,9 +139,15 @@ def test_a_backup_of_release_0_3_restores(raftctl, spare):
 
 def test_a_backup_of_release_0_4_restores_with_and_without_its_contents(raftctl, spare, tmp_path):
     """The archive has the output of 0.4's `raftctl backup backup --contents contents` for the data beside it."""
-    with tarfile.open(RELEASED / "0.4" / "backup.tar.xz") as archive:
-        archive.extractall(tmp_path, filter="data")
+    shutil.unpack_archive(RELEASED / "0.4" / "backup.tar.xz", tmp_path)
     assert "are not restored" in raftctl("restore", "backup", "bare", "--cluster-port", 1).errors
     assert raftctl.json("verify", "backup", "--contents", "contents")["complete"]
     raftctl.restore(spare, "backup", "--contents", "contents")
     check_recorded(spare, "0.4")
+
+
+def test_a_repository_of_release_0_5_restores(raftctl, spare, tmp_path):
+    shutil.unpack_archive(RELEASED / "0.5" / "repository.tar.xz", tmp_path / "repo")
+    assert raftctl.json("verify", "--repo", "repo")["ok"]
+    raftctl.restore(spare, "--repo", "repo")
+    check_recorded(spare, "0.5")
