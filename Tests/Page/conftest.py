@@ -5,10 +5,13 @@ import shutil
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import sync_playwright
+from playwright.sync_api import expect, sync_playwright
 from testbed.cluster import Cluster
 from testbed.programs import Programs
-from world import World, fill, fill_many
+from world import HANG_MILLISECONDS, World, fill
+
+RARE_ELECTIONS = ["--election-timeout-min=2000", "--election-timeout-max=3000"]
+expect.set_options(timeout=HANG_MILLISECONDS)
 
 
 def pytest_addoption(parser):
@@ -17,12 +20,10 @@ def pytest_addoption(parser):
 
 
 @pytest.fixture(scope="session")
-def cluster(request, tmp_path_factory):
-    with Cluster.on_free_ports(Programs.find(), tmp_path_factory.mktemp("nodes")) as cluster:
+def cluster(tmp_path_factory):
+    with Cluster.on_free_ports(Programs.find(), tmp_path_factory.mktemp("nodes"), RARE_ELECTIONS) as cluster:
         cluster.start()
         fill(cluster.nodes[0])
-        if any(test.name.startswith("test_many") for test in request.session.items):
-            fill_many(cluster.nodes[0], request.config.getoption("keys"))
         yield cluster
 
 

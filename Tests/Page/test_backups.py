@@ -32,7 +32,7 @@ def test_a_real_backup_appears(world: World, tmp_path: Path) -> None:
     file = tmp_path / "raftd.backup"
     endpoint = world.cluster.nodes[0].cluster_address
     subprocess.run([Programs.find().raftctl, "backup", file, "--endpoints", endpoint], check=True)
-    expect(page.locator("#backup")).to_contain_text(str(file), timeout=30_000)
+    expect(page.locator("#backup")).to_contain_text(str(file))
 
 
 @pytest.mark.parametrize(

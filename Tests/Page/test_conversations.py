@@ -75,13 +75,13 @@ def test_changes_appear(world: World, filler: Filler) -> None:
     filler.messages("live", said("draft"), set={"title": "Trip"})
     expect(page.locator(".prose").last).to_have_text("draft")
     page.get_by_text("State", exact=True).click()
-    filler.messages("live", said("final"), truncate=2, set={"title": "Oslo"}, ttl=7300)
+    filler.messages("live", said("final"), truncate=2, set={"title": "Oslo"}, ttl=8000)
     expect(page.locator(".turn .prose")).to_have_text([OPENAI[0]["content"], "final"])
     expect(page.locator("dd")).to_have_text("Oslo")
     expect(page.locator(".facts")).to_contain_text("Expires in 2 h")
     expect(page.locator("pre")).to_contain_text("Oslo")
     filler.messages("live", ttl=1)
-    expect(page.locator("main")).to_contain_text("This session has expired", timeout=90_000)
+    expect(page.locator("main")).to_contain_text("This session has expired")
     expect(page.locator(".turn")).to_have_count(0)
 
 

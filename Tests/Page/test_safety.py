@@ -54,10 +54,14 @@ def test_nothing_is_asked_while_the_tab_is_hidden(world: World) -> None:
         "Object.defineProperty(document, 'hidden', { value: true });"
         "document.dispatchEvent(new Event('visibilitychange'))"
     )
-    page.wait_for_timeout(500)
     asked = []
     page.on("request", lambda request: asked.append(request.url))
-    page.wait_for_timeout(4500)
+    # Requests that complete the first view may come late. A page that polls is never quiet for two intervals.
+    for _ in range(10):
+        asked.clear()
+        page.wait_for_timeout(4500)
+        if not asked:
+            break
     assert asked == []
 
 

@@ -12,7 +12,6 @@ from testbed.programs import Programs
 from transcripts import CLAUDE, claude_entry, said
 from world import DESKTOP, PHONE, Filler, World
 
-PATIENCE_MILLISECONDS = 60_000
 VIEWS = {
     "cluster": ("cluster", None),
     "keys": ("keys?prefix=fleet/", "config"),
@@ -38,7 +37,6 @@ STEPS = [
 
 def test_tour(browser: Browser, tmp_path: Path, pytestconfig: pytest.Config) -> None:
     folder = pytestconfig.getoption("tour") or tmp_path
-    expect.set_options(timeout=PATIENCE_MILLISECONDS)
     with Cluster.on_free_ports(Programs.find(), tmp_path) as cluster:
         cluster.start()
         cluster.wait_ready()
@@ -56,7 +54,6 @@ def test_tour(browser: Browser, tmp_path: Path, pytestconfig: pytest.Config) -> 
 
 def photograph(world: World, view: str, row: str | None, stem: Path) -> None:
     page = world.open(view, reduced_motion="reduce")
-    page.set_default_timeout(PATIENCE_MILLISECONDS)
     expect(page.locator("main td, main .turn, main pre").first).to_be_visible()
     if row:
         page.get_by_role("button", name=row).click()

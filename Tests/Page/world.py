@@ -20,6 +20,7 @@ LONG_NUMBER = "12345678901234567890"
 MANY = "many/"
 KEYS_PER_TRANSACTION = 128
 WRITERS = 8
+HANG_MILLISECONDS = 90_000
 
 
 @dataclass
@@ -37,7 +38,7 @@ class World:
         """The page of a node in a window of its own. `report` replaces the node's `/v1/cluster`."""
         node = node or self.cluster.nodes[0]
         page = self.browser.new_context(**({"viewport": DESKTOP} | options)).new_page()
-        page.set_default_timeout(10_000)
+        page.set_default_timeout(HANG_MILLISECONDS)
         page.on("console", lambda message: self._judge(message.text) if message.type == "error" else None)
         page.on("pageerror", lambda error: self._judge(str(error)))
         page.on("dialog", lambda dialog: (self._judge(f"a dialog: {dialog.message}"), dialog.dismiss()))

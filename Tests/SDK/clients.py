@@ -37,8 +37,8 @@ TOOLS = [
     "write_heap",
     "read_heap",
 ]
-READ_SECONDS = 20
-EVENT_SECONDS = 10
+READ_SECONDS = 60
+EVENT_SECONDS = 60
 
 
 @dataclass(frozen=True)

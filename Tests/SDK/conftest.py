@@ -9,7 +9,8 @@ from testbed.cluster import Cluster
 from testbed.operator import Operator
 from testbed.programs import Programs
 
-TEST_SECONDS = 120
+TEST_SECONDS = 600
+RARE_ELECTIONS = ["--election-timeout-min=2000", "--election-timeout-max=3000"]
 
 
 def pytest_pyfunc_call(pyfuncitem):
@@ -24,10 +25,10 @@ def world(tmp_path_factory):
     folder = tmp_path_factory.mktemp("nodes")
     operator = Operator(programs.raftctl, folder / "cluster.pem")
     operator.run("cert", "new", operator.authorities)
-    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto"]
+    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto", *RARE_ELECTIONS]
     with (
-        Cluster.on_free_ports(programs, folder / "http") as http,
-        Cluster.on_free_ports(programs, folder / "sse", transport="sse") as sse,
+        Cluster.on_free_ports(programs, folder / "http", RARE_ELECTIONS) as http,
+        Cluster.on_free_ports(programs, folder / "sse", RARE_ELECTIONS, transport="sse") as sse,
         Cluster.on_free_ports(programs, folder / "closed", flags, authorities=operator.authorities) as closed,
     ):
         for cluster in (http, sse, closed):

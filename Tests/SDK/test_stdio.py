@@ -83,7 +83,7 @@ async def test_the_end_of_input_is_a_clean_end(world: World) -> None:
     ]
     process.stdin.write("".join(json.dumps(request) + "\n" for request in requests).encode())
     process.stdin.write_eof()
-    async with asyncio.timeout(30):
+    async with asyncio.timeout(EVENT_SECONDS):
         output = await process.stdout.read()
         assert await process.wait() == 0
     messages = [json.loads(line) for line in output.splitlines()]

@@ -54,7 +54,7 @@ test("the contracts and a run's lease hold while leaders are killed", async (t) 
 test("a batch that the SDK retries is stored once, also its entries without a uuid", async () => {
   let isDeaf = true;
   const url = await proxy(urls[0], (...all) => isDeaf && all[0].method === "POST" ? all[1].destroy() : pass(...all));
-  const store = storeAt(newPrefix(), {}, new Client(url, { timeout: 2 }));
+  const store = storeAt(newPrefix(), {}, new Client(url));
   const batch = () => [...said("a"), { type: "tag" }];
   await assert.rejects(store.append(CHAT, batch()), { name: "Unavailable", outcomeUnknown: true });
   isDeaf = false;
@@ -123,7 +123,7 @@ test("a run that has lost its lease cannot write, and is aborted", async () => {
 
 test("holding renews the TTL, also of subagents, and an expired transcript takes no write", async (t) => {
   const prefix = newPrefix();
-  const store = storeAt(prefix, { ttl: 3 });
+  const store = storeAt(prefix, { ttl: 10 });
   const unheld = { ...CHAT, sessionId: "unheld" };
   const run = await store.exclusive(CHAT);
   t.after(() => run.release());

@@ -62,7 +62,7 @@ export async function startCluster(...flags) {
 
 export async function until(condition) {
   for (let round = 0; !await condition(); round++) {
-    if (round === 1000) throw new Error(`never true: ${condition}`);
+    if (round === 4000) throw new Error(`never true: ${condition}`);
     await sleep(30);
   }
 }

@@ -38,10 +38,10 @@ test("while each node is killed in turn, no write is lost or done twice, nor any
 
 test("a stopped node is left, and a lease that took longer than its ttl is held", async (t) => {
   const random = t.mock.method(Math, "random", () => 0);
-  const client = new Client(...urls, { timeout: 7 });
+  const client = new Client(...urls, { timeout: 21 });
   random.mock.restore();
   await nodes[0].without("SIGSTOP", async () => {
-    const lease = await client.lease("late", { ttl: 2 });
+    const lease = await client.lease("late", { ttl: 6 });
     await client.put("stopped", "", { lease: lease.ending });
   });
 });
@@ -59,7 +59,7 @@ test("the timeout ends every call, and tells whether a write may have happened",
     response.on("close", () => clearInterval(timer));
   });
   const fails = (url, outcomeUnknown, options) =>
-    assert.rejects(new Client(url, { timeout: 1, ...options }).put("k", ""), { name: "Unavailable", outcomeUnknown });
+    assert.rejects(new Client(url, { timeout: 3, ...options }).put("k", ""), { name: "Unavailable", outcomeUnknown });
   const busy = await serve((_, response) => response.writeHead(503, { "Retry-After": 5 }).end());
   await Promise.all([
     fails(dripping, true),

@@ -10,9 +10,9 @@ const { nodes, urls } = await startCluster();
 const client = new Client(...urls);
 
 test("it outlasts its ttl, and passes to the one who waits", async () => {
-  const first = await client.lease("passed", { owner: "a", ttl: 2 });
+  const first = await client.lease("passed", { owner: "a", ttl: 10 });
   await client.put("bound", "", { endsWith: first });
-  await assert.rejects(client.lease("passed", { wait: 2.6 }), { name: "LeaseHeld", owner: "a" });
+  await assert.rejects(client.lease("passed", { wait: 11 }), { name: "LeaseHeld", owner: "a" });
   const waiting = [client.lease("passed", { wait: 30 }), client.holder("passed", { after: first.token, wait: 30 })];
   await first[Symbol.asyncDispose]();
   const [second, holder] = await Promise.all(waiting);
@@ -49,7 +49,7 @@ test("a call that is aborted or times out gives back what it got", async () => {
   const expected = { name: "AbortError", cause: "enough", outcomeUnknown: true };
   await assert.rejects(aborted.lease("given", { ttl: 600, signal: caller.signal }), expected);
   assert.equal(await client.holder("given"), null);
-  const unanswered = new Client(await spoiling(urls[0], "PUT", () => {}), { timeout: 1 });
+  const unanswered = new Client(await spoiling(urls[0], "PUT", () => {}), { timeout: 5 });
   await assert.rejects(unanswered.lease("given", { ttl: 600 }), { name: "Unavailable" });
   await until(async () => !await client.holder("given"));
 });

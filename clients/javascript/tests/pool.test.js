@@ -33,7 +33,7 @@ async function mockNode() {
         });
         return request.url.includes("endless") ? response.write("1") : response.end("12");
       }
-      response.end('{"revision":1,"size":2,"deleted":true,"owner":"o","token":1,"ttl":1}');
+      response.end('{"revision":1,"size":2,"deleted":true,"owner":"o","token":1,"ttl":10}');
     };
     request.resume();
     if (request.url.includes("held") && !request.url.endsWith("wait=0")) node.held.push(respond);
@@ -67,7 +67,7 @@ test("calls share few connections, and time in the queue does not count while th
 
 test("on a dead cluster queued calls fail with the first ones, unsent, and later calls work again", async () => {
   const node = await mockNode();
-  const client = new Client(node.url, { timeout: 0.5 });
+  const client = new Client(node.url, { timeout: 3 });
   const errors = await Promise.all(many(1000, (number) => client.put(`held/${number}`, "").catch((error) => error)));
   assert.ok(
     errors.every(({ name, message }) => name === "Unavailable" && message.includes("timed out waiting for a response")),
@@ -115,7 +115,7 @@ test("watches, lease waits and transfers leave calls their slots, and nothing de
   t.after(() => caller.abort());
   await until(() => node.held.length >= WAITS + 2 * TRANSFERS);
   await client.heap("small").write("12");
-  const lease = await client.lease("free", { ttl: 2, wait: 600 });
+  const lease = await client.lease("free", { ttl: 10, wait: 600 });
   t.after(() => lease.release());
   assert.equal(node.held.length, WAITS + 2 * TRANSFERS);
   const puts = Promise.allSettled(many(2 * CALLS, () => client.put("held", "", { signal })));

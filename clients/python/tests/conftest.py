@@ -11,6 +11,8 @@ from testbed.node import Node
 from testbed.programs import Programs
 
 SEED = int(os.environ.get("RAFTD_TEST_SEED") or SystemRandom().randrange(1_000_000))
+# The workers of xdist inherit it.
+os.environ["RAFTD_TEST_SEED"] = str(SEED)
 
 
 def pytest_report_header() -> str:

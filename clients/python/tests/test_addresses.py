@@ -9,6 +9,7 @@ from raftd import Client, NotFound, Put, Unavailable, WrongAddress
 from servers import Request, Response, forward, serving
 from testbed.node import Node
 from testbed.ports import free_ports
+from virtual import hastened
 
 NAME = "addresses/ä b"
 CALLS: dict[str, Callable[[Client], object]] = {
@@ -94,7 +95,7 @@ def test_calls_fail_over_from_a_wrong_address(
 
 def test_an_outage_names_the_wrong_address_too(node: Node) -> None:
     dead = f"http://127.0.0.1:{free_ports(1)[0]}"
-    with Client(dead, node.url + "/mcp", timeout=0.3) as client, pytest.raises(Unavailable, match="wrong address"):
+    with hastened(Client(dead, node.url + "/mcp")) as client, pytest.raises(Unavailable, match="wrong address"):
         client.get(NAME)
 
 

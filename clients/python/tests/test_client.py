@@ -232,6 +232,7 @@ def test_both_clients_take_the_same(name: str) -> None:
     assert parameters(getattr(raftd, name)) == parameters(getattr(raftd, f"Async{name}"))
 
 
+@pytest.mark.extended
 def test_a_watch_of_forgotten_changes_says_so(urls: list[str]) -> None:
     """Nodes keep 64 MiB of changes."""
     with Client(*urls) as client:

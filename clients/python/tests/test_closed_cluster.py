@@ -6,13 +6,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from langgraph_saver.threads import config, put
 from raftd import Client, Forbidden, RaftdError, Unauthorized, Unavailable, WrongAddress
 from raftd._nodes import Identity
-from raftd.langgraph import RaftdSaver, RaftdStore
 from testbed.cluster import Cluster
 from testbed.operator import Operator
 from testbed.programs import Programs
+from virtual import hastened
 
 
 class Closed:
@@ -79,16 +78,6 @@ def test_a_narrow_token_can_verify_addresses(closed: Closed) -> None:
         client.get("narrow/missing")
 
 
-def test_langgraph_needs_only_its_own_keys(closed: Closed) -> None:
-    token = closed.token("create", "graphs", "--write=kv/langgraph/*")
-    with Client(*closed.urls, token=token, authority=closed.authority) as client:
-        saver, store = RaftdSaver(client, part_size=1000), RaftdStore(client)
-        put(saver, config(), "1", "in parts" * 1000)
-        saver.delete_thread("thread")
-        store.put(("notes",), "a", {})
-        assert store.list_namespaces() == [("notes",)]
-
-
 def test_a_watch_ends_with_its_token(closed: Closed) -> None:
     token = closed.token("create", "watcher", "--read=kv/*")
     with (
@@ -107,7 +96,7 @@ def test_without_a_token_there_is_nothing(closed: Closed) -> None:
 
 
 def test_an_unknown_authority_is_named(closed: Closed) -> None:
-    with Client(*closed.urls, timeout=1.0) as client, pytest.raises(Unavailable, match="certificate") as caught:
+    with hastened(Client(*closed.urls)) as client, pytest.raises(Unavailable, match="certificate") as caught:
         client.put("a/1", "")
     assert not caught.value.outcome_unknown
     assert "authority=" in str(caught.value)
@@ -115,11 +104,11 @@ def test_an_unknown_authority_is_named(closed: Closed) -> None:
 
 def test_a_port_with_tls_says_so(closed: Closed) -> None:
     plain = [url.replace("https://", "http://") for url in closed.urls]
-    with Client(*plain, timeout=1.0) as client, pytest.raises(RaftdError, match="https"):
+    with hastened(Client(*plain)) as client, pytest.raises(RaftdError, match="https"):
         client.get("a/1")
 
 
 def test_a_port_without_tls_says_so(urls: list[str]) -> None:
     secure = urls[0].replace("http://", "https://")
-    with Client(secure, timeout=1.0) as client, pytest.raises(Unavailable, match="use http://"):
+    with hastened(Client(secure)) as client, pytest.raises(Unavailable, match="use http://"):
         client.get("a/1")

@@ -7,6 +7,7 @@ import pytest
 from raftd import Client, HeapInfo, KeyValue, Unavailable
 from servers import Request, Response, forward, serving
 from testbed.node import Node
+from virtual import hastened
 
 TEXT = b"a line of text\n" * 1000
 
@@ -36,7 +37,7 @@ def test_what_is_read_is_right(node: Node, style: str, monkeypatch: pytest.Monke
             return Response(200, {"content-encoding": "br"}, b"?") if is_wanted else response
         return compressed(response, style)
 
-    with serving(respond) as url, Client(url, timeout=5) as client:
+    with serving(respond) as url, Client(url, timeout=50) as client:
         heap = client.heaps["compressed"]
         client.heaps["compressed/too"].write(b"")
         stored = heap.write(TEXT, content_type="text/plain")
@@ -50,7 +51,7 @@ def test_an_unknown_encoding_is_named() -> None:
     response = Response(200, {"etag": '"1"', "content-encoding": "br"}, b"?")
     with (
         serving(lambda _: response) as url,
-        Client(url, timeout=0.3) as client,
+        hastened(Client(url)) as client,
         pytest.raises(Unavailable, match="Content-Encoding br"),
     ):
         client.get("key")

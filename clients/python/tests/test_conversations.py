@@ -15,13 +15,14 @@ from raftd import AsyncClient, Client, LeaseHeld, LeaseLost, SessionChanged, Una
 from raftd._conversations import Conversations
 from servers import Request, Response, forward, serving
 from testbed.node import Node
+from virtual import hastened
 
 Scenario = Callable[[Conversations, str], Coroutine[Any, Any, None]]
 
 
-def run(url: str, scenario: Scenario, ttl: float | None = None, timeout: float = 30) -> None:
+def run(url: str, scenario: Scenario, ttl: float | None = None) -> None:
     async def main() -> None:
-        async with AsyncClient(url, timeout=timeout) as client:
+        async with AsyncClient(url, timeout=50) as client:
             conversations = Conversations(client, f"{uuid4()}/", ttl, None)
             await scenario(conversations, conversations.name("chat"))
 
@@ -154,6 +155,7 @@ def test_holding_renews_the_ttl(node: Node, is_prefix: bool) -> None:
 def test_a_write_that_is_retried_after_an_unknown_outcome_happens_once(node: Node) -> None:
     async def scenario(conversations: Conversations, name: str) -> None:
         log = conversations.log(name, "chat")
+        hastened(conversations.client)
         proxy.to_lose = inf
         with pytest.raises(Unavailable) as caught:
             await log.write(append=["hi"])
@@ -165,4 +167,4 @@ def test_a_write_that_is_retried_after_an_unknown_outcome_happens_once(node: Nod
         assert await data(conversations, name) == ["hi", "hi"]
 
     with lossy(node.url) as proxy:
-        run(proxy.url, scenario, timeout=2)
+        run(proxy.url, scenario)

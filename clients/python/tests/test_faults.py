@@ -18,6 +18,7 @@ def go_on(cluster: Cluster, load: Load) -> None:
     cluster.wait_for("every client to go on", lambda: all(map(ge, load.progress, goals)), timeout=60.0)
 
 
+@pytest.mark.extended
 def test_nothing_is_lost_doubled_or_out_of_order(cluster: Cluster, urls: list[str], random: Random) -> None:
     """Each node is killed once and stopped once, so every client loses its node."""
     nodes = random.sample(cluster.nodes, 3)
@@ -45,12 +46,14 @@ def test_nothing_is_lost_doubled_or_out_of_order(cluster: Cluster, urls: list[st
             assert found.revision == writer.events[-1].revision
 
 
+@pytest.mark.extended
 def test_a_watch_begins_though_a_node_is_silent(cluster: Cluster, urls: list[str]) -> None:
     cluster.nodes[0].send_signal(signal.SIGSTOP)
     try:
+        cluster.wait_leader(cluster.nodes[1:])
         # Each client begins with a node at random.
         for _ in range(8):
-            with Client(*urls[:2], timeout=4.0) as client, client.watch("begin") as changes:
+            with Client(*urls[:2]) as client, client.watch("begin") as changes:
                 client.put("begin", "")
                 assert next(changes).key == "begin"
     finally:

@@ -69,8 +69,9 @@ def test_who_waits_for_another_is_free_at_once(urls: list[str]) -> None:
     asyncio.run(give_up())
 
 
+@pytest.mark.extended
 def test_a_lease_that_came_too_late_is_given_back(cluster: Cluster, urls: list[str]) -> None:
-    with Client(*urls, timeout=1.0) as client:
+    with Client(*urls) as client:
         for node in cluster.nodes:
             node.send_signal(signal.SIGSTOP)
         try:

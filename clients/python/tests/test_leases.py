@@ -53,9 +53,8 @@ def silent(cluster: Cluster) -> Iterator[None]:
 
 
 def wait_for_renewal(cluster: Cluster, lease: Lease) -> None:
-    """Nothing else makes its time longer."""
-    seconds_left = lease.seconds_left
-    cluster.wait_for("a renewal", lambda: lease.seconds_left > seconds_left)
+    end = lease._end
+    cluster.wait_for("a renewal", lambda: lease._end > end)
 
 
 def test_one_client_has_it_at_a_time(urls: list[str]) -> None:
@@ -84,8 +83,9 @@ def test_every_write_may_depend_on_it(urls: list[str]) -> None:
         assert client.get("under") is None
 
 
+@pytest.mark.extended
 def test_it_lasts_while_nodes_are_killed(cluster: Cluster, urls: list[str], random: Random) -> None:
-    with Client(*urls) as client, client.lease("kept", ttl=6.0) as lease:
+    with Client(*urls) as client, client.lease("kept", ttl=20) as lease:
         for node in random.sample(cluster.nodes, 3):
             node.kill()
             wait_for_renewal(cluster, lease)

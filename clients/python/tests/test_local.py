@@ -113,6 +113,9 @@ clients = []
 thread = threading.Thread(target=lambda: clients.append(raftd.local().client))
 thread.start()
 thread.join()
+# An exiting thread may still hold a lock of OpenSSL, on which a forked child would hang at exit.
+while os.path.exists(f"/proc/self/task/{thread.native_id}"):
+    os.sched_yield()
 if os.fork() == 0:
     sys.exit()
 os.wait()

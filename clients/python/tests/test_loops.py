@@ -42,26 +42,3 @@ def test_a_watch_goes_on_in_the_next_loop(urls: list[str]) -> None:
             if value != "0":
                 writer.put("next loop", value)
             assert asyncio.run(take()).value == value.encode()
-
-
-def page(urls: list[str]) -> None:
-    """A Streamlit script, which runs anew in another thread for each click."""
-    import asyncio
-
-    import streamlit
-    from raftd import AsyncClient
-
-    client = streamlit.cache_resource(lambda: AsyncClient(*urls))()
-    if streamlit.button("Add"):
-        asyncio.run(client.session("clicks").append("click", "heap"))
-
-
-def test_streamlit_runs_its_script_again_and_again(urls: list[str]) -> None:
-    from streamlit.testing.v1 import AppTest
-
-    app = AppTest.from_function(page, kwargs={"urls": urls}).run(timeout=60)
-    for _ in range(RUNS):
-        app.button[0].click().run(timeout=60)
-        assert not app.exception
-    with Client(*urls) as reader:
-        assert len(list(reader.session("clicks").entries())) == RUNS

@@ -7,10 +7,10 @@ import sys
 from collections.abc import Iterator
 from importlib import import_module
 from pathlib import Path
+from types import ModuleType
 
 import pytest
 import raftd
-import raftd.langgraph
 from raftd import KeyValue, Missing
 
 
@@ -25,14 +25,15 @@ def public(module: object, names: list[str]) -> Iterator[tuple[str, object]]:
                 yield f"{name}.{member}", of
 
 
+def check_docstrings(module: ModuleType, fallback: type | None = None) -> None:
+    """A member without a docstring may use that of its namesake in `fallback`."""
+    for name, value in public(module, module.__all__):
+        text = inspect.getdoc(value) or inspect.getdoc(getattr(fallback, name.split(".")[-1], None))
+        assert text and not text.startswith(f"{name}("), name
+
+
 def test_every_public_name_is_explained() -> None:
-    for module in (raftd, raftd.langgraph):
-        for name, value in public(module, module.__all__):
-            # What LangGraph's own class has explained is inherited.
-            text = inspect.getdoc(value) or inspect.getdoc(
-                getattr(raftd.langgraph.RaftdSaver, name.split(".")[-1], None)
-            )
-            assert text and not text.startswith(f"{name}("), name
+    check_docstrings(raftd)
 
 
 def test_what_is_read_can_be_kept() -> None:
@@ -47,15 +48,17 @@ def test_a_value_can_be_read_as_text() -> None:
         _ = KeyValue("key", b"\xff", 7).text
 
 
-@pytest.mark.parametrize(
-    "name", ["errors", "keys", "client", "async_watch", "langgraph.saver", "langgraph.async_saver"]
-)
-def test_former_modules_can_still_be_imported(name: str) -> None:
+def check_former_module(name: str, package: ModuleType) -> None:
     sys.modules.pop(f"raftd.{name}", None)
     with pytest.warns(DeprecationWarning, match=f"raftd.{name} is not meant"):
         module = import_module(f"raftd.{name}")
-    offered = {**vars(raftd), **vars(raftd.langgraph)}
+    offered = vars(package)
     assert any(value is offered.get(name) for name, value in vars(module).items() if inspect.isclass(value))
+
+
+@pytest.mark.parametrize("name", ["errors", "keys", "client", "async_watch"])
+def test_former_modules_can_still_be_imported(name: str) -> None:
+    check_former_module(name, raftd)
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from contextlib import AsyncExitStack, ExitStack, suppress
 from threading import Event
 
 import pytest
-from raftd import AsyncClient, Client, Conflict, Unavailable
+from raftd import AsyncClient, Client, Conflict, Lease, Unavailable
 from raftd._pool import Pool
 from raftd._queues import LIMITS, Lane, Queue
 from servers import Request, Response, forward, serving
@@ -64,7 +64,7 @@ async def until(condition: Callable[[], bool]) -> None:
 
 def test_thousands_of_gathered_puts_succeed(node: Node, connections: set[object]) -> None:
     async def put_all() -> list[int]:
-        async with AsyncClient(node.url) as client:
+        async with AsyncClient(node.url, timeout=50) as client:
             return await asyncio.gather(*(client.put(f"pool/rows/{number}", "v") for number in range(2000)))
 
     assert len(set(asyncio.run(put_all()))) == 2000
@@ -77,7 +77,7 @@ def test_free_leases_queue_like_other_calls(node: Node, connections: set[object]
             pass
 
     async def hold_all() -> None:
-        async with AsyncClient(node.url) as client:
+        async with AsyncClient(node.url, timeout=50) as client:
             await asyncio.gather(*(hold(client, f"pool/free/{number}") for number in range(4 * CALLS)))
 
     asyncio.run(hold_all())
@@ -98,10 +98,12 @@ def test_threads_queue_and_a_forked_process_has_its_own_places(gate: Gate, conne
     assert len(connections) == CALLS
 
 
-def test_a_full_queue_delays_no_renewal_and_no_release(gate: Gate) -> None:
+def test_a_full_queue_delays_no_renewal_and_no_release(gate: Gate, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Lease, "_pause", 0.05)
+
     async def story() -> None:
         async with AsyncClient(gate.url, timeout=50) as client:
-            async with client.lease("pool/renewed", ttl=1):
+            async with client.lease("pool/renewed", ttl=600):
                 puts = asyncio.gather(*(client.put("pool/held", "v") for _ in range(2 * CALLS)))
                 await until(lambda: gate.count("held") == CALLS)
                 renewals = gate.count("/renew")

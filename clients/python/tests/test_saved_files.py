@@ -1,6 +1,7 @@
 """Tokens, certificates, paths and addresses as editors and environment files deliver them."""
 
 import codecs
+import re
 import ssl
 import subprocess
 from collections.abc import Callable
@@ -9,6 +10,7 @@ from pathlib import Path
 import pytest
 from raftd import Client
 from raftd._access import Access
+from testbed.programs import Programs
 
 HEADERS = {"Authorization": "Bearer raftd_secret"}
 SAVED: dict[str, Callable[[str], bytes]] = {
@@ -25,10 +27,10 @@ SAVED: dict[str, Callable[[str], bytes]] = {
 
 
 @pytest.fixture(scope="module")
-def pem(tmp_path_factory: pytest.TempPathFactory) -> str:
-    key = tmp_path_factory.mktemp("ca") / "key"
-    command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=saved -keyout"
-    return subprocess.run([*command.split(), key], check=True, capture_output=True, text=True).stdout
+def pem(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> str:
+    file = tmp_path_factory.mktemp("ca") / "cluster.pem"
+    subprocess.run([programs.raftctl, "cert", "new", file], check=True)
+    return str(re.findall("(?s)-----BEGIN CERTIFICATE.*?END CERTIFICATE-----\n", file.read_text())[0])
 
 
 @pytest.fixture(autouse=True)

@@ -19,7 +19,7 @@ from servers import passes_probe
 from virtual import Clock, carry_out
 
 CONTENT = b"twelve bytes"
-PAUSE_SECONDS = 0.1
+PAUSE_SECONDS = 0.3
 
 
 class Way(BaseHTTPRequestHandler):

@@ -1,14 +1,17 @@
 """Time that is a number, and what a client does in it without a network."""
 
 from collections.abc import Callable
-from typing import TypeVar
+from typing import Any, TypeVar
 
+from raftd import AsyncClient, Client
 from raftd._addresses import PROBE
 from raftd._attempts import Attempts, Reply, Send
+from raftd._cluster import LONGEST_TIMEOUT
 from raftd._messages import Answer
 from servers import PROBED
 
 T = TypeVar("T")
+C = TypeVar("C", Client, AsyncClient)
 
 
 class Clock:
@@ -16,6 +19,23 @@ class Clock:
 
     def __call__(self) -> float:
         return self.now
+
+
+def hastened(client: C) -> C:
+    """Gives the client the longest timeout, and advances its clock by a fifth of it for each failed attempt. A call
+    then times out after five failures, however fast the machine is."""
+    cluster = client._transport.cluster
+    clock, failed, skipped = cluster.clock, cluster._nodes.failed, 0.0
+
+    def fail(*arguments: Any) -> None:
+        nonlocal skipped
+        failed(*arguments)
+        skipped += LONGEST_TIMEOUT / 5
+
+    cluster.timeout = LONGEST_TIMEOUT
+    cluster.clock = lambda: clock() + skipped
+    cluster._nodes.failed = fail  # type: ignore[method-assign, assignment]
+    return client
 
 
 def carry_out(attempts: Attempts[T], clock: Clock, send: Callable[[Send], Reply]) -> T:

@@ -14,6 +14,7 @@ from google.adk.runners import Runner
 from google.genai.types import Content, Part
 from raftd import AsyncClient
 from raftd.google_adk import RaftdSessionService
+from virtual import hastened
 
 USER = {"app_name": "app", "user_id": "user"}
 CHAT = USER | {"session_id": "chat"}
@@ -30,10 +31,11 @@ def in_loop(test):
 
 
 @asynccontextmanager
-async def services(*urls, timeout=30, **options):
+async def services(*urls, is_hastened=False, **options):
     """Yields two services, as two workers have them, on a new prefix; then the log of CHAT."""
     prefix = f"{uuid4()}/"
-    async with AsyncClient(*urls, timeout=timeout) as client:
+    client = AsyncClient(*urls, timeout=50)
+    async with hastened(client) if is_hastened else client:
         first, second = (RaftdSessionService(client, prefix=prefix, **options) for _ in range(2))
         yield first, second, client.session(f"{prefix}app/user/chat")
 

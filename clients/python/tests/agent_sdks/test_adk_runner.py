@@ -98,7 +98,7 @@ async def test_each_kind_of_write_depends_on_the_lease(node):
 
 @in_loop
 async def test_holding_a_session_renews_its_ttl(node):
-    async with services(node.url, ttl=2) as (first, second, _):
+    async with services(node.url, ttl=10) as (first, second, _):
         session = await first.create_session(**CHAT)
         async with first.exclusive(**CHAT) as held:
             await second.create_session(**USER, session_id="younger")

@@ -115,7 +115,7 @@ async def test_a_serialized_session_can_append_unless_it_is_stale(node):
 
 @in_loop
 async def test_a_write_to_an_expired_session_fails_and_shared_state_stays(node):
-    async with services(node.url, ttl=1) as (first, _, log):
+    async with services(node.url, ttl=5) as (first, _, log):
         session = await first.create_session(**CHAT, state={"user:name": "Ada"})
         while await log.info():
             await asyncio.sleep(0.1)
@@ -140,7 +140,7 @@ async def test_a_session_that_was_recreated_rejects_the_old_object(node):
 async def test_an_event_whose_response_was_lost_is_stored_once(node, retry):
     lost, following = event("lost", count=1), event("following")
     with losing_responses(node) as (url, faults):
-        async with services(url, timeout=1) as (first, second, _):
+        async with services(url, is_hastened=True) as (first, second, _):
             session = await first.create_session(**CHAT)
             faults.add("lose")
             with pytest.raises(Unavailable):

@@ -12,6 +12,7 @@ from lossy import lossy
 from raftd import AsyncClient, InvalidRequest, LeaseHeld, LeaseLost, SessionChanged, Unavailable
 from raftd.claude_agent import RaftdSessionStore
 from transcripts import hard_values
+from virtual import hastened
 
 from .harness import killing_leaders, revoke, with_client
 
@@ -71,7 +72,7 @@ def test_a_retried_batch_is_stored_once_even_without_uuids(node, key, size):
     batch = [entry(number if number % 2 else None, number=number) for number in range(size)]
 
     async def main():
-        async with AsyncClient(proxy.url, timeout=3) as client:
+        async with hastened(AsyncClient(proxy.url)) as client:
             store = RaftdSessionStore(client)
             proxy.to_pass, proxy.to_lose = size // 2000, inf
             with pytest.raises(Unavailable):
@@ -233,7 +234,7 @@ async def test_a_lost_lease_stops_a_run_although_the_sdk_ignores_the_failed_writ
 @with_client
 async def test_a_lost_lease_ends_the_agent_process(client, cluster, key, scripted_cli):
     with pytest.raises(LeaseLost):
-        async with RaftdSessionStore(client).exclusive(key, lease_ttl=6) as held:
+        async with RaftdSessionStore(client).exclusive(key, lease_ttl=15) as held:
             options = sdk.ClaudeAgentOptions(session_store=held, cli_path=scripted_cli, session_id=key["session_id"])
             async with sdk.ClaudeSDKClient(options) as agent:
                 await agent.query("Work for ever")

@@ -141,11 +141,11 @@ async def test_a_run_does_not_revive_a_deleted_conversation(client, chat):
 
 @with_client
 async def test_a_held_conversation_outlives_its_ttl(client, chat):
-    session = RaftdSession(client, chat, ttl=3)
+    session = RaftdSession(client, chat, ttl=10)
     async with client.feed(sessions=session.name) as feed:
         async with session.exclusive() as held:
             await held.add_items([said("hi")])
-            await client.session(session.name + "-unheld").write(ttl=5)
+            await client.session(session.name + "-unheld").write(ttl=12)
             expired = (event.session async for event in feed if getattr(event, "expired", False))
             assert await anext(expired) == session.name + "-unheld"
             assert await held.get_items() == [said("hi")]

@@ -1,0 +1,28 @@
+"""The names of raftd.langgraph, and the permissions that it needs."""
+
+import pytest
+import raftd.langgraph
+from langgraph_saver.threads import config, put
+from raftd import Client
+from raftd.langgraph import RaftdSaver, RaftdStore
+from test_closed_cluster import Closed, closed  # noqa: F401
+from test_names import check_docstrings, check_former_module
+
+
+def test_every_public_name_is_explained() -> None:
+    check_docstrings(raftd.langgraph, fallback=RaftdSaver)
+
+
+@pytest.mark.parametrize("name", ["langgraph.saver", "langgraph.async_saver"])
+def test_former_modules_can_still_be_imported(name: str) -> None:
+    check_former_module(name, raftd.langgraph)
+
+
+def test_langgraph_needs_only_its_own_keys(closed: Closed) -> None:  # noqa: F811
+    token = closed.token("create", "graphs", "--write=kv/langgraph/*")
+    with Client(*closed.urls, token=token, authority=closed.authority) as client:
+        saver, store = RaftdSaver(client, part_size=1000), RaftdStore(client)
+        put(saver, config(), "1", "in parts" * 1000)
+        saver.delete_thread("thread")
+        store.put(("notes",), "a", {})
+        assert store.list_namespaces() == [("notes",)]
