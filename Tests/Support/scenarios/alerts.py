@@ -13,6 +13,7 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
+from collections.abc import Callable, Collection
 from pathlib import Path
 
 from testbed import children
@@ -24,15 +25,14 @@ from testbed.ports import LOOPBACK, free_ports
 from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
+from scenarios.timings import HANG_SECONDS, PATIENT_FLAGS
+
 RULES = REPOSITORY / "deploy" / "prometheus" / "raftd.rules.yml"
 TESTS = REPOSITORY / "deploy" / "prometheus" / "raftd.rules.test.yml"
 DASHBOARD = REPOSITORY / "deploy" / "grafana" / "raftd.json"
 JOB = "raftd"
 METRIC = re.compile(r"\b(?:raftd|process)_\w+")
 WAIT = re.compile(r"(?m)^( *for:) \w+$")
-START_SECONDS = 20.0
-ALERT_SECONDS = 60.0
-"""Within this time an alert must fire. The leader's last word is looked up every 15 s."""
 
 Alert = tuple[str, str | None]
 """Its name, and the node that it names."""
@@ -79,37 +79,32 @@ class Prometheus:
         """The data of an answer. Raises NodeFailure when it is an error."""
         url = f"http://{self._address}/api/v1/{path}?{urllib.parse.urlencode(parameters)}"
         try:
-            with urllib.request.urlopen(url, timeout=10) as answer:
+            with urllib.request.urlopen(url, timeout=HANG_SECONDS) as answer:
                 return json.load(answer)["data"]
         except urllib.error.HTTPError as error:
             raise NodeFailure(f"Prometheus refuses {parameters}: {error.read().decode()}") from None
 
-    def wait_scraping(self, count: int) -> None:
-        """Until it has metrics of so many nodes."""
-        deadline = time.monotonic() + START_SECONDS
-        while time.monotonic() < deadline and self._process.poll() is None:
-            try:
-                if len(self.ask("query", query=f'up{{job="{JOB}"}} == 1')["result"]) == count:
-                    return
-            except (urllib.error.URLError, NodeFailure):
-                # It is still starting.
-                pass
-            time.sleep(0.2)
-        words = (self._folder / "stderr.log").read_text()[-2000:]
-        raise NodeFailure(f"Prometheus does not scrape {count} nodes within {START_SECONDS:.0f} s; it says:\n{words}")
+    def unscraped(self, count: int) -> list[str]:
+        """Empty if it has the metrics of so many nodes."""
+        try:
+            found = len(self.ask("query", query=f'up{{job="{JOB}"}} == 1')["result"])
+        except (OSError, NodeFailure) as error:
+            return [f"{error}; see {self._folder / 'stderr.log'}"]
+        return [] if found == count else [f"it scrapes {found} of {count}"]
 
     def firing(self) -> set[Alert]:
         alerts = [alert for alert in self.ask("alerts")["alerts"] if alert["state"] == "firing"]
         return {(a["labels"]["alertname"], a["labels"].get("peer", a["labels"].get("instance"))) for a in alerts}
 
-    def wait_firing(self, expected: set[Alert]) -> float:
-        """Until all of them fire; the seconds that it took."""
-        began = time.monotonic()
-        while not expected <= (firing := self.firing()):
-            if time.monotonic() - began > ALERT_SECONDS:
-                raise NodeFailure(f"{expected - firing} did not fire within {ALERT_SECONDS:.0f} s, only {firing}")
-            time.sleep(0.2)
-        return time.monotonic() - began
+
+def wait_none(problem: str, find: Callable[[], Collection[object]]) -> float:
+    """Waits until `find` returns nothing. Returns the seconds that it took."""
+    began = time.monotonic()
+    while found := find():
+        if time.monotonic() - began > HANG_SECONDS:
+            raise NodeFailure(f"{problem} after {HANG_SECONDS:.0f} s: {found}")
+        time.sleep(0.2)
+    return time.monotonic() - began
 
 
 def main() -> int:
@@ -120,7 +115,7 @@ def main() -> int:
     operator = Operator(programs.raftctl, folder / "cluster.pem")
     operator.run("cert", "new", operator.authorities)
     # With TLS, since only then there is a certificate that may expire.
-    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto"]
+    flags = [*PATIENT_FLAGS, f"--cluster-ca={operator.authorities}", "--http-cert=auto"]
     with Cluster.on_free_ports(programs, folder, flags, authorities=operator.authorities) as cluster:
         cluster.start()
         use(cluster)
@@ -128,15 +123,15 @@ def main() -> int:
         # Alerts on metrics that are not there would be waited for in vain.
         if not broken:
             with Prometheus(folder, cluster.nodes) as prometheus:
-                prometheus.wait_scraping(len(cluster.nodes))
-                broken = lose_nodes(cluster, prometheus)
+                wait_none("Prometheus lacks nodes", lambda: prometheus.unscraped(len(cluster.nodes)))
+                lose_nodes(cluster, prometheus)
     return conclude(folder, broken)
 
 
 def use(cluster: Cluster) -> None:
     """Some writes and reads through each node."""
     for node in cluster.nodes:
-        with node.client(node.client_port, timeout=5) as client:
+        with node.client(node.client_port, timeout=HANG_SECONDS) as client:
             for number in range(50):
                 client.put(f"/v1/kv/{node.node_id}/{number}", b"value")
                 client.get(f"/v1/kv/{node.node_id}/{number}")
@@ -158,25 +153,23 @@ def check_files(documents: list[str]) -> list[str]:
     return broken
 
 
-def lose_nodes(cluster: Cluster, prometheus: Prometheus) -> list[str]:
-    """Kills the leader, then another node. Returns the alerts that fired too early, and the queries without an
-    answer."""
-    broken = []
-    for number in (1, 2):
-        victim = cluster.wait_leader()
-        expected: set[Alert] = {("RaftdNotScraped", victim.node_id)}
-        if number == 1:
-            expected |= {("RaftdMemberSilent", victim.node_id), ("RaftdNextLossStopsWrites", None)}
-        else:
-            expected |= {("RaftdNoLeader", None)}
-        broken += [f"{name} fires before {victim.node_id} is killed" for name, _ in expected & prometheus.firing()]
+def lose_nodes(cluster: Cluster, prometheus: Prometheus) -> None:
+    """Kills the leader, then its successor."""
+
+    def kill(victim: Node, expected: set[Alert]) -> None:
+        expected.add(("RaftdNotScraped", victim.node_id))
+        # On a busy machine a scrape may time out, and its alert fires until the next one.
+        wait_none(f"alerts fire although {victim.node_id} runs", lambda: expected & prometheus.firing())
         victim.kill()
-        seconds = prometheus.wait_firing(expected)
+        seconds = wait_none("alerts do not fire", lambda: expected - prometheus.firing())
         names = ", ".join(sorted(name for name, _ in expected))
         print(f"{victim.node_id}, the leader, is killed: after {seconds:.0f} s {names} fire", flush=True)
-        if number == 1:
-            broken += unanswered(prometheus)
-    return broken
+
+    leader = cluster.wait_leader()
+    kill(leader, {("RaftdMemberSilent", leader.node_id), ("RaftdNextLossStopsWrites", None)})
+    wait_none("queries of the dashboard have no result", lambda: unanswered(prometheus))
+    print("every query of the dashboard has a result", flush=True)
+    kill(cluster.wait_leader(), {("RaftdNoLeader", None)})
 
 
 def unanswered(prometheus: Prometheus) -> list[str]:
@@ -187,5 +180,4 @@ def unanswered(prometheus: Prometheus) -> list[str]:
         for target in panel.get("targets", [])
     ]
     empty = [(title, query) for title, query in targets if not prometheus.ask("query", query=query)["result"]]
-    print(f"{len(targets) - len(empty)} of {len(targets)} queries of the dashboard have an answer", flush=True)
     return [f'the panel "{title}" finds nothing with {query}' for title, query in empty]

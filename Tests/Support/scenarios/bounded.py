@@ -12,6 +12,7 @@ import subprocess
 import threading
 import time
 from dataclasses import dataclass, field
+from functools import partial
 
 from testbed.cluster import Cluster
 from testbed.figures import median, percentile
@@ -20,6 +21,8 @@ from testbed.node import Node
 from testbed.paced_load import PacedLoad
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder
+
+from scenarios.timings import HANG_SECONDS, PATIENT_FLAGS
 
 MIB = 1 << 20
 # While a snapshot is written the log goes on; a segment goes only as a whole, and one is prepared ahead.
@@ -35,11 +38,12 @@ class Scale:
     join_seconds: float
     """Of load before and after the node joins."""
     node_flags: tuple[str, ...] = ()
-    bench_flags: tuple[str, ...] = ()
+    is_paced: bool = False
+    """Each round waits for the snapshots that are due, so that a slow disk cannot fail the run."""
 
 
 FULL = Scale(1024 * MIB, 1024, 64 * MIB, 20)
-SHORT = Scale(256 * MIB, 8192, 16 * MIB, 1, ("--segment-size=16MiB", "--snapshot-entries=2000"), ("--rate=2000",))
+SHORT = Scale(16 * MIB, 8192, 16 * MIB, 1, ("--segment-size=16MiB", "--snapshot-entries=2000", *PATIENT_FLAGS), True)
 
 
 @dataclass
@@ -104,10 +108,14 @@ def fill(cluster: Cluster, options: argparse.Namespace) -> list[str]:
     print("  GiB  puts/s  p99 ms  errors  log MiB  bound  data MiB  resident MiB of each node", flush=True)
     for number in range(options.gib):
         result = bench(cluster, options)
+        if options.scale.is_paced:
+            cluster.wait_for("snapshots", partial(have_snapshots, cluster, options.scale), HANG_SECONDS)
+        for node in cluster.nodes:
+            peaks.take(node)
         log, bound, data, resident = peaks.take_all()
         gib = (number + 1) * options.scale.round_bytes / (1 << 30)
         print(
-            f"{gib:5g}  {result['puts_per_second']:6.0f}  {result['p99_ms']:6.1f}  "
+            f"{gib:5.2f}  {result['puts_per_second']:6.0f}  {result['p99_ms']:6.1f}  "
             f"{sum(result['errors'].values()):6}  {log // MIB:7}  "
             f"{bound // MIB:5}  {data // MIB:8}  {' '.join(str(size // MIB) for size in resident.values())}",
             flush=True,
@@ -115,6 +123,16 @@ def fill(cluster: Cluster, options: argparse.Namespace) -> list[str]:
     peaks.stop()
     watcher.join()
     return peaks.excess[:5]
+
+
+def have_snapshots(cluster: Cluster, scale: Scale) -> bool:
+    """A snapshot is due once the log after the last one is larger than both that snapshot and a round."""
+    return all(
+        (status := node.status())
+        and (status["commit_index"] - status["snapshot_index"]) * scale.value_bytes
+        <= max(scale.round_bytes, node.disk_bytes("data"))
+        for node in cluster.nodes
+    )
 
 
 def bench(cluster: Cluster, options: argparse.Namespace) -> dict:
@@ -126,7 +144,6 @@ def bench(cluster: Cluster, options: argparse.Namespace) -> dict:
         f"--keys={options.keys}",
         f"--value-size={options.scale.value_bytes}",
         f"--count={options.scale.round_bytes // options.scale.value_bytes}",
-        *options.scale.bench_flags,
         "--skip-check",
         "--output=json",
     ]
@@ -163,6 +180,8 @@ def rejoin(cluster: Cluster, options: argparse.Namespace) -> list[str]:
     )
     for name, begin, end in (("before", before, began), ("transfer", began, ended), ("after", ended, after)):
         seconds = load.between(begin, end)
+        if not seconds:
+            continue
         print(
             f"  {name:8}  p50 {1000 * median(seconds):7.2f} ms  p99 "
             f"{1000 * percentile(seconds, 0.99):7.2f} ms  of {len(seconds)} puts"
@@ -177,9 +196,11 @@ def parse() -> argparse.Namespace:
     parser.add_argument(
         "--rate", type=int, default=300, metavar="R", help="puts a second while the node joins (default: 300)"
     )
-    parser.add_argument("--short", action="store_true", help="256 MiB over 1000 keys, with smaller segments")
+    parser.add_argument(
+        "--short", action="store_true", help="256 MiB over 1000 keys, with smaller segments, paced by the snapshots"
+    )
     options = parser.parse_args()
     options.scale = FULL
     if options.short:
-        options.scale, options.gib, options.keys = SHORT, 1, 1000
+        options.scale, options.gib, options.keys = SHORT, 16, 1000
     return options

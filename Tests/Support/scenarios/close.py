@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/close [--from RAFTD] [--seconds N] [--seed S]
+"""Usage: scripts/prove/close [--from RAFTD] [--seconds N] [--seed S] [--untimed]
 
 Closes a cluster of three under load, as docs/operations/security.md says: TLS between the nodes, TLS for the clients,
 tokens. Then renews tokens, certificates and the authority for a while. Exit status 1 if an acknowledged write is lost,
@@ -22,9 +22,8 @@ from testbed.ports import LOOPBACK
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
-from scenarios.promises.ledger import Ledger
 from scenarios.promises.load import Load
-from scenarios.promises.verify import verify
+from scenarios.timings import add_untimed, election_flags
 
 CLIENTS = 8
 RELOADED = "new connections use new certificates"
@@ -36,28 +35,24 @@ def main() -> int:
     programs = Programs.find()
     folder = fresh_folder("close")
     operator = Operator(programs.raftctl, folder / "cluster.pem")
-    ledger = Ledger.for_clients(CLIENTS)
-    with Cluster.on_free_ports(
-        Programs(options.old or programs.raftd, programs.raftctl), folder, authorities=operator.authorities
-    ) as cluster:
+    first = Programs(options.old or programs.raftd, programs.raftctl)
+    with Cluster.on_free_ports(first, folder, election_flags(options), authorities=operator.authorities) as cluster:
         operator.run("cert", "new", operator.authorities)
         cluster.start()
-        access = Access(operator.authorities)
-        load = Load(ledger, [node.client_port for node in cluster.nodes], CLIENTS, 400, options.seed, access=access)
+        load = Load(cluster, cluster.nodes, CLIENTS, 400, options.seed)
+        load.use(Access(operator.authorities))
         load.start()
         for node in cluster.nodes if options.old else []:
             cluster.restart(node, programs.raftd)
         encrypt(cluster, operator)
         administrator = close(cluster, operator, load)
         rounds, failed = renew(cluster, administrator, load, options.seconds)
-        violations = load.stop() + failed + open_doors(cluster) + verify(cluster, cluster.nodes, ledger)
+        load.stop()
+        violations = failed + open_doors(cluster) + load.verify()
     violations += cluster.disorder
     if conclude(folder, violations):
         return 1
-    print(
-        f"{ledger.acknowledged} acknowledged writes, none lost; {ledger.unknown} unknown; "
-        f"everything was renewed {rounds} times without a failed request"
-    )
+    print(f"{load.summary}, none lost; everything was renewed {rounds} times without a failed request")
     return 0
 
 
@@ -98,7 +93,7 @@ def open_doors(cluster: Cluster) -> list[str]:
         for port in (node.client_port, node.cluster_port):
             for access, expected in [(Access(node.authorities), 401), (Access(), 400)]:
                 try:
-                    with Client(port, access=access) as client:
+                    with Client(port, 30, access=access) as client:
                         status: int | Exception = client.get("/v1/kv").status
                 except (NotSent, NoAnswer) as error:
                     status = error
@@ -152,6 +147,7 @@ def certificate_file(operator: Operator) -> Path:
 
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
+    add_untimed(parser)
     parser.add_argument("--from", dest="old", type=Path, metavar="RAFTD", help="an older program to begin with")
     parser.add_argument("--seconds", type=float, default=20, metavar="N", help="of renewals (default: 20)")
     parser.add_argument("--seed", type=int, default=1, metavar="S", help="of the load (default: 1)")

@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/contents [--uploads N] [--mb N] [--large-mb N] [--memory-mib N]
+"""Usage: scripts/prove/contents [--uploads N] [--mb N] [--large-mb N] [--memory-mib N] [--untimed]
 
 Sends many different heaps and a large one to three nodes, all at once. When a third of the bytes is on the leader's
 disk, that is killed and started again; a client that fails goes to the next node. Then every heap is read from every
@@ -9,7 +9,6 @@ import argparse
 import time
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from pathlib import Path
 
 from testbed.cluster import Cluster
 from testbed.node import Node, NodeFailure
@@ -17,29 +16,32 @@ from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder
 from testbed.streams import MB, digest, download, pieces, upload, wait_complete
 
+from scenarios.stalls.meters import peak_bytes
+from scenarios.timings import add_untimed, election_flags
+
 
 def main() -> int:
     options = parse()
     sizes = {"large": options.large_mb * MB} | {f"heap-{number}": options.mb * MB for number in range(options.uploads)}
     folder = fresh_folder("contents")
-    with Cluster.on_free_ports(Programs.find(), folder, ["--max-heap-size=16GiB"]) as cluster:
+    with Cluster.on_free_ports(Programs.find(), folder, ["--max-heap-size=16GiB", *election_flags(options)]) as cluster:
         cluster.start()
-        peaks = write_all(cluster, sizes)
+        peaks = write_all(cluster, sizes, passes=3 if options.untimed else 1)
         violations = read_all(cluster, sizes)
         wait_complete(cluster)
-        peaks |= {node.node_id: peak_mebibytes(node) for node in cluster.nodes}
+        peaks |= {node.node_id: peak_bytes(node.process.pid) >> 20 for node in cluster.nodes}
     print("peak memory:", ", ".join(f"{name} {peak} MiB" for name, peak in peaks.items()))
     violations += [f"{name} took {peak} MiB" for name, peak in peaks.items() if peak > options.memory_mib]
     return conclude(folder, violations + cluster.disorder)
 
 
-def write_all(cluster: Cluster, sizes: dict[str, int]) -> dict[str, int]:
-    """The peak memory of the process that was killed."""
+def write_all(cluster: Cluster, sizes: dict[str, int], passes: int) -> dict[str, int]:
+    """A client tries each node `passes` times. Returns the peak memory of the process that was killed."""
     victim, total, began = cluster.wait_leader(), sum(sizes.values()), time.monotonic()
     with ThreadPoolExecutor(len(sizes)) as pool:
-        repeats = pool.map(partial(write, cluster.nodes), range(len(sizes)), sizes, sizes.values())
+        repeats = pool.map(partial(write, cluster.nodes * passes), range(len(sizes)), sizes, sizes.values())
         cluster.wait_for("a third of the bytes", lambda: victim.disk_bytes("contents") >= total / 3, 300)
-        peak = peak_mebibytes(victim)
+        peak = peak_bytes(victim.process.pid) >> 20
         victim.kill()
         cluster.wait_leader()
         cluster.start([victim])
@@ -74,13 +76,9 @@ def read_all(cluster: Cluster, sizes: dict[str, int]) -> list[str]:
     return violations
 
 
-def peak_mebibytes(node: Node) -> int:
-    """The kernel's high-water mark of its resident memory."""
-    return int(Path(f"/proc/{node.process.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) >> 10
-
-
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
+    add_untimed(parser)
     parser.add_argument("--uploads", type=int, default=100, metavar="N", help="beside the large one (default: 100)")
     parser.add_argument("--mb", type=int, default=20, metavar="N", help="of each (default: 20)")
     parser.add_argument("--large-mb", type=int, default=1000, metavar="N", help="of the large one (default: 1000)")

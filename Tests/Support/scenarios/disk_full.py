@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/disk-full [--seconds S] [--seed S]
+"""Usage: scripts/prove/disk-full [--seconds S] [--seed S] [--untimed]
 
 Three nodes, each on a small file system of its own (tmpfs, so root is needed), which is filled to the last byte under
 load for S seconds and then freed: that of a follower, of the leader, of all at once. Exit status 1 if a node ends, an
@@ -9,18 +9,16 @@ there is space again.
 import argparse
 import os
 import time
-from contextlib import ExitStack
 
 from testbed.cluster import Cluster
 from testbed.node import Node
-from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder
 from testbed.small_disk import SmallDisk
 from testbed.terms import doubled_terms
 
-from scenarios.promises.ledger import Ledger
 from scenarios.promises.load import Load
-from scenarios.promises.verify import verify
+from scenarios.small_disks import on_small_disks
+from scenarios.timings import HANG_SECONDS, add_untimed, election_flags
 
 CLIENTS = 16
 RATE = 600
@@ -28,8 +26,10 @@ RATE = 600
 MEBIBYTES = 320
 # So that the room which nodes make ready ahead, two segments, is used up in the first half.
 PADDING = 1000
+FILLING_WRITES = 3000
+"""More than that room holds."""
 RESUME_SECONDS = 15.0
-FLAGS = ["--segment-size", "1MiB", "--max-value-size", "64KiB", "--snapshot-entries", "2000"]
+FLAGS = ["--snapshot-entries", "2000"]
 
 
 class DiskFull:
@@ -37,9 +37,8 @@ class DiskFull:
         self.cluster = cluster
         self.disks = disks
         self.seconds = options.seconds
-        self.ledger = Ledger.for_clients(CLIENTS)
-        ports = [node.client_port for node in cluster.nodes]
-        self.load = Load(self.ledger, ports, CLIENTS, RATE, options.seed, PADDING)
+        self.is_untimed = options.untimed
+        self.load = Load(cluster, cluster.nodes, CLIENTS, RATE, options.seed, PADDING)
         self.violations: list[str] = []
 
     def run(self) -> list[str]:
@@ -60,26 +59,37 @@ class DiskFull:
         self.load.take_longest_gap()
         for node in nodes:
             self.disks[node.node_id].fill()
-        # The room that was made ready ahead is used up first.
+        self.use_up_room()
+        load = self.load
+        before = load.acknowledged, load.reads, load.failures
         time.sleep(self.seconds)
-        counts = self.load.acknowledged, self.load.reads, self.load.refusals
-        time.sleep(self.seconds)
-        acknowledged, reads = self.load.acknowledged - counts[0], self.load.reads - counts[1]
-        refusals = self.load.refusals - counts[2]
-        gap = self.load.take_longest_gap().seconds
+        deadline = time.monotonic() + (HANG_SECONDS if self.is_untimed else 0)
+        while True:
+            counts = load.acknowledged - before[0], load.reads - before[1], load.failures - before[2]
+            if not (problems := judge(len(nodes), *counts)) or time.monotonic() >= deadline:
+                break
+            time.sleep(0.1)
+        self.violations += [f"{name} full: {problem}" for problem in problems]
+        gap = load.take_longest_gap()
         took = self.free(nodes)
-        self.violations += self.load.stop()
+        load.stop()
         self.cluster.wait_ready(timeout=60)
-        self.violations += verify(self.cluster, self.cluster.nodes, self.ledger)
+        self.violations += load.verify()
         print(
-            f"{name} full for {2 * self.seconds:.0f} s; in the second half {acknowledged} writes "
-            f"acknowledged, {reads} reads, refused: "
-            f"{dict(refusals) or 'none'}; longest time without a write of one client {gap:.2f} s; freed: "
-            "the next write after "
-            f"{1000 * took:.0f} ms, nothing lost",
+            f"{name} full: {counts[0]} writes acknowledged, {counts[1]} reads, failed: {dict(counts[2]) or 'none'}; "
+            f"longest time without a write of one client {gap:.2f} s; freed: the next write after {1000 * took:.0f} ms",
             flush=True,
         )
-        self.judge(name, nodes, acknowledged, reads, refusals)
+
+    def use_up_room(self) -> None:
+        """Waits until the space that nodes have preallocated is used up."""
+        load = self.load
+        enough = load.acknowledged + FILLING_WRITES
+        rejected = load.failures["no_space"]
+        time.sleep(self.seconds)
+        self.cluster.wait_for(
+            "full disks", lambda: load.acknowledged >= enough or load.failures["no_space"] > rejected, HANG_SECONDS
+        )
 
     def free(self, nodes: list[Node]) -> float:
         """Seconds until the next write is acknowledged."""
@@ -87,18 +97,20 @@ class DiskFull:
             self.disks[node.node_id].free()
         began = time.monotonic()
         before = self.load.acknowledged
-        self.cluster.wait_for("a write after there was space", lambda: self.load.acknowledged > before, RESUME_SECONDS)
+        timeout = HANG_SECONDS if self.is_untimed else RESUME_SECONDS
+        self.cluster.wait_for("a write after there was space", lambda: self.load.acknowledged > before, timeout)
         took = time.monotonic() - began
         time.sleep(1)
         return took
 
-    def judge(self, name: str, nodes: list[Node], acknowledged: int, reads: int, refusals: dict[str, int]) -> None:
-        if reads == 0:
-            self.violations.append(f"{name} full: no read was answered")
-        if len(nodes) == 1 and acknowledged == 0:
-            self.violations.append(f"{name} full: no write was acknowledged, though two nodes have space")
-        if len(nodes) > 1 and not refusals.get("no_space"):
-            self.violations.append(f"{name} full: no write was refused with no_space, but {dict(refusals)}")
+
+def judge(full_nodes: int, acknowledged: int, reads: int, failures: dict[str, int]) -> list[str]:
+    problems = [] if reads else ["no read was answered"]
+    if full_nodes == 1 and acknowledged == 0:
+        problems.append("no write was acknowledged, though two nodes have space")
+    if full_nodes > 1 and not failures.get("no_space"):
+        problems.append(f"no write was refused with no_space, but {dict(failures)}")
+    return problems
 
 
 def main() -> int:
@@ -109,22 +121,16 @@ def main() -> int:
             "simulator's disks instead"
         )
         return 69
-    programs = Programs.find()
     print(f"seed {options.seed}", flush=True)
     folder = fresh_folder("disk-full")
-    disks = {f"node{number}": SmallDisk(folder / f"disk{number}", MEBIBYTES) for number in (1, 2, 3)}
-    with ExitStack() as stack:
-        for disk in disks.values():
-            stack.enter_context(disk)
-        cluster = stack.enter_context(
-            Cluster.on_free_ports(programs, folder, FLAGS, folders=[disk.path for disk in disks.values()])
-        )
+    with on_small_disks(folder, MEBIBYTES, FLAGS + election_flags(options)) as (cluster, disks):
         violations = DiskFull(cluster, disks, options).run()
     return conclude(folder, violations)
 
 
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
+    add_untimed(parser)
     parser.add_argument(
         "--seconds", type=float, default=10, metavar="S", help="half of how long a disk is full (default: 10)"
     )

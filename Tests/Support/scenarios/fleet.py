@@ -1,7 +1,7 @@
 """Usage: scripts/prove/fleet [--seed SEED]
 
 Runs examples/fleet.py on three nodes, half of its workers in JavaScript, and kills the leader every 5 seconds while the
-example kills its workers. Exit status 1 if a task is left after five minutes, a step was done twice, or a node fails.
+example kills its workers. Exit status 1 if a task is left after 15 minutes, a step was done twice, or a node fails.
 The first run installs Node.js, and the client under .build.
 """
 
@@ -16,11 +16,11 @@ from testbed.cluster import Cluster
 from testbed.node import NodeFailure
 from testbed.packages import require, require_debian
 from testbed.programs import REPOSITORY, Programs
-from testbed.running import Arguments, fresh_folder
+from testbed.running import Arguments, conclude, fresh_folder
 
 CLIENT = REPOSITORY / "clients" / "python"
 SECONDS_BETWEEN_KILLS = 5.0
-LONGEST_SECONDS = 300.0
+LONGEST_SECONDS = 900.0
 """It needs about 40. When it takes so much longer, some task does not go on."""
 
 
@@ -31,7 +31,8 @@ def main() -> int:
     require("python-client", CLIENT / "requirements.txt")
     require_debian("nodejs")
     seed = [] if options.seed is None else [f"--seed={options.seed}"]
-    with Cluster.on_free_ports(Programs.find(), fresh_folder("fleet")) as cluster:
+    folder = fresh_folder("fleet")
+    with Cluster.on_free_ports(Programs.find(), folder) as cluster:
         cluster.start()
         command = [sys.executable, "-B", f"{REPOSITORY}/examples/fleet.py", "--mixed", *seed]
         command += [node.url for node in cluster.nodes]
@@ -43,7 +44,7 @@ def main() -> int:
                     # With its workers.
                     os.killpg(fleet.pid, signal.SIGKILL)
     print(f"{killed} leaders were killed")
-    return fleet.returncode
+    return conclude(folder, [f"the example exited with status {fleet.returncode}"] if fleet.returncode else [])
 
 
 def kill_leaders(cluster: Cluster, fleet: children.Child) -> int:

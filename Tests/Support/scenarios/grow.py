@@ -1,8 +1,9 @@
-"""Usage: scripts/prove/grow [--seconds S] [--seed S]
+"""Usage: scripts/prove/grow [--seconds S] [--seed S] [--untimed]
 
-One node under load grows by --join to three and to five and shrinks by leave to three and to one, leaders included,
-with default timings. Prints the longest time that any client went without an acknowledged write. Exit status 1 if that
-is more than one election, an acknowledged write is lost or a term has two leaders.
+One node under load grows by --join to three and to five and shrinks by leave to three and to one, leaders included.
+Prints the longest time that any client went without an acknowledged write. Exit status 1 if that is more than two
+election timeouts, an acknowledged write is lost or a term has two leaders. With --untimed the election timeouts are
+long, and a change must also cause no election unless the leader leaves.
 """
 
 import argparse
@@ -17,17 +18,14 @@ from testbed.members import join, leave, transfer
 from testbed.node import Node
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder
-from testbed.terms import doubled_terms
+from testbed.terms import doubled_terms, elections
 
-from scenarios.promises.ledger import Ledger
 from scenarios.promises.load import Load
-from scenarios.promises.verify import verify
+from scenarios.timings import ELECTION_SECONDS, add_untimed, election_flags
 
 CLIENTS = 16
 RATE = 400
-# An election: the longest time-out, and another one should the votes split; both by default 500 ms.
-ELECTION_SECONDS = 0.5
-BOUND = 2 * ELECTION_SECONDS
+DEFAULT_ELECTION_SECONDS = 0.5
 
 
 class Growth:
@@ -35,11 +33,12 @@ class Growth:
         self.cluster = cluster
         self.dice = random.Random(options.seed)
         self.seconds = options.seconds
-        ports = [node.client_port for node in cluster.nodes]
-        self.ledger = Ledger.for_clients(CLIENTS)
-        self.load = Load(self.ledger, ports[:1], CLIENTS, RATE, options.seed)
-        self.rows = [["members", "change", "took", "longest time without a write"]]
-        self.worst = 0.0
+        self.is_untimed = options.untimed
+        # The longest election timeout, and another one should the votes split.
+        self.bound = 2 * (ELECTION_SECONDS if options.untimed else DEFAULT_ELECTION_SECONDS)
+        self.load = Load(cluster, cluster.nodes[:1], CLIENTS, RATE, options.seed)
+        self.violations: list[str] = []
+        self.rows = [["members", "change", "took", "elections", "longest time without a write"]]
 
     def run(self) -> list[str]:
         """The violations."""
@@ -48,7 +47,7 @@ class Growth:
         self.load.start()
         try:
             time.sleep(self.seconds)
-            self.note("1", "", 0)
+            self.note("1", "", 0, 0)
             for count in (3, 5):
                 for node in nodes[len(self.cluster.running) : count]:
                     self.change(f"{node.node_id} joins", partial(join, self.cluster, node, self.any_running()))
@@ -56,10 +55,9 @@ class Growth:
                 while len(self.cluster.running) > count:
                     self.remove_one(count)
         finally:
-            violations = self.load.stop()
+            self.load.stop()
         print(table(self.rows))
-        violations += verify(self.cluster, self.cluster.running, self.ledger)
-        return violations + doubled_terms([node.log for node in nodes])
+        return self.violations + self.load.verify() + doubled_terms([node.log for node in nodes])
 
     def any_running(self) -> Node:
         return self.dice.choice(self.cluster.running)
@@ -76,37 +74,36 @@ class Growth:
                 leader = self.cluster.wait_leader()
             victim = leader
         what = f"{victim.node_id} leaves" + (", the leader" if victim is leader else "")
-        self.change(what, lambda: leave(victim, self.any_running()))
+        self.change(what, lambda: leave(victim, self.any_running()), int(victim is leader))
 
-    def change(self, what: str, act: Callable[[], None]) -> None:
+    def change(self, what: str, act: Callable[[], None], expected_elections: int = 0) -> None:
         before = len(self.cluster.running)
+        logs = [node.log for node in self.cluster.nodes]
+        earlier = elections(logs)
         began = time.monotonic()
         act()
         took = time.monotonic() - began
         time.sleep(self.seconds)
-        self.note(f"{before} -> {len(self.cluster.running)}", what, took)
+        count = (elections(logs) - earlier).total()
+        self.note(f"{before} -> {len(self.cluster.running)}", what, took, count)
+        if self.is_untimed and count > expected_elections:
+            self.violations.append(f"{what}: {count} elections instead of {expected_elections}")
 
-    def note(self, sizes: str, what: str, took: float) -> None:
-        gap = self.load.take_longest_gap().seconds
-        self.worst = max(self.worst, gap)
-        self.rows.append([sizes, what, f"{took:.2f} s", f"{1000 * gap:.0f} ms"])
+    def note(self, sizes: str, what: str, took: float, elections: int) -> None:
+        gap = self.load.take_longest_gap()
+        self.rows.append([sizes, what, f"{took:.2f} s", str(elections), f"{1000 * gap:.0f} ms"])
+        if gap > self.bound:
+            self.violations.append(f"{what or 'one node'}: no write for {1000 * gap:.0f} ms")
 
 
 def main() -> int:
     options = parse()
     print(f"seed {options.seed}", flush=True)
     folder = fresh_folder("grow")
-    with Cluster.on_free_ports(Programs.find(), folder, count=5, founders=1) as cluster:
+    with Cluster.on_free_ports(Programs.find(), folder, election_flags(options), count=5, founders=1) as cluster:
         growth = Growth(cluster, options)
         violations = growth.run()
-    if growth.worst > BOUND:
-        violations.append(f"no write for {1000 * growth.worst:.0f} ms")
-    print(
-        f"{growth.ledger.acknowledged} writes acknowledged, {growth.ledger.unknown} unknown, "
-        f"{growth.ledger.refused} refused; longest "
-        f"time without one {1000 * growth.worst:.0f} ms, bound {1000 * BOUND:.0f} ms (an election time-out is at most "
-        f"{1000 * ELECTION_SECONDS:.0f} ms)"
-    )
+    print(f"{growth.load.summary}; a client may go without a write for {1000 * growth.bound:.0f} ms")
     if conclude(folder, violations):
         return 1
     print("no acknowledged write lost, one leader a term")
@@ -115,6 +112,7 @@ def main() -> int:
 
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
+    add_untimed(parser)
     parser.add_argument("--seconds", type=float, default=3, metavar="S", help="of load after each change (default: 3)")
     parser.add_argument(
         "--seed", type=int, default=1, metavar="S", help="decides who leaves, and the load (default: 1)"

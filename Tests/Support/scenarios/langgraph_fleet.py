@@ -11,8 +11,10 @@ import sys
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from ctypes import c_bool
 from itertools import pairwise
 from multiprocessing import get_context
+from multiprocessing.sharedctypes import RawValue
 from random import Random, randrange
 from threading import Timer
 from typing import TypedDict
@@ -21,6 +23,8 @@ from testbed.cluster import Cluster
 from testbed.packages import require
 from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, conclude, fresh_folder
+
+from scenarios.timings import HANG_SECONDS
 
 CLIENT = REPOSITORY / "clients" / "python"
 WORKERS = 20
@@ -50,17 +54,21 @@ def main() -> int:
     with Cluster.on_free_ports(Programs.find(), folder) as cluster:
         cluster.start()
         urls = [node.url for node in cluster.nodes]
-        end = time.monotonic() + options.seconds + 4 * TTL
+        # Without a lock, which a stopped worker could hold.
+        is_over = RawValue(c_bool)
         workers = [
-            get_context("fork").Process(target=work, args=(urls, number, end, not options.unfenced))
+            get_context("fork").Process(target=work, args=(urls, number, is_over, not options.unfenced))
             for number in range(WORKERS)
         ]
         try:
             for worker in workers:
                 worker.start()
-            stop_holders(urls, options.seconds // SECONDS_BETWEEN_STOPS, Random(options.seed))
+            stop_holders(urls, options.seconds // SECONDS_BETWEEN_STOPS, Random(options.seed), not options.unfenced)
+            time.sleep(4 * TTL)
+            is_over.value = True
+            deadline = time.monotonic() + HANG_SECONDS
             for worker in workers:
-                worker.join(max(0.0, end + 60 - time.monotonic()))
+                worker.join(max(0.0, deadline - time.monotonic()))
         finally:
             for worker in workers:
                 if worker.is_alive():
@@ -69,7 +77,7 @@ def main() -> int:
     return conclude(folder, violations)
 
 
-def work(urls: Sequence[str], number: int, end: float, is_fenced: bool) -> None:
+def work(urls: Sequence[str], number: int, is_over: c_bool, is_fenced: bool) -> None:
     """Each run is named by the token of its lease, and `held/TOKEN` ends with that lease."""
     from langgraph.graph import END, START, StateGraph
     from raftd import Client, LeaseHeld, LeaseLost
@@ -85,7 +93,7 @@ def work(urls: Sequence[str], number: int, end: float, is_fenced: bool) -> None:
     builder = StateGraph(Count).add_node(step).add_edge(START, "step")
     builder.add_conditional_edges("step", lambda state: "step" if state["count"] % STEPS_OF_A_RUN else END)
     graph = builder.compile(checkpointer=RaftdSaver(client, lease=claims.get if is_fenced else None))
-    while time.monotonic() < end:
+    while not is_over.value:
         with suppress(LeaseHeld, LeaseLost), client.lease(thread, owner=str(os.getpid()), ttl=TTL, wait=TTL) as lease:
             claims[thread] = lease.claim
             client.put(f"held/{lease.token}", "", ends_with=lease, lease=lease)
@@ -95,12 +103,15 @@ def work(urls: Sequence[str], number: int, end: float, is_fenced: bool) -> None:
                 client.put(f"refused/{lease.token}", "")
 
 
-def stop_holders(urls: Sequence[str], count: int, random: Random) -> None:
+def stop_holders(urls: Sequence[str], count: int, random: Random, is_fenced: bool) -> None:
+    """Continues beyond `count` until a write was rejected, since a worker may be stopped after its last write."""
     from raftd import Client
 
     stops = 0
     with Client(*urls) as client:
-        for _ in range(count):
+        for turn in range(count + int(HANG_SECONDS / SECONDS_BETWEEN_STOPS)):
+            if turn >= count and (not is_fenced or list(client.list("refused/"))):
+                break
             time.sleep(SECONDS_BETWEEN_STOPS)
             if holders := list(client.holders()):
                 process = int(random.choice(holders).owner)

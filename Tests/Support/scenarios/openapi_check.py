@@ -13,7 +13,7 @@ from pathlib import Path
 from testbed.cluster import Cluster
 from testbed.packages import require
 from testbed.programs import REPOSITORY, Programs
-from testbed.running import Arguments, fresh_folder
+from testbed.running import Arguments, conclude, fresh_folder
 
 TESTS = REPOSITORY / "Tests" / "OpenAPI"
 SHORT_EXAMPLES = 5
@@ -28,7 +28,8 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=1, metavar="S", help="of the examples (default: 1)")
     options = parser.parse_args()
     require("openapi-check", TESTS / "requirements.txt")
-    with Cluster.on_free_ports(Programs.find(), fresh_folder("openapi"), count=1) as cluster:
+    folder = fresh_folder("openapi")
+    with Cluster.on_free_ports(Programs.find(), folder, count=1) as cluster:
         cluster.start()
         command = [
             str(Path(sys.executable).with_name("schemathesis")),
@@ -40,4 +41,5 @@ def main() -> int:
             f"--seed={options.seed}",
             "--no-color",
         ]
-        return 1 if subprocess.run(command, cwd=TESTS).returncode else 0
+        status = subprocess.run(command, cwd=TESTS).returncode
+    return conclude(folder, [f"schemathesis exited with status {status}"] if status else [])

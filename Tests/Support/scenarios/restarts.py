@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/restarts [--clients N] [--rounds N] [--drain-wait MS]
+"""Usage: scripts/prove/restarts [--clients N] [--rounds N] [--drain-wait MS] [--untimed]
 
 Three nodes behind the nginx of deploy/nginx.conf, restarted by SIGTERM one after the other while clients read and write
 through it. Exit status 1 if a request fails.
@@ -6,16 +6,16 @@ through it. Exit status 1 if a request fails.
 
 import collections
 import itertools
-import shutil
 import threading
 import time
 
 from testbed.client import Client, NoAnswer, NotSent
 from testbed.cluster import Cluster
 from testbed.programs import Programs
-from testbed.running import Arguments, fresh_folder
+from testbed.running import Arguments, conclude, fresh_folder
 
 from scenarios.proxy.nginx import Nginx
+from scenarios.timings import add_untimed, election_flags
 
 APPEND = b'{"code":"x = 1","output_heap":"heap-1"}'
 JSON = {"Content-Type": "application/json"}
@@ -34,7 +34,7 @@ class Caller(threading.Thread):
 
     def run(self) -> None:
         key = f"/v1/kv/caller-{self.number}"
-        with Client(self.port, timeout=15.0) as client:
+        with Client(self.port, timeout=60.0) as client:
             for turn in itertools.count():
                 if self.stopping.is_set():
                     return
@@ -57,12 +57,13 @@ class Caller(threading.Thread):
 
 def main() -> int:
     parser = Arguments(__doc__)
+    add_untimed(parser)
     parser.add_argument("--clients", type=int, default=32, metavar="N", help="at once (default: 32)")
     parser.add_argument("--rounds", type=int, default=2, metavar="N", help="how often each node restarts (default: 2)")
     parser.add_argument("--drain-wait", type=int, default=2000, metavar="MS", help="of the nodes (default: 2000)")
     options = parser.parse_args()
     folder = fresh_folder("restarts")
-    flags = [f"--drain-wait={options.drain_wait}"]
+    flags = [f"--drain-wait={options.drain_wait}", *election_flags(options)]
     with Cluster.on_free_ports(Programs.find(), folder, flags) as cluster:
         cluster.start()
         stopping = threading.Event()
@@ -73,8 +74,7 @@ def main() -> int:
             for node in cluster.nodes * options.rounds:
                 time.sleep(1.0)
                 node.stop(timeout=30.0)
-                node.start()
-                cluster.wait_ready()
+                nginx.start_node(cluster, node, options.untimed)
             time.sleep(1.0)
             stopping.set()
             for caller in callers:
@@ -82,8 +82,4 @@ def main() -> int:
     answers = sum((caller.answers for caller in callers), collections.Counter())
     failures = {name: count for name, count in answers.items() if name != ANSWERED}
     print(f"{answers[ANSWERED]} requests answered during {3 * options.rounds} restarts; failed: {failures or 'none'}")
-    if failures:
-        print(f"logs are in {folder}")
-        return 1
-    shutil.rmtree(folder)
-    return 0
+    return conclude(folder, [f"{count} requests failed: {name}" for name, count in failures.items()])

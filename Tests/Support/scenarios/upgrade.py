@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/upgrade --from RAFTD [--rounds N] [--seed S]
+"""Usage: scripts/prove/upgrade --from RAFTD [--rounds N] [--seed S] [--untimed]
 
 Upgrades a cluster of three under load, node by node, from an older program to this one; on the way one node goes back
 to the old one, as operators do who have doubts. From release 0.4 on, the load includes etcd's API and uploads of heap
@@ -17,10 +17,9 @@ from testbed.node import Node
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
-from scenarios.promises.ledger import Ledger
 from scenarios.promises.load import Load
 from scenarios.promises.mixed_load import MixedLoad
-from scenarios.promises.verify import verify
+from scenarios.timings import add_untimed, election_flags
 
 CLIENTS = 8
 HEAP = "/v1/heaps/upgraded"
@@ -33,28 +32,22 @@ def main() -> int:
     old = Programs(options.old, programs.raftctl)
     for number in range(options.rounds):
         folder = fresh_folder("upgrade")
-        ledger = Ledger.for_clients(CLIENTS)
-        violations = upgrade(old, programs, folder, ledger, options.seed + number)
-        upgrade_with_tokens(old, programs, folder / "closed")
+        violations = upgrade(old, programs, folder, election_flags(options), options.seed + number)
+        upgrade_with_tokens(old, programs, folder / "closed", election_flags(options))
         if conclude(folder, violations):
             return 1
-        print(
-            f"seed {options.seed + number}: {ledger.acknowledged} acknowledged writes, none lost; "
-            f"{ledger.unknown} unknown",
-            flush=True,
-        )
     return 0
 
 
-def upgrade(old: Programs, new: Programs, folder: Path, ledger: Ledger, seed: int) -> list[str]:
+def upgrade(old: Programs, new: Programs, folder: Path, flags: list[str], seed: int) -> list[str]:
     """The violations of one upgrade."""
-    with Cluster.on_free_ports(old, folder) as cluster:
+    with Cluster.on_free_ports(old, folder, flags) as cluster:
         cluster.start()
         first, second, third = cluster.nodes
         # Release 0.4 brought both contents and etcd's API.
         are_contents_new = "putHeap" not in third.get("/openapi.json").text
         mixed = None if are_contents_new else start_mixed_load(cluster, seed)
-        load = Load(ledger, [node.client_port for node in cluster.nodes], CLIENTS, 400, seed)
+        load = Load(cluster, cluster.nodes, CLIENTS, 400, seed)
         load.start()
 
         def restart(node: Node, programs: Programs) -> None:
@@ -69,10 +62,11 @@ def upgrade(old: Programs, new: Programs, folder: Path, ledger: Ledger, seed: in
         cluster.wait_for("contents to be taken", lambda: put_heap(first).status in (200, 201))
         # Whoever leads now is the last to be started again with what all know by now.
         restart(cluster.wait_leader(), new)
-        violations += load.stop() + (mixed.finish() if mixed else []) + verify(cluster, cluster.nodes, ledger)
+        load.stop()
+        violations += (mixed.finish() if mixed else []) + load.verify()
         violations += [f"{node.node_id} lacks the heap" for node in cluster.nodes if node.get(HEAP).body != CONTENTS]
-        if mixed and not violations:
-            print(f"seed {seed}: {mixed.summary}")
+        if not violations:
+            print(f"seed {seed}: {load.summary}, none lost", mixed.summary if mixed else "", sep="\n", flush=True)
         return violations + (refusal_of_directory(third, old) if are_contents_new else [])
 
 
@@ -84,13 +78,13 @@ def start_mixed_load(cluster: Cluster, seed: int) -> MixedLoad:
     return mixed
 
 
-def upgrade_with_tokens(old: Programs, new: Programs, folder: Path) -> None:
+def upgrade_with_tokens(old: Programs, new: Programs, folder: Path, flags: list[str]) -> None:
     """Members show each other no token. Does nothing if the old program has none."""
     if b"--cluster-ca" not in subprocess.check_output([old.raftd, "--help"]):
         return
     authority = folder.with_suffix(".pem")
     subprocess.run([new.raftctl, "cert", "new", authority], capture_output=True, check=True)
-    flags = [f"--cluster-ca={authority}", "--http-cert=auto"]
+    flags = [*flags, f"--cluster-ca={authority}", "--http-cert=auto"]
     with Cluster.on_free_ports(old, folder, flags, authorities=authority) as cluster:
         cluster.start()
         first = cluster.nodes[0]
@@ -127,6 +121,7 @@ def refusal_of_directory(node: Node, old: Programs) -> list[str]:
 
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
+    add_untimed(parser)
     parser.add_argument("--from", dest="old", type=Path, required=True, metavar="RAFTD", help="the older program")
     parser.add_argument(
         "--rounds", type=int, default=5, metavar="N", help="upgrades, each of a new cluster (default: 5)"

@@ -7,29 +7,26 @@ need root.
 """
 
 import os
-import shutil
 import subprocess
-import threading
 import time
 from collections.abc import Callable
-from contextlib import ExitStack
 from dataclasses import dataclass
-from pathlib import Path
 
 from testbed import children
-from testbed.client import Client, NoAnswer, NotSent
 from testbed.cluster import Cluster
 from testbed.figures import table
 from testbed.node import Node
+from testbed.paced_load import PacedLoad
 from testbed.packages import require_debian
-from testbed.programs import Programs
-from testbed.running import Arguments, fresh_folder
+from testbed.running import Arguments, conclude, fresh_folder
 from testbed.small_disk import SmallDisk
+
+from scenarios.small_disks import on_small_disks
+from scenarios.timings import HANG_SECONDS, add_untimed, election_flags
 
 BOUND_SECONDS = 3.0
 PATIENCE_SECONDS = 20.0
 DISK_MEBIBYTES = 128
-FLAGS = ["--segment-size", "1MiB", "--max-value-size", "64KiB"]
 SYNC_MICROSECONDS = 400_000
 """How long each sync of a slow disk takes."""
 
@@ -44,51 +41,28 @@ class Trouble:
     metric: Callable[[], bool]
 
 
-class Writer:
-    """A client that writes all the time: an idle node has no need of its disk."""
-
-    def __init__(self, cluster: Cluster):
-        self.cluster = cluster
-        self.stopping = threading.Event()
-        self.thread = threading.Thread(target=self._write, daemon=True)
-
-    def __enter__(self) -> "Writer":
-        self.thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.stopping.set()
-        self.thread.join()
-
-    def _write(self) -> None:
-        while not self.stopping.wait(0.02):
-            for node in self.cluster.running:
-                try:
-                    with Client(node.client_port, timeout=1.0) as client:
-                        client.put("/v1/kv/verdict", bytes(10_000))
-                    break
-                except (NotSent, NoAnswer):
-                    continue
-
-
 class Verdict:
-    def __init__(self, cluster: Cluster, disks: dict[str, SmallDisk], raftctl: Path, bound: float):
+    def __init__(self, cluster: Cluster, disks: dict[str, SmallDisk], bound: float):
         self.bound = bound
         self.cluster = cluster
         self.disks = disks
-        self.raftctl = raftctl
-        self.failures = 0
+        self.violations: list[str] = []
 
-    def run(self) -> int:
+    def run(self) -> list[str]:
         self.cluster.start()
         self.until(self.is_well)
         rows = [["", "/v1/cluster", "health", "status", "metric", "log", "well again"]]
-        with Writer(self.cluster):
-            for make in (self.one_killed, self.two_killed, self.disk_full, self.disk_slow):
-                rows.append(self.measure(make()))
+        # An idle node does not use its disk.
+        load = PacedLoad(
+            [node.client_port for node in self.cluster.nodes], 75, connections=3, keys=1, value_bytes=10_000
+        )
+        load.start()
+        for make in (self.one_killed, self.two_killed, self.disk_full, self.disk_slow):
+            rows.append(self.measure(make()))
+        load.stop()
         print(table(rows))
-        print(f"seconds; bound of the first five {self.bound}: {'BROKEN' if self.failures else 'holds'}")
-        return 1 if self.failures else 0
+        print(f"seconds; bound of the first five {self.bound}: {'BROKEN' if self.violations else 'holds'}")
+        return self.violations
 
     def measure(self, trouble: Trouble) -> list[str]:
         logs = {node.log: node.log.stat().st_size for node in self.cluster.nodes}
@@ -106,11 +80,12 @@ class Verdict:
             "log": lambda: any(trouble.words in path.read_text()[size:] for path, size in logs.items()),
         }
         told: dict[str, float] = {}
-        while len(told) < len(places) and time.monotonic() - began < PATIENCE_SECONDS:
+        while len(told) < len(places) and time.monotonic() - began < max(self.bound, PATIENCE_SECONDS):
             told |= {
                 place: time.monotonic() - began for place, names in places.items() if place not in told and names()
             }
-        self.failures += sum(place not in told or told[place] > self.bound for place in places)
+        late = [place for place in places if place not in told or told[place] > self.bound]
+        self.violations += [f"{trouble.name}: not in {place} within {self.bound:.0f} s" for place in late]
         trouble.cure()
         well = self.until(self.is_well)
         return [trouble.name, *(f"{told[place]:.1f}" if place in told else "never" for place in places), f"{well:.1f}"]
@@ -123,12 +98,14 @@ class Verdict:
 
     def raftctl_run(self, command: str) -> subprocess.CompletedProcess:
         return subprocess.run(
-            [self.raftctl, command, "--endpoints", self.cluster.endpoints], capture_output=True, text=True
+            [self.cluster.programs.raftctl, command, "--endpoints", self.cluster.endpoints],
+            capture_output=True,
+            text=True,
         )
 
     def until(self, condition: Callable[[], bool]) -> float:
         began = time.monotonic()
-        self.cluster.wait_for("the cluster to be well", condition, timeout=60.0)
+        self.cluster.wait_for("the cluster to be well", condition, HANG_SECONDS)
         return time.monotonic() - began
 
     def metric(self, line: str) -> Callable[[], bool]:
@@ -189,21 +166,12 @@ class Verdict:
 
 def main() -> int:
     parser = Arguments(__doc__)
-    parser.add_argument("--untimed", action="store_true", help=f"for a busy machine: allow {PATIENCE_SECONDS:.0f} s")
-    bound = PATIENCE_SECONDS if parser.parse_args().untimed else BOUND_SECONDS
+    add_untimed(parser)
+    options = parser.parse_args()
     if os.geteuid() != 0:
         raise SystemExit("scripts/prove/verdict: needs root")
     require_debian("strace")
-    programs = Programs.find()
     folder = fresh_folder("verdict")
-    disks = {f"node{number}": SmallDisk(folder / f"disk{number}", DISK_MEBIBYTES) for number in (1, 2, 3)}
-    with ExitStack() as stack:
-        for disk in disks.values():
-            stack.enter_context(disk)
-        cluster = stack.enter_context(
-            Cluster.on_free_ports(programs, folder, FLAGS, folders=[disk.path for disk in disks.values()])
-        )
-        status = Verdict(cluster, disks, programs.raftctl, bound).run()
-    if status == 0:
-        shutil.rmtree(folder)
-    return status
+    with on_small_disks(folder, DISK_MEBIBYTES, election_flags(options)) as (cluster, disks):
+        violations = Verdict(cluster, disks, HANG_SECONDS if options.untimed else BOUND_SECONDS).run()
+    return conclude(folder, violations)

@@ -1,17 +1,9 @@
 """HTTP on asyncio, for many requests at once."""
 
 import asyncio
-from dataclasses import dataclass
 
+from .client import Answer
 from .ports import LOOPBACK
-
-
-@dataclass(frozen=True)
-class Reply:
-    status: int
-    body: bytes
-    revision: int | None = None
-    """The revision in the ETag, if there is one."""
 
 
 class LoopClient:
@@ -34,7 +26,7 @@ class LoopClient:
     def close(self) -> None:
         self._writer.close()
 
-    async def request(self, method: str, path: str, body: bytes = b"", headers: dict[str, str] | None = None) -> Reply:
+    async def request(self, method: str, path: str, body: bytes = b"", headers: dict[str, str] | None = None) -> Answer:
         more = f"Content-Length: {len(body)}\r\n" if method in ("PUT", "POST", "PATCH") else ""
         for name, value in (headers or {}).items():
             more += f"{name}: {value}\r\n"
@@ -44,10 +36,10 @@ class LoopClient:
         found = {name.lower(): value.strip() for name, _, value in (field.partition(":") for field in fields)}
         tag = found.get("etag")
         body = await self._reader.readexactly(int(found["content-length"]))
-        return Reply(int(status_line.split(" ")[1]), body, None if tag is None else int(tag.strip('"')))
+        return Answer(int(status_line.split(" ")[1]), body, None if tag is None else int(tag.strip('"')))
 
 
-async def ask_once(port: int, method: str, path: str, body: bytes = b"") -> Reply:
+async def ask_once(port: int, method: str, path: str, body: bytes = b"") -> Answer:
     """One request on a connection of its own."""
     async with LoopClient(port) as client:
         return await client.request(method, path, body)

@@ -4,7 +4,7 @@ import re
 from collections import Counter
 from pathlib import Path
 
-LEADS = re.compile(r"\bleads term (\d+)")
+LEADS = re.compile(r"\binfo +leader in term (\d+)")
 
 
 def elections(logs: list[Path]) -> Counter[int]:
@@ -16,4 +16,6 @@ def elections(logs: list[Path]) -> Counter[int]:
 
 def doubled_terms(logs: list[Path]) -> list[str]:
     """The violations. A node that takes up a term leads it once, so that a term is named once in all logs together."""
-    return [f"term {term} was led {count} times" for term, count in sorted(elections(logs).items()) if count > 1]
+    counts = sorted(elections(logs).items())
+    doubled = [f"term {term} was led {count} times" for term, count in counts if count > 1]
+    return doubled if counts else [f"no log matches /{LEADS.pattern}/"]

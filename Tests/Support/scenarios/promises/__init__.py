@@ -1,1 +1,1 @@
-"""Load whose clients remember what they were promised, and whether it was kept."""
+"""Loads that check that every acknowledged write is kept."""

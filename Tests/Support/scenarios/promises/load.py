@@ -1,223 +1,143 @@
-"""Clients that write all the time and remember what they were told."""
+"""Clients that write continuously, and whose history `raftsim check-history` judges."""
 
 import random
+import subprocess
 import threading
 import time
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import replace
 
 from testbed.client import Access, Client, NoAnswer, NotSent
+from testbed.cluster import Cluster
+from testbed.node import Node
+from testbed.programs import find_simulator
 
-from .ledger import Ledger, Promise
+from scenarios.torture.answers import WrongAnswer, result_of
+from scenarios.torture.comparison import compare_contents
+from scenarios.torture.history import REFUSED, UNKNOWN, History, now
+from scenarios.torture.requests import Request, get, list_of, put
 
-# No leader or too much in flight; no space: certainly not done.
-REFUSALS = (503, 507)
-
-
-@dataclass(frozen=True, order=True)
-class Gap:
-    """A time in which a client had no write acknowledged."""
-
-    seconds: float = 0.0
-    ended_at: float = 0.0
-
-
-class LoadClient:
-    """Writes its own keys through a random node, now and then reads one back; one request at a time."""
-
-    SHARE_OF_READS = 0.1
-
-    def __init__(
-        self,
-        name: str,
-        keys: list[str],
-        ports: list[int],
-        ledger: Ledger,
-        seed: str,
-        padding: int = 0,
-        access: Access | None = None,
-    ):
-        self.name = name
-        self.keys = keys
-        self.promises = {key: ledger.promises[key] for key in keys}
-        self.random = random.Random(seed)
-        self.connections = [Client(port, access=access) for port in ports]
-        self.connection = self.connections[0]
-        self.padding = "." * padding
-        self.issued = 0
-        self.acknowledged_at: float | None = None
-        self.longest_gap = Gap()
-        self.acknowledged = self.unknown = self.refused = self.reads = 0
-        self.refusals: Counter[str] = Counter()
-        self.failures: Counter[str] = Counter()
-        self.violations: list[str] = []
-
-    def step(self) -> bool:
-        """One request; whether it was answered."""
-        key = self.random.choice(self.keys)
-        if self.random.random() < 0.05:
-            self.connection.close()
-            self.connection = self.random.choice(self.connections)
-        promise = self.promises[key]
-        done = self.read(key, promise) if self.random.random() < self.SHARE_OF_READS else self.write(key, promise)
-        if not done:
-            self.connection = self.random.choice(self.connections)
-        return done
-
-    def write(self, key: str, promise: Promise) -> bool:
-        self.issued += 1
-        value = f"{self.name}.{self.issued}{self.padding}"
-        # Before it is sent: the script may end while it is under way.
-        promise.unknown.append(value)
-        try:
-            answer = self.connection.put(f"/v1/kv/{key}", value.encode())
-        except NotSent as error:
-            promise.unknown.remove(value)
-            return self.fail(error)
-        except NoAnswer as error:
-            self.unknown += 1
-            return self.fail(error)
-        if answer.status == 504:
-            self.unknown += 1
-            return self.fail(answer.code)
-        promise.unknown.remove(value)
-        if answer.status in REFUSALS:
-            self.refused += 1
-            self.refusals[answer.code] += 1
-            return self.fail(answer.code)
-        if answer.status not in (200, 201) or answer.revision is None:
-            self.violations.append(f"PUT {key}: {answer.status} {answer.body!r}")
-            return False
-        if answer.revision <= promise.revision:
-            self.violations.append(f"PUT {key}: revision {answer.revision} after {promise.revision}")
-        promise.acknowledge(value, answer.revision)
-        self.acknowledged += 1
-        now = time.monotonic()
-        if self.acknowledged_at is not None:
-            self.longest_gap = max(self.longest_gap, Gap(now - self.acknowledged_at, now))
-        self.acknowledged_at = now
-        return True
-
-    def read(self, key: str, promise: Promise) -> bool:
-        """A linearizable read: it must see what this client was promised."""
-        try:
-            answer = self.connection.get(f"/v1/kv/{key}")
-        except (NotSent, NoAnswer) as error:
-            return self.fail(error)
-        if answer.status in REFUSALS:
-            return self.fail(answer.code)
-        value = answer.body.decode() if answer.status == 200 else None
-        if answer.status not in (200, 404):
-            self.violations.append(f"GET {key}: {answer.status} {answer.body!r}")
-        elif violation := promise.violation(value, answer.revision):
-            self.violations.append(f"GET {key} on port {self.connection.port}: {violation}")
-        elif value in promise.unknown and answer.revision is not None:
-            promise.unknown.remove(value)
-            promise.acknowledge(value, answer.revision)
-        self.reads += 1
-        return True
-
-    def fail(self, reason: object) -> bool:
-        self.failures[str(reason)] += 1
-        return False
+KEYS_PER_CLIENT = 25
+SHARE_OF_READS = 0.1
+SHARE_OF_MOVES = 0.05
+TIMEOUT_SECONDS = 30.0
 
 
 class Load:
-    """All clients, each on a thread. The ledger may be read only while the load is stopped."""
+    """Each client is a thread that writes and reads its own keys through random nodes, one request at a time."""
 
-    def __init__(
-        self,
-        ledger: Ledger,
-        ports: list[int],
-        clients: int,
-        rate: float,
-        seed: int,
-        padding: int = 0,
-        access: Access | None = None,
-    ):
-        """`rate`: requests a second of all clients together; `padding`: bytes by which each value is longer than need
-        be."""
-        self.ledger = ledger
-        self.interval = clients / rate
-        names = [f"client{number}" for number in range(clients)]
-        self.clients = [
-            LoadClient(
-                name,
-                [key for key in ledger.promises if key.startswith(f"{name}/")],
-                ports,
-                ledger,
-                f"{seed}/{name}",
-                padding,
-                access,
-            )
-            for name in names
-        ]
-        self.stopping = threading.Event()
-        self.threads: list[threading.Thread] = []
-
-    def start(self) -> None:
-        self.stopping.clear()
-        for client in self.clients:
-            client.acknowledged_at = None
-        self.threads = [threading.Thread(target=self._drive, args=(client,), daemon=True) for client in self.clients]
-        for thread in self.threads:
-            thread.start()
-
-    def _drive(self, client: LoadClient) -> None:
-        due = time.monotonic()
-        while not self.stopping.wait(max(0, due - time.monotonic())):
-            answered = client.step()
-            # Without a connection or a leader the next try comes soon, but does not spin.
-            due = max(due + self.interval, time.monotonic() - 1) if answered else time.monotonic() + 0.01
-
-    def take_longest_gap(self) -> Gap:
-        """The longest gap of any one client since the last call, the one that is still open included."""
-        now = time.monotonic()
-        open_gaps = [
-            Gap(now - client.acknowledged_at, now) for client in self.clients if client.acknowledged_at is not None
-        ]
-        longest = max([client.longest_gap for client in self.clients] + open_gaps)
-        for client in self.clients:
-            client.longest_gap = Gap()
-        return longest
-
-    @property
-    def refusals(self) -> Counter[str]:
-        """Refused writes by error code, since the start of the script."""
-        return sum((client.refusals for client in self.clients), Counter())
-
-    @property
-    def failures(self) -> Counter[str]:
-        """Requests without an answer or refused for now, by reason, since the start of the script."""
-        return sum((client.failures for client in self.clients), Counter())
-
-    def use(self, access: Access) -> None:
-        """Gives it to one client after the other."""
-        for client in self.clients:
-            for connection in client.connections:
-                connection.access = access
-
-    @property
-    def reads(self) -> int:
-        """Reads answered so far."""
-        return self.ledger.reads + sum(client.reads for client in self.clients)
+    def __init__(self, cluster: Cluster, nodes: list[Node], clients: int, rate: float, seed: int, padding: int = 0):
+        """`rate` is in requests per second, of all clients together. `padding` bytes are added to each value."""
+        self.failures: Counter[str] = Counter()
+        """Requests that were rejected or whose outcome is unknown, by error code or reason."""
+        self._access = Access()
+        self._accesses: dict[int, Access] = {}
+        self._cluster = cluster
+        self._nodes = nodes
+        self._interval = clients / rate
+        self._padding = "." * padding
+        self._dice = [random.Random(f"{seed}/{number}") for number in range(clients)]
+        self._simulator = find_simulator()
+        self._history = History(cluster.data / "history.jsonl")
+        self._violations: list[str] = []
+        self._written_at: dict[int, float] = {}
+        self._longest_gap = 0.0
+        self._lock = threading.Lock()
+        self._stopping = threading.Event()
+        self._threads: list[threading.Thread] = []
 
     @property
     def acknowledged(self) -> int:
-        """Writes so far, those that are not in the ledger yet included."""
-        return self.ledger.acknowledged + sum(client.acknowledged for client in self.clients)
+        return len(self._history.written)
 
-    def stop(self) -> list[str]:
-        """Waits for what is under way, adds up; the violations that clients saw."""
-        self.stopping.set()
-        for thread in self.threads:
+    @property
+    def reads(self) -> int:
+        return self._history.outcomes["get: ok"] + self._history.outcomes["get: absent"]
+
+    @property
+    def summary(self) -> str:
+        unknown, refused = (self._history.outcomes[f"put: {outcome}"] for outcome in ("unknown", "refused"))
+        return f"{self.acknowledged} writes acknowledged, {unknown} unknown, {refused} rejected"
+
+    def start(self) -> None:
+        self._stopping.clear()
+        self._written_at.clear()
+        self._threads = [threading.Thread(target=self._run, args=(n,), daemon=True) for n in range(len(self._dice))]
+        for thread in self._threads:
+            thread.start()
+
+    def stop(self) -> None:
+        """Waits for the requests in flight."""
+        self._stopping.set()
+        for thread in self._threads:
             thread.join()
-        self.threads = []
-        violations = []
-        for client in self.clients:
-            for name in ("acknowledged", "unknown", "refused", "reads"):
-                setattr(self.ledger, name, getattr(self.ledger, name) + getattr(client, name))
-                setattr(client, name, 0)
-            violations += client.violations
-            client.violations = []
-        return violations
+
+    def use(self, access: Access) -> None:
+        """Returns once no request with the previous access is in flight."""
+        self._access = access
+        self._cluster.wait_for("the clients' new access", lambda: set(self._accesses.copy().values()) <= {access})
+
+    def take_longest_gap(self) -> float:
+        """The longest time that a client had no write acknowledged since the last call, including the present one."""
+        with self._lock:
+            longest = max([self._longest_gap, *(time.monotonic() - then for then in self._written_at.values())])
+            self._longest_gap = 0.0
+        return longest
+
+    def verify(self) -> list[str]:
+        """The violations. Call it without load: the history must explain the state of every running node."""
+        nodes = self._cluster.running
+        self._cluster.wait_caught_up(nodes)
+        compare_contents(nodes)
+        # A node that has caught up must serve from its own state what a linearizable read would.
+        everything = list_of("", None, 1000)
+        with nodes[0].client(nodes[0].client_port, TIMEOUT_SECONDS) as client:
+            if not self._send(
+                len(self._dice), client, replace(everything, path=f"{everything.path}&consistency=stale")
+            ):
+                self._violations.append(f"{nodes[0].node_id} does not list its keys")
+        self._history.flush()
+        check = subprocess.run([self._simulator, "check-history", self._history.path], capture_output=True, text=True)
+        violations, self._violations = self._violations, []
+        return violations + ([f"{self._history.path}: {check.stdout}{check.stderr}"] if check.returncode else [])
+
+    def _run(self, number: int) -> None:
+        dice = self._dice[number]
+        client = self._connect(dice)
+        due = time.monotonic()
+        while not self._stopping.wait(max(0, due - time.monotonic())):
+            key = f"client{number}/{dice.randrange(KEYS_PER_CLIENT)}"
+            request = get(key) if dice.random() < SHARE_OF_READS else put(key, f"{number}.{now()}{self._padding}")
+            client.access = self._accesses[number] = self._access
+            is_done = self._send(number, client, request)
+            if not is_done or dice.random() < SHARE_OF_MOVES:
+                client.close()
+                client = self._connect(dice)
+            due = max(due + self._interval, time.monotonic() - 1) if is_done else time.monotonic() + 0.01
+        client.close()
+
+    def _connect(self, dice: random.Random) -> Client:
+        return Client(dice.choice(self._nodes).client_port, TIMEOUT_SECONDS)
+
+    def _send(self, number: int, client: Client, request: Request) -> bool:
+        """Records the request. Returns whether it succeeded."""
+        start = now()
+        try:
+            response = client.request(request.method, request.path, request.body or None)
+            result = result_of(request.operation, response)
+            reason = response.code if response.status >= 500 else ""
+        except (NotSent, NoAnswer, WrongAnswer) as error:
+            result = REFUSED if isinstance(error, NotSent) else UNKNOWN
+            reason = str(error)
+            if isinstance(error, WrongAnswer):
+                self._violations.append(reason)
+        with self._lock:
+            self._history.add(number, f"port {client.port}", start, request.operation, result)
+            if reason:
+                # Replaced rather than changed, so that a reader needs no lock.
+                self.failures = self.failures + Counter([reason])
+            elif request.is_write:
+                moment = time.monotonic()
+                self._longest_gap = max(self._longest_gap, moment - self._written_at.get(number, moment))
+                self._written_at[number] = moment
+        return not reason

@@ -6,6 +6,7 @@ import math
 import random
 import re
 import time
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
 from mcp import Client
@@ -42,13 +43,17 @@ class Writer:
         self._dice = random.Random(f"{seed}/writer")
         self._tally = tally
 
-    async def run(self, is_there: asyncio.Event, is_over: asyncio.Event) -> None:
-        """Once through all resources, so that they are there; then until it is over."""
+    async def run(
+        self, is_there: asyncio.Event, is_over: asyncio.Event, wait_read: Callable[[Write], Awaitable[None]]
+    ) -> None:
+        """Creates all resources, then changes them until it is over. `wait_read` precedes each change."""
         wire = Wire()
         async with connect(self._url, "auto", wire) as client:
             caller = Caller("the writer", client, wire, self._tally, self._dice)
             number = 0
             while not is_over.is_set():
+                if number >= RESOURCES:
+                    await wait_read(self.writes[-RESOURCES])
                 await self._write(caller, self.uris[number % RESOURCES], number // RESOURCES)
                 number += 1
                 if number >= RESOURCES:
@@ -105,10 +110,16 @@ class Listener:
     is_told_of_ends: bool = True
     """Told of the ends of its streams by the SDK: not before 2026-07-28."""
     wire: Wire | None = None
+    is_reading: bool = False
 
     @property
     def who(self) -> str:
         return f"listener {self.number} ({self.mode})"
+
+    def will_see(self, write: Write) -> bool:
+        """It has not read the write yet, but is reading, or reads everything whenever it renews its stream."""
+        has_seen = any(sight.uri == write.uri and sight.number >= write.number for sight in self.sights)
+        return not has_seen and bool(self.streams) and (self.is_reading or self.is_told_of_ends)
 
     async def run(self) -> None:
         """Listens until it is cancelled."""
@@ -186,5 +197,7 @@ class Listener:
         self.is_ready.set()
 
     async def _read(self, caller: Caller, uri: str) -> None:
+        self.is_reading = True
         numbers = NUMBER.findall(await caller.read(uri))
+        self.is_reading = False
         self.sights.append(Sight(time.monotonic(), uri, max(map(int, numbers))))

@@ -1,5 +1,5 @@
 """Usage: scripts/prove/proxy [--clients N] [--period S] [--listeners N] [--volley N] [--seconds S] [--rounds N]
-                     [--modes MODE…] [--seed S]
+                     [--modes MODE…] [--seed S] [--untimed]
 
 Three nodes behind the nginx of deploy/nginx.conf, and clients of the official Python SDK that write and listen through
 it, while each node in turn is killed and started again, and then each in turn stopped by SIGTERM and started again. No
@@ -9,16 +9,17 @@ change may stay untold by a stop. Exit status 1 when one of these does not hold.
 
 import argparse
 import random
-import shutil
 import time
+from functools import partial
 from typing import TYPE_CHECKING
 
 from testbed.cluster import Cluster
 from testbed.packages import require
 from testbed.programs import REPOSITORY, Programs
-from testbed.running import Arguments, fresh_folder
+from testbed.running import Arguments, conclude, fresh_folder
 
 from scenarios.proxy.nginx import Nginx
+from scenarios.timings import add_untimed, election_flags
 
 if TYPE_CHECKING:
     from scenarios.proxy.faults import Fault
@@ -26,7 +27,6 @@ if TYPE_CHECKING:
 
 # A log is read in one page at its end.
 MAXIMUM_ENTRIES = 900
-SHOWN = 20
 
 
 def main() -> int:
@@ -41,22 +41,26 @@ def main() -> int:
     folder = fresh_folder("proxy")
     print(f"seed {options.seed}, modes {', '.join(options.modes)}", flush=True)
     broken = check_repeats(folder)
-    with Cluster.on_free_ports(programs, folder) as cluster:
+    with Cluster.on_free_ports(programs, folder, election_flags(options)) as cluster:
         cluster.start()
         with Nginx(folder, cluster.nodes) as nginx:
-            load = Load(nginx.url, options.clients, options.listeners, options.modes, options.period, options.seed)
+            load = Load(
+                nginx.url,
+                options.clients,
+                options.listeners,
+                options.modes,
+                options.period,
+                options.seed,
+                options.untimed,
+            )
             load.start()
             faults = disturb(cluster, nginx, load, options)
             load.finish()
         cluster.wait_caught_up()
         broken += judge(load, faults, nginx.passages(), cluster)
         print(report(load, faults, nginx.passages()))
-    for sentence in broken[:SHOWN]:
-        print(f"BROKEN  {sentence}")
-    if broken:
-        print(f"{len(broken)} broken promises; logs are in {folder}")
+    if conclude(folder, broken):
         return 1
-    shutil.rmtree(folder)
     print("holds: no session lost, every acknowledged entry there once and in order, no change untold")
     return 0
 
@@ -76,7 +80,8 @@ def disturb(cluster: Cluster, nginx: Nginx, load: "Load", options: argparse.Name
                 return faults
             dice = random.Random(f"{options.seed}/volley/{len(faults)}")
             volley = Volley(nginx.port, f"volley-{len(faults)}", options.volley, dice)
-            faults.append(one_fault(cluster, node, kind, share / 3, volley))
+            start = partial(nginx.start_node, cluster, node, options.untimed)
+            faults.append(one_fault(cluster, node, kind, share / 3, volley, start))
             time.sleep(max(1.5, ends - time.monotonic()))
     return faults
 
@@ -84,6 +89,7 @@ def disturb(cluster: Cluster, nginx: Nginx, load: "Load", options: argparse.Name
 def parse() -> argparse.Namespace:
     modes = ["auto", "legacy", "2026-07-28"]
     parser = Arguments(__doc__)
+    add_untimed(parser)
     parser.add_argument("--clients", type=int, default=200, metavar="N", help="that write and read (default: 200)")
     parser.add_argument(
         "--period", type=float, default=5, metavar="S", help="from one call of a client to its next (default: 5)"

@@ -2,6 +2,7 @@
 
 import signal
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from testbed.cluster import Cluster
@@ -35,7 +36,9 @@ class Fault:
         return began <= self.ready + ECHO_SECONDS and ended >= self.began
 
 
-def one_fault(cluster: Cluster, node: Node, kind: str, down_seconds: float, volley: Volley) -> Fault:
+def one_fault(
+    cluster: Cluster, node: Node, kind: str, down_seconds: float, volley: Volley, start: Callable[[], None]
+) -> Fault:
     """Call it on the main thread: nodes live as long as the thread that started them."""
     led = cluster.wait_leader() is node
     volley.load()
@@ -53,5 +56,5 @@ def one_fault(cluster: Cluster, node: Node, kind: str, down_seconds: float, voll
     gone = time.monotonic()
     volley.collect()
     time.sleep(max(0.0, began + down_seconds - time.monotonic()))
-    cluster.start([node])
+    start()
     return Fault(kind, node, led, began, gone, time.monotonic(), volley)

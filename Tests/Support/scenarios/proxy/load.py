@@ -3,21 +3,26 @@
 import asyncio
 import logging
 import threading
+import time
 from collections.abc import Awaitable
 
 from .agents import Agent
 from .caller import Broken, Tally
-from .changes import RESOURCES, WRITE_SECONDS, Listener, Writer
+from .changes import RESOURCES, WRITE_SECONDS, Listener, Write, Writer
 from .wire import leaves
 
 CONNECTING_AT_ONCE = 20
 CONNECT_SECONDS = 120.0
+LISTENER_SECONDS = 30.0
+"""With --untimed, how long the writer waits for a slow listener."""
 # After the last write, for its notification.
 LAST_WORD_SECONDS = RESOURCES * WRITE_SECONDS
 
 
 class Load:
-    def __init__(self, url: str, clients: int, listeners: int, modes: list[str], period: float, seed: int):
+    def __init__(
+        self, url: str, clients: int, listeners: int, modes: list[str], period: float, seed: int, is_untimed: bool
+    ):
         run = f"agent-{seed}"
         self.tally = Tally()
         self.writer = Writer(url, run, seed, self.tally)
@@ -28,6 +33,7 @@ class Load:
             Listener(number, modes[number % len(modes)], url, self.writer.uris, seed, self.tally)
             for number in range(listeners)
         ]
+        self._patience = LISTENER_SECONDS if is_untimed else 0.0
         self._has_begun = threading.Event()
         self._shall_end = threading.Event()
         self._thread = threading.Thread(target=self._main, daemon=True)
@@ -55,7 +61,9 @@ class Load:
 
     async def _run(self) -> None:
         may_begin, is_over, is_there, no_more_writes = (asyncio.Event() for _ in range(4))
-        writing = asyncio.create_task(self._guard("the writer", self.writer.run(is_there, no_more_writes)))
+        writing = asyncio.create_task(
+            self._guard("the writer", self.writer.run(is_there, no_more_writes, self._wait_read))
+        )
         await self._first(is_there, writing)
         listening = [asyncio.create_task(self._guard(one.who, one.run())) for one in self.listeners]
         for one, task in zip(self.listeners, listening, strict=True):
@@ -79,9 +87,16 @@ class Load:
         no_more_writes.set()
         await writing
         await asyncio.sleep(LAST_WORD_SECONDS)
+        for write in self.writer.writes[-RESOURCES:]:
+            await self._wait_read(write)
         for task in listening:
             task.cancel()
         await asyncio.gather(*listening)
+
+    async def _wait_read(self, write: Write) -> None:
+        deadline = time.monotonic() + self._patience
+        while time.monotonic() < deadline and any(listener.will_see(write) for listener in self.listeners):
+            await asyncio.sleep(0.05)
 
     @staticmethod
     async def _first(event: asyncio.Event, task: asyncio.Task) -> None:

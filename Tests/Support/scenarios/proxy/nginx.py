@@ -1,11 +1,13 @@
 """The nginx of deploy/nginx.conf before the nodes of a test."""
 
 import re
+import signal
 from dataclasses import dataclass
 from itertools import cycle
 from pathlib import Path
 
 from testbed import children
+from testbed.cluster import Cluster
 from testbed.nginx import start_nginx
 from testbed.node import Node
 from testbed.ports import LOOPBACK, free_ports
@@ -56,6 +58,18 @@ class Nginx:
 
     def __exit__(self, *_: object) -> None:
         children.stop(self._process)
+
+    def start_node(self, cluster: Cluster, node: Node, is_untimed: bool) -> None:
+        """A node responds with 503 while it reads its log, and nginx skips it only for `fail_timeout`. With
+        `is_untimed`, nginx is paused meanwhile, so that the node need not win this race."""
+        if is_untimed:
+            self._process.send_signal(signal.SIGSTOP)
+        try:
+            node.start()
+            cluster.wait_for(f"{node.node_id} to read its log", node.status)
+        finally:
+            self._process.send_signal(signal.SIGCONT)
+        cluster.wait_ready()
 
     def passages(self) -> list[Passage]:
         found = []

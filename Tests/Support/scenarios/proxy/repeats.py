@@ -1,12 +1,12 @@
 """Repeats by nginx when a node refuses the connection, or breaks it after it got the request: before
 servers that do just that, since a kill seldom falls into the milliseconds that a call takes."""
 
-import http.client
 import socket
 import threading
 from pathlib import Path
 from types import SimpleNamespace
 
+from testbed.client import Client
 from testbed.ports import LOOPBACK, free_ports
 
 from .nginx import Nginx
@@ -84,11 +84,8 @@ def _offer(nginx: Nginx, bad: Pretender, good: Pretender, method: str, path: str
 
 
 def _ask(nginx: Nginx, method: str, path: str) -> int:
-    connection = http.client.HTTPConnection(LOOPBACK, nginx.port, timeout=10)
-    connection.request(method, path, b"{}")
-    status = connection.getresponse().status
-    connection.close()
-    return status
+    with Client(nginx.port, timeout=30) as client:
+        return client.request(method, path, b"{}").status
 
 
 def _nodes(*ports: int) -> list:

@@ -12,16 +12,11 @@ from dataclasses import dataclass, field
 from testbed.node import Node
 from testbed.ports import LOOPBACK
 
+from scenarios.stalls.wire import mcp
+from scenarios.stalls.wire.http import Request
+
 from .caller import GIVE_UP_SECONDS, UNKNOWN
 
-HEADERS = {
-    "Content-Type": "application/json",
-    "Accept": "application/json, text/event-stream",
-    "MCP-Protocol-Version": "2026-07-28",
-    "Mcp-Method": "tools/call",
-    "Mcp-Name": "append_session_entry",
-}
-META = {"io.modelcontextprotocol/protocolVersion": "2026-07-28", "io.modelcontextprotocol/clientCapabilities": {}}
 ANSWER_SECONDS = 30
 
 
@@ -29,7 +24,10 @@ ANSWER_SECONDS = 30
 class Shot:
     code: str
     connection: http.client.HTTPConnection
-    body: bytes
+    request: Request
+
+    def fire(self) -> None:
+        self.connection.request("POST", "/mcp", self.request.body, self.request.headers)
 
 
 @dataclass
@@ -53,17 +51,19 @@ class Volley:
             connection = http.client.HTTPConnection(LOOPBACK, self.port, timeout=ANSWER_SECONDS)
             connection.connect()
             code = f"{self.session}/{number}"
-            arguments = {"session": self.session, "code": code, "output_heap": "h", "idempotency_key": code}
-            params = {"name": "append_session_entry", "arguments": arguments, "_meta": META}
-            body = json.dumps({"jsonrpc": "2.0", "id": number, "method": "tools/call", "params": params}).encode()
-            self._shots.append(Shot(code, connection, body))
+            call = mcp.tool(
+                "append_session_entry", session=self.session, code=code, output_heap="h", idempotency_key=code
+            )
+            self._shots.append(Shot(code, connection, mcp.request(call)))
 
     def fire_first_half(self) -> None:
-        self._fire(self._shots[: self.count // 2])
+        for shot in self._shots[: self.count // 2]:
+            shot.fire()
         time.sleep(self.dice.uniform(0, 0.003))
 
     def fire_second_half(self) -> None:
-        self._fire(self._shots[self.count // 2 :])
+        for shot in self._shots[self.count // 2 :]:
+            shot.fire()
 
     def collect(self) -> None:
         """Reads the answers, and repeats what failed."""
@@ -75,7 +75,7 @@ class Volley:
                     break
                 time.sleep(0.05)
                 shot.connection.close()
-                shot.connection.request("POST", "/mcp", shot.body, HEADERS)
+                shot.fire()
             shot.connection.close()
         sys.setswitchinterval(0.005)
 
@@ -91,11 +91,6 @@ class Volley:
             f"{node.node_id} has of the {self.count} entries of {self.session} lost {wanted - found} and "
             f"doubled {found - wanted}"
         ]
-
-    @staticmethod
-    def _fire(shots: list[Shot]) -> None:
-        for shot in shots:
-            shot.connection.request("POST", "/mcp", shot.body, HEADERS)
 
     @staticmethod
     def _answer(shot: Shot) -> tuple[str, str] | None:

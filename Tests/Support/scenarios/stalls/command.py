@@ -14,7 +14,8 @@ import random
 import re
 import resource
 
-from testbed.programs import Programs
+from testbed.packages import require
+from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
 from scenarios.stalls import report, state, tables
@@ -32,6 +33,7 @@ def main() -> int:
         print("\n".join(f"{case.name:42} {', '.join(case.covers)}".rstrip() for case in options.cases))
         print("\n".join(f"exempt: {row}: {reason}" for row, reason in tables.EXEMPT.items()))
         return 0
+    require("pytest", REPOSITORY / "Tests/requirements.txt")
     overrides = {name: getattr(options, name) for name in SIZES if getattr(options, name) is not None}
     scale = dataclasses.replace(state.SHORT if options.short else state.LONG, **overrides)
     cases = sample(options.seed) if options.short and options.only is None else options.cases

@@ -2,6 +2,7 @@
 
 import re
 import time
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -43,6 +44,14 @@ def cpu_seconds(nodes: list[Node]) -> float:
     return sum(time.clock_gettime(~node.process.pid << 3 | 2) for node in nodes if node.is_running)
 
 
+def is_runnable(node: Node) -> bool:
+    """Whether one of its threads runs, or waits for a core."""
+    with suppress(OSError):
+        threads = Path(f"/proc/{node.process.pid}/task").glob("*/stat")
+        return any(path.read_text().rpartition(") ")[2].startswith("R") for path in threads)
+    return False
+
+
 class PeakMemory:
     """The resident sets of nodes since this was created."""
 
@@ -54,11 +63,11 @@ class PeakMemory:
 
     def peak_and_growth(self, nodes: list[Node]) -> tuple[int, int]:
         """The largest of each, in bytes. The growth omits memory that earlier cases have freed and this one reuses."""
-        peaks = {node.process.pid: _peak(node.process.pid) for node in nodes}
+        peaks = {node.process.pid: peak_bytes(node.process.pid) for node in nodes}
         growths = [peaks[pid] - before for pid, before in self._before.items() if pid in peaks]
         return max([0, *peaks.values()]), max([0, *growths])
 
 
-def _peak(pid: int) -> int:
+def peak_bytes(pid: int) -> int:
     match = re.search(r"VmHWM:\s*(\d+) kB", Path(f"/proc/{pid}/status").read_text())
     return int(match[1]) << 10 if match else 0

@@ -10,7 +10,7 @@ from testbed.programs import Programs
 
 from . import state
 from .client import Client, Scope
-from .meters import TurnLog, cpu_seconds
+from .meters import TurnLog, cpu_seconds, is_runnable
 from .state import GIB, Scale
 from .wire.grpc import Call
 
@@ -86,7 +86,9 @@ class Nodes:
             before = cpu_seconds(self.members)
             began = time.monotonic()
             await asyncio.sleep(IDLE_STEP_SECONDS)
-            if cpu_seconds(self.members) - before < 0.2 * (time.monotonic() - began):
+            is_idle = cpu_seconds(self.members) - before < 0.2 * (time.monotonic() - began)
+            # On a busy machine, a node with work to do may get little CPU time.
+            if is_idle and not any(map(is_runnable, self.members)):
                 return
         raise NodeFailure(f"the nodes are still busy after {IDLE_STEPS * IDLE_STEP_SECONDS:.0f} s")
 

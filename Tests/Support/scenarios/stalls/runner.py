@@ -21,6 +21,8 @@ from .state import Scale
 
 LARGEST_GROWTH = 30
 """Of CPU time, for ten times the size. Linear work gives 10, quadratic work 100."""
+DEADLINE_SECONDS = 240
+"""Only ends a case that hangs: nothing is judged by elapsed time."""
 NOISE_SECONDS = 0.02
 """For each node. A smaller CPU time counts as this."""
 
@@ -95,10 +97,10 @@ class Runner:
         cpu_before = cpu_seconds(nodes.members)
         memory = PeakMemory(nodes.cluster.running)
         try:
-            async with asyncio.timeout(self._scale.deadline_seconds):
+            async with asyncio.timeout(DEADLINE_SECONDS):
                 await work(result)
         except TimeoutError:
-            result.problems.append(f"it did not end within {self._scale.deadline_seconds} s")
+            result.problems.append(f"it did not end within {DEADLINE_SECONDS} s")
         except (Unexpected, NodeFailure) as failure:
             result.problems.append(str(failure))
         except Exception as failure:

@@ -35,11 +35,6 @@ class Scale:
         return 2 * GIB + 2 * self.state_bytes
 
     @property
-    def deadline_seconds(self) -> int:
-        """Only ends a case that hangs: nothing is judged by elapsed time."""
-        return 90 if self.is_short else 240
-
-    @property
     def uploads(self) -> int:
         return max(1, self.heaps // UPLOADED_SHARE)
 

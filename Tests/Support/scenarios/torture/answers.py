@@ -2,7 +2,7 @@
 
 import json
 
-from testbed.loop_client import Reply
+from testbed.client import Answer
 
 from .history import REFUSED, UNKNOWN
 
@@ -14,7 +14,7 @@ class WrongAnswer(Exception):
     """Nothing that a node may say to this."""
 
 
-def result_of(operation: dict, reply: Reply) -> dict:
+def result_of(operation: dict, reply: Answer) -> dict:
     """The result as the history has it."""
     if reply.status in REFUSALS:
         return REFUSED

@@ -70,7 +70,6 @@ class TortureClient:
         self.places = places
         self.lines = [Line(places, places[(number + copy) % len(places)], self.dice) for copy in range(COPIES)]
         self.keyed = 0
-        self.not_sent = 0
 
     async def run(self, prefix: str, history: History, is_over: asyncio.Event) -> Resources:
         """Asks until it is over. Returns the session logs and heaps that it has named."""
@@ -120,7 +119,6 @@ class TortureClient:
         """None when nothing was sent."""
         line = line or self.lines[0]
         if not await line.connect():
-            self.not_sent += 1
             await line.pause()
             return None
         assert line.connection is not None
@@ -142,8 +140,3 @@ class TortureClient:
         if result is REFUSED:
             await line.pause()
         return result
-
-    def take_not_sent(self) -> int:
-        """The number of attempts since the last call at which nobody listened."""
-        count, self.not_sent = self.not_sent, 0
-        return count

@@ -1,12 +1,23 @@
 """The comparison of what the nodes hold."""
 
+from urllib.parse import quote
+
 from testbed.cluster import Cluster
 from testbed.node import Node, NodeFailure
 
-from scenarios.promises.verify import contents
+from scenarios.timings import HANG_SECONDS
 
-# Nodes compare their hashes every ten seconds.
-HASH_SECONDS = 40.0
+
+def contents(node: Node) -> dict[str, tuple[str, int]]:
+    """All keys of the node's own state with value and revision."""
+    found: dict[str, tuple[str, int]] = {}
+    after = ""
+    while after is not None:
+        start = f"&start_after={quote(after, safe='')}" if after else ""
+        page = node.get(f"/v1/kv?consistency=stale&limit=1000{start}", HANG_SECONDS).json()
+        found |= {entry["key"]: (entry["value"], entry["revision"]) for entry in page["entries"]}
+        after = page["next"]
+    return found
 
 
 def compare_contents(nodes: list[Node]) -> None:
@@ -54,5 +65,5 @@ def agreement(cluster: Cluster, nodes: list[Node]) -> str:
         found = compare_hashes([node.status() for node in nodes])
         return found if found and found[0] > least else None
 
-    index, found = cluster.wait_for("the hashes of all states", common, HASH_SECONDS)
+    index, found = cluster.wait_for("the hashes of all states", common, HANG_SECONDS)
     return f"{len(nodes)} members hold the same: the hash of the state at index {index} is {found}"

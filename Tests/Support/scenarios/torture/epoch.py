@@ -2,6 +2,7 @@
 
 import heapq
 import time
+from dataclasses import dataclass
 from itertools import count
 
 from testbed.node import NodeFailure
@@ -23,28 +24,17 @@ CALM_SECONDS = 60.0
 RETRY_SECONDS = 0.5
 
 
+@dataclass
 class Epoch:
-    def __init__(
-        self,
-        number: int,
-        schedule: list[Fault],
-        state: State,
-        machines: Machines,
-        roster: Roster,
-        links: Links,
-        clients: ClientsProcess,
-        faults: Faults,
-        availability: Availability,
-    ):
-        self.number = number
-        self.schedule = schedule
-        self.state = state
-        self.machines = machines
-        self.roster = roster
-        self.links = links
-        self.clients = clients
-        self.faults = faults
-        self.availability = availability
+    number: int
+    schedule: list[Fault]
+    state: State
+    machines: Machines
+    roster: Roster
+    links: Links
+    clients: ClientsProcess
+    faults: Faults
+    availability: Availability
 
     def run(self) -> dict:
         """Runs it. Returns the clients' counts. Raises NodeFailure for whatever must not be."""

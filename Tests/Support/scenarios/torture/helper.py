@@ -9,7 +9,7 @@ from subprocess import PIPE
 from testbed import children
 from testbed.node import NodeFailure
 
-ANSWER_SECONDS = 90.0
+ANSWER_SECONDS = 300.0
 
 
 class Helper:

@@ -45,6 +45,9 @@ class History:
             self.written.append(end)
         self.outcomes[f"{kind}: {_outcome(result)}"] += 1
 
+    def flush(self) -> None:
+        self._file.flush()
+
     def close(self) -> None:
         self._file.close()
 

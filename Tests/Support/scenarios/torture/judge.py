@@ -1,4 +1,4 @@
-"""Has histories judged while the run goes on, one at a time and at the lowest priority."""
+"""Has histories judged while the run goes on, one at a time and at a low priority."""
 
 import queue
 import subprocess
@@ -57,7 +57,7 @@ class Judge:
         while (history := self._waiting.get()) is not None and not self._is_over:
             began = time.monotonic()
             # The process dies with this thread, and this thread with the script.
-            command = ["nice", "-n", "19", str(self.simulator), "check-history", str(history)]
+            command = ["nice", "-n", "5", str(self.simulator), "check-history", str(history)]
             self._process = children.start(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
             try:
                 said, _ = self._process.communicate(timeout=TIMEOUT_SECONDS)

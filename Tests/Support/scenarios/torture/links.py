@@ -62,10 +62,6 @@ class Links:
         if self.faults.pop(number, None) is not None:
             self.apply()
 
-    def clear(self) -> None:
-        self.faults.clear()
-        self.apply()
-
     def set_down(self, node_ids: set[str]) -> None:
         if node_ids != self.down:
             self.down = set(node_ids)

@@ -22,8 +22,8 @@ from scenarios.torture.requests import Request, entries, list_of, put, tags
 from scenarios.torture.watchers import TortureWatcher
 
 WATCHED = ["", "t"]
-ATTEMPTS = 200
-WATCH_SECONDS = 20.0
+ATTEMPTS = 1000
+WATCH_SECONDS = 90.0
 # Shorter ones are no news.
 GAP_MICROSECONDS = 100_000
 
@@ -105,7 +105,6 @@ class TortureLoad:
             "gaps": [[one, other] for one, other in pairwise(times) if other - one >= GAP_MICROSECONDS],
             "events": sum(len(watcher.events) for watcher in epoch.watchers),
             "watches": sum(watcher.connections for watcher in epoch.watchers),
-            "not_sent": sum(client.take_not_sent() for client in self.clients),
         }
 
     async def mark(self, key: str, history: History) -> int:

@@ -52,10 +52,6 @@ class Machines:
         if node.is_running:
             node.send_signal(signal.SIGSTOP)
 
-    def pause_again(self, node: Node) -> None:
-        """Stops a node that was started anew while it is to be paused."""
-        node.send_signal(signal.SIGSTOP)
-
     def wake(self, node: Node) -> None:
         self.paused[node.node_id] -= 1
         if node.is_running and self.paused[node.node_id] == 0:

@@ -1,6 +1,7 @@
 """The nodes that are to be members, and the steps until they are, one at a time and again and again, since any of them
 may fail."""
 
+import signal
 import threading
 import time
 from collections.abc import Callable
@@ -91,7 +92,7 @@ class Roster:
             self.began_to_join[node.node_id] = time.monotonic()
             node.start(*(["--join", via.cluster_address] if via is not node else []))
         if self.machines.paused[node.node_id]:
-            self.machines.pause_again(node)
+            node.send_signal(signal.SIGSTOP)
 
     def step_in(self, node: Node, status: dict) -> None:
         is_member = node.node_id in status["peer_addrs"]

@@ -36,8 +36,6 @@ class State:
     left_out: dict[str, int] = field(default_factory=dict)
     events: int = 0
     watches: int = 0
-    not_sent: int = 0
-    snapshots: int = 0
     longest_gap: float = 0.0
     """Seconds without a write although a majority could have taken one."""
     longest_gap_of_all: float = 0.0
@@ -74,4 +72,3 @@ class State:
         self.outcomes = dict(Counter(self.outcomes) + Counter(finished["outcomes"]))
         self.events += finished["events"]
         self.watches += finished["watches"]
-        self.not_sent += finished["not_sent"]

@@ -1,10 +1,13 @@
 """Watches that go on at another node, as one stream."""
 
+import json
 import random
 import threading
 import time
-
-from testbed.watch import Watch, WatchEnded
+from collections.abc import Iterable, Iterator
+from contextlib import closing, suppress
+from http.client import HTTPConnection, HTTPException
+from urllib.parse import quote
 
 from .clients import Place
 from .history import History, now
@@ -33,34 +36,39 @@ class TortureWatcher(threading.Thread):
         self.failure: str | None = None
 
     def run(self) -> None:
-        while not self.is_over.is_set():
+        while not self.is_over.is_set() and self.failure is None:
             place = self.dice.choice(self.places)
-            try:
-                self.follow(place)
-            except WatchEnded:
-                time.sleep(0.05)
-            except AssertionError as failure:
-                self.failure = f"{place.node_id}: {failure}"
-                return
+            connection = HTTPConnection(place.host, place.port, timeout=TIMEOUT_SECONDS)
+            with suppress(OSError, HTTPException), closing(connection):
+                self.follow(place, connection)
+            time.sleep(0.05)
 
-    def follow(self, place: Place) -> None:
+    def follow(self, place: Place, connection: HTTPConnection) -> None:
         until = time.monotonic() + STAY_SECONDS
-        watch = Watch(place.port, self.prefix, self.from_revision, self.last_id, TIMEOUT_SECONDS, place.host)
+        path = f"/v1/watch?prefix={quote(self.prefix, safe='')}&from_revision={self.from_revision}"
+        headers = {"Accept": "text/event-stream"} | ({"Last-Event-ID": self.last_id} if self.last_id else {})
+        connection.request("GET", path, headers=headers)
+        response = connection.getresponse()
+        if response.status not in (200, 503):
+            self.failure = f"{place.node_id} responds to a watch with {response.status}: {response.read()!r}"
+        if response.status != 200:
+            return
         self.connections += 1
-        try:
-            for event in watch.events():
-                revision, number = event.position
-                value = None if event.value is None else event.value.decode()
-                self.events.append({"revision": revision, "n": number, "key": event.key, "value": value})
-                self.last_id = event.id
-                if event.key == self.last_key:
+        for fields in server_sent_events(response):
+            if fields.get("event") == "error":
+                return
+            # Progress has an id, too.
+            self.last_id = fields.get("id") or self.last_id
+            if fields.get("event") in ("put", "delete"):
+                revision, number = map(int, fields["id"].split("."))
+                change = json.loads(fields["data"])
+                self.events.append(
+                    {"revision": revision, "n": number, "key": change["key"], "value": change.get("value")}
+                )
+                if change["key"] == self.last_key:
                     self.is_over.set()
-                if self.is_over.is_set() or time.monotonic() > until:
-                    return
-        finally:
-            # Progress counts too.
-            self.last_id = watch.last_id or self.last_id
-            watch.close()
+            if self.is_over.is_set() or time.monotonic() > until:
+                return
 
     def finish(self, timeout: float) -> None:
         self.join(timeout)
@@ -77,3 +85,15 @@ class TortureWatcher(threading.Thread):
         operation = {"watch": {"prefix": self.prefix, "from_revision": self.from_revision}}
         history.add(self.number, "any", self.began, operation, result)
         return is_whole
+
+
+def server_sent_events(lines: Iterable[bytes]) -> Iterator[dict[str, str]]:
+    """The fields of each complete event."""
+    fields: dict[str, str] = {}
+    for line in lines:
+        if line in (b"\n", b"\r\n"):
+            yield fields
+            fields = {}
+        else:
+            name, _, value = line.decode().rstrip("\r\n").partition(":")
+            fields[name] = fields.get(name, "") + value.removeprefix(" ")

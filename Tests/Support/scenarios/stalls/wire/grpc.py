@@ -3,12 +3,12 @@
 import asyncio
 import struct
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import cast
 from urllib.parse import unquote
 
 from testbed.ports import LOOPBACK
 
-from . import hpack
 from .body import Body
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
@@ -26,6 +26,21 @@ STATUS_NAMES = (
     "ok Canceled Unknown InvalidArgument DeadlineExceeded NotFound AlreadyExists PermissionDenied ResourceExhausted "
     "FailedPrecondition Aborted OutOfRange Unimplemented Internal Unavailable DataLoss Unauthenticated"
 )
+
+
+@lru_cache(maxsize=256)
+def _encode(fields: tuple[tuple[str, str], ...]) -> bytes:
+    """Neither side uses a dynamic table, so a header block is independent of its connection."""
+    import hpack  # type: ignore[import-not-found]
+
+    return hpack.Encoder().encode([hpack.NeverIndexedHeaderTuple(*field) for field in fields], huffman=False)
+
+
+@lru_cache(maxsize=256)
+def _decode(block: bytes) -> dict[str, str]:
+    import hpack
+
+    return {str(name): str(value) for name, value in hpack.Decoder().decode(block)}
 
 
 class Call:
@@ -103,7 +118,7 @@ class Channel(asyncio.Protocol):
             ("te", "trailers"),
             *([("token", self._token)] if self._token else []),
         )
-        self._frame(HEADERS, END_HEADERS, call.stream, hpack.encode(fields))
+        self._frame(HEADERS, END_HEADERS, call.stream, _encode(fields))
         if self._failure:
             self._end(call, self._failure)
         return call
@@ -160,7 +175,7 @@ class Channel(asyncio.Protocol):
             if call:
                 call.receive(payload)
         elif kind == HEADERS and call and flags & END_STREAM:
-            fields = hpack.decode(payload)
+            fields = _decode(payload)
             status = STATUS_NAMES.split()[int(fields.get("grpc-status", 2))]
             self._end(call, status if status == "ok" else f"{status}: {unquote(fields.get('grpc-message', ''))}")
         elif kind == RST_STREAM and call:
