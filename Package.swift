@@ -18,7 +18,7 @@ let strict: [SwiftSetting] = [
 /// Targets without I/O: unsafe code there must say so, and why.
 let pure: [SwiftSetting] = strict + [.strictMemorySafety()]
 
-/// Test targets: `scripts/test` optimises what they test, but not them, since that takes longer than it saves.
+/// Test targets are never optimized, since that takes longer than it saves.
 let tests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 /// The program that looks for bytes that break a promise. Only `scripts/prove/fuzz` builds it: it takes libFuzzer to link it.
@@ -208,7 +208,14 @@ for target in package.targets where target.name == "Replica" || dependencyNames(
 /// The targets that are not on the path of a request. `scripts/build` does not optimize them.
 let cold: Set<String> = ["raftctl", "Backups", "Startup", "Diagnostics"]
 
+/// The targets in which simulations spend their time. Debug builds optimize them too, with all checks;
+/// `-Xswiftc -Onone` overrides that for a debugger (docs/decisions/0032-build-time.md).
+let simulated: Set<String> = ["Bytes", "Raft", "StateMachine", "Replica", "History", "Simulation"]
+
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
+    if simulated.contains(target.name) {
+        target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug)))
+    }
     // `scripts/build` passes -Onone, for the dependencies and the cold targets. These flags override it; a module that
     // is emitted separately has no cross-module optimization (docs/decisions/0032-build-time.md).
     let optimized = cold.contains(target.name) ? [] : ["-Xfrontend", "-O"]

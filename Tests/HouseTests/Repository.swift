@@ -36,9 +36,9 @@ enum Repository {
             + files(under: "docs", extensions: ["md"])
     }
 
-    /// The commands that people type: those of the first hour, the proofs and the measurements.
+    /// The commands that people type, except the links in `scripts/prove`, which `test_tiers.py` checks.
     static func scripts() throws -> [RepositoryFile] {
-        try ["scripts", "scripts/prove", "scripts/measure"].flatMap { folder in
+        try ["scripts", "scripts/measure"].flatMap { folder in
             try names(in: folder).map { "\(folder)/\($0)" }.filter { !isDirectory($0) }.map(RepositoryFile.init(path:))
         }
     }

@@ -64,7 +64,7 @@ import Testing
         let files =
             try Repository.files(under: "Sources", extensions: ["swift", "h"])
             + Repository.files(under: "Tests", extensions: ["swift", "py", "txt"])
-            + Repository.scripts() + Repository.files(under: "scripts/lib", extensions: ["py"])
+            + Repository.scripts() + Repository.files(under: "scripts", extensions: ["py"])
             + Repository.documents()
         let found = files.flatMap { file in
             file.lines.enumerated().filter { _, line in marks.contains { line.contains($0) } }

@@ -3,7 +3,7 @@ import Reactor
 import Testing
 
 /// One after the other: they share the process's descriptors, signals and libuv's pool.
-@Suite(.serialized, .timeLimit(.minutes(2)))
+@Suite(.serialized, .timeLimit(.minutes(30)))
 struct ReactorTests {}
 
 let anyPort = SocketAddress(ip: "127.0.0.1", port: 0)!

@@ -1,6 +1,6 @@
 """Usage: scripts/lib/check_types.py client | script
 
-mypy: strictly on the Python client with its tests and the examples, or by mypy.ini on all Python in scripts.
+mypy: strictly on the Python client with its tests and the examples, or by mypy.ini on scripts and Tests/Support.
 """
 
 import subprocess
@@ -15,6 +15,7 @@ from testbed.running import Arguments, run
 
 CLIENT = REPOSITORY / "clients" / "python"
 LIBRARY = REPOSITORY / "scripts" / "lib"
+SHARED = ["runner", "scenarios", "testbed"]
 
 
 def main() -> int:
@@ -26,7 +27,8 @@ def main() -> int:
         return subprocess.run([*mypy, "--strict"], cwd=CLIENT).returncode
     with_sdk = install("mcp-sdk", REPOSITORY / "Tests" / "SDK" / "requirements.txt")
     mypy += [f"--config-file={LIBRARY / 'mypy.ini'}", f"--python-executable={with_sdk}"]
-    if subprocess.run([*mypy, LIBRARY], cwd=REPOSITORY).returncode != 0:
+    folders = [str(LIBRARY), "scripts/measure/benchmarks", *(f"Tests/Support/{name}" for name in SHARED)]
+    if subprocess.run([*mypy, *folders], cwd=REPOSITORY).returncode != 0:
         return 1
     # One at a time, since each is the module __main__.
     statuses = [subprocess.run([*mypy, script], cwd=REPOSITORY).returncode for script in commands()]
@@ -35,8 +37,8 @@ def main() -> int:
 
 def commands() -> list[Path]:
     """The Python files without an extension."""
-    files = [file for file in sorted(LIBRARY.parent.rglob("*")) if file.is_file() and not file.suffix]
-    return [file for file in files if b"python3" in file.read_bytes().partition(b"\n")[0]]
+    files = [file for file in sorted(LIBRARY.parent.rglob("*")) if file.is_file() and not file.is_symlink()]
+    return [file for file in files if not file.suffix and b"python3" in file.read_bytes().partition(b"\n")[0]]
 
 
 if __name__ == "__main__":

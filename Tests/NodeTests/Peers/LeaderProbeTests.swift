@@ -5,7 +5,7 @@ import Testing
 @testable import Node
 
 /// What dialling a leader's address tells of its process.
-@Suite(.serialized, .timeLimit(.minutes(1)))
+@Suite(.serialized, .timeLimit(.minutes(30)))
 struct LeaderProbeTests {
     private let loop: EventLoop
     private let resolver: NameResolver

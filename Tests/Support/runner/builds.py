@@ -5,7 +5,10 @@ from pathlib import Path
 
 from testbed.programs import REPOSITORY
 
-SWIFT_OPTIONS = "--scratch-path .build/tests -debug-info-format none -Xswiftc -index-ignore-system-modules"
+COMPILER_FLAGS = "-whole-module-optimization -num-threads 2 -no-emit-module-separately-wmo -index-ignore-system-modules"
+SWIFT_OPTIONS = (
+    f"--scratch-path .build/tests -debug-info-format none -Xswiftc {COMPILER_FLAGS.replace(' ', ' -Xswiftc ')}"
+)
 SWIFT_TEST = f"swift test {SWIFT_OPTIONS} --disable-xctest"
 
 

@@ -84,10 +84,13 @@ def main_of(suite: Suite) -> NoReturn:
         allow_abbrev=False,
     )
     parser.add_argument("--only", nargs="+", metavar="NAME", help="only the tests whose names contain one of these")
+    parser.add_argument("--install", action="store_true", help="only install the packages")
     options, arguments = parser.parse_known_args()
     if options.only:
         arguments += ["-k", " or ".join(options.only)]
     python = suite.install()
+    if options.install:
+        sys.exit(0)
     os.environ["RAFTD_BIN_DIR"] = str(find_programs(*suite.programs)[0].parent)
     if suite.installs_client:
         pip = ["pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "--no-build-isolation"]

@@ -5,19 +5,23 @@ from dataclasses import dataclass
 from .builds import SWIFT_TEST
 
 LAST_RELEASE = "0.5"
+SLOW_SWIFT_TESTS = "CrashPointTests/everyCrash|CrashTests/crashes(UnderLoad|OfAGroupOfOne)?LoseNothing"
+"""The Swift tests of the extended tier. Each takes 5 to 25 s of CPU time."""
 
 
 @dataclass(frozen=True)
 class Part:
     name: str
     command: str
-    """For Bash, in the repository."""
+    """For Bash, in the repository. Swift tests write their results to $REPORT."""
     short: str | None = None
     """Of a nightly job: the form that takes a few minutes, if the extended tier does not have one."""
     is_alone: bool = False
     """It starts after all other parts have ended."""
     needs_binaries: bool = True
     """False if it builds its own."""
+    rerun: str | None = None
+    """The command that reruns it, if it cannot be selected by name."""
 
 
 def pytest(suite: str, tier: str | None, workers: int, more: str = "--dist loadfile") -> str:
@@ -25,8 +29,13 @@ def pytest(suite: str, tier: str | None, workers: int, more: str = "--dist loadf
     return f"scripts/prove/{suite} {f'--tier {tier} ' if tier else ''}-n {workers} {more}"
 
 
+def swift(options: str) -> str:
+    """Builds the test targets first. HouseTests inspect the binaries of the same build."""
+    return f'scripts/setup && RAFTD_BIN_DIR=$PWD/.build/tests/debug {SWIFT_TEST} --xunit-output "$REPORT" {options}'
+
+
 DEFAULT = [
-    Part("swift", f"nice {SWIFT_TEST}"),
+    Part("swift", swift(f"--skip '{SLOW_SWIFT_TESTS}'"), needs_binaries=False),
     Part("processes", pytest("processes", "default", 5)),
     Part("python-client", pytest("python-client", "default", 2)),
 ]
@@ -42,17 +51,21 @@ EXTENDED = [
     Part("javascript", pytest("javascript", None, 2, "--dist load")),
     Part("python-client", pytest("python-client", "extended", 2)),
     Part("python-frameworks", pytest("python-frameworks", None, 0)),
-    Part("swift", f"RAFTD_TIER=extended nice {SWIFT_TEST} --filter Extended", needs_binaries=False),
+    Part("swift", swift(f"--filter '{SLOW_SWIFT_TESTS}'"), needs_binaries=False),
     Part("serial", pytest("processes", "serial", 0), is_alone=True),
 ]
 
 UPGRADE = f'scripts/prove/upgrade --from "$(scripts/build-release {LAST_RELEASE})/raftd"'
+FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-full", "verdict"]
+"""The scenarios that run with their default options, which include time bounds."""
 
 NIGHTLY = [
-    Part("mutants", "scripts/prove/mutants", "scripts/prove/mutants --draw 4", needs_binaries=False),
+    Part("mutants", "scripts/prove/mutants", "scripts/prove/mutants --rotate 4", needs_binaries=False),
     Part("crash-points", "scripts/prove/crash-points", "scripts/prove/crash-points --every 10"),
     Part("seeds", "scripts/prove/sim --runs 1000", "scripts/prove/sim --seed 31 --runs 100"),
-    Part("fuzz", "scripts/prove/fuzz --all --seconds 600", "scripts/prove/fuzz --all --seconds 2", needs_binaries=False),
+    Part(
+        "fuzz", "scripts/prove/fuzz --all --seconds 600", "scripts/prove/fuzz --all --seconds 2", needs_binaries=False
+    ),
     Part("sanitizers", "scripts/check address thread", "scripts/check --short address thread", needs_binaries=False),
     Part(
         "fleets",
@@ -72,12 +85,9 @@ NIGHTLY = [
     Part("release-upgrade", UPGRADE, f"{UPGRADE} --rounds 1"),
     Part("coverage", "scripts/prove/sim-coverage", "scripts/prove/sim-coverage --runs 20", needs_binaries=False),
     Part("torture", "scripts/prove/torture --minutes 30"),
-    Part("stalls", "scripts/prove/stalls"),
-    Part("proxy", "scripts/prove/proxy"),
-    Part("contents", "scripts/prove/contents"),
     Part("bounded", "scripts/prove/bounded --gib 10"),
-    Part("verdict", "scripts/prove/verdict"),
     Part("openapi", "scripts/prove/openapi-check --examples 1000"),
+    *(Part(name, f"scripts/prove/{name}") for name in FULL_SIZE),
 ]
 
 TIERS = {"default": DEFAULT, "extended": EXTENDED, "nightly": NIGHTLY}

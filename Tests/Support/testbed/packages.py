@@ -28,7 +28,7 @@ def install(name: str, requirements: Path) -> Path:
     ENVIRONMENTS.mkdir(exist_ok=True)
     with open(ENVIRONMENTS / f"{name}.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not installed.exists() or installed.read_text() != wanted:
+        if not (home / "bin" / "python").exists() or not installed.exists() or installed.read_text() != wanted:
             print(f"installing {' '.join(wanted.split())}", flush=True)
             require_debian()
             venv.create(home, clear=True, with_pip=True)

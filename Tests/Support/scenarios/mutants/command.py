@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/mutants [--list | --check | --table] [--only NAME… | --rotate N] [--state FILE] [--work DIR]
+"""Usage: scripts/prove/mutants [--list | --check | --table] [--only NAME… | --rotate N | --draw N] [OPTION]…
 
 Puts the bugs of Tests/Mutants/*.patch into a copy of the last commit, one at a time, and runs what is to catch them.
 Exit status 1 if one survives, or its patch does not apply or build. Goes on where it was.
@@ -8,6 +8,7 @@ import argparse
 import subprocess
 import time
 from pathlib import Path
+from random import Random, randrange
 
 from testbed.running import Arguments
 
@@ -28,6 +29,9 @@ def main() -> int:
         commit = full_name(options.commit)
         mutants = rotated(mutants, options.rotate, commit)
         print(f"commit {commit[:10]} chooses {', '.join(mutant.name for mutant in mutants)}", flush=True)
+    if options.draw:
+        mutants = sorted(Random(options.seed).sample(mutants, options.draw), key=lambda mutant: mutant.name)
+        print(f"--seed {options.seed} draws {', '.join(mutant.name for mutant in mutants)}", flush=True)
     state_path = options.state or options.work / "state.json"
     if options.list:
         return show(mutants)
@@ -81,6 +85,8 @@ def parse() -> argparse.Namespace:
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--only", nargs="+", metavar="NAME", help="these mutants")
     which.add_argument("--rotate", type=int, metavar="N", help="N mutants, others for every commit")
+    which.add_argument("--draw", type=int, metavar="N", help="N mutants at random")
+    parser.add_argument("--seed", type=int, default=randrange(1_000_000), metavar="S", help="for --draw")
     parser.add_argument("--commit", default="HEAD", metavar="COMMIT", help="what the bugs are put into (default: HEAD)")
     parser.add_argument(
         "--state", type=Path, metavar="FILE", help="where progress is kept (default: state.json in DIR)"

@@ -11,11 +11,6 @@ from scenarios.mutants.repository import REPOSITORY, git
 BUILD_SECONDS = 1800
 CHOSEN_TARGETS = 'Context.environment["RAFTD_TARGETS"]'
 MANIFEST_TAIL = """
-// A debug build compiles file by file, so that a patch costs seconds. Optimised, a seed does, too; it is to name the
-// precondition that stops it.
-for target in package.targets where [.regular, .executable].contains(target.type) {
-    target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(["-O", "-assert-config", "Debug"])]
-}
 if !package.targets.contains(where: { ["Node", "raftctl"].contains($0.name) }) { package.dependencies = [] }
 """
 

@@ -1,0 +1,24 @@
+"""A fixed part of the simulation and of the crash points."""
+
+import pytest
+from support.commands import run
+from testbed.programs import find_simulator
+
+extended = pytest.mark.extended
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [
+        # The seeds that catch the mutants.
+        ("run --faults --nodes 3-5 --seed 1 --runs 15", 0),
+        pytest.param("run --faults --nodes 5 --seed 1 --runs 30", 0, marks=extended),
+        pytest.param("crash-points --short", 0, marks=extended),
+        # A simulation that passes without fsync proves nothing.
+        pytest.param("run --faults --only crash --seed 1 --runs 10 --without-sync", 1, marks=extended),
+        pytest.param("crash-loop --crashes 200 --seed 1 --without-sync", 1, marks=extended),
+    ],
+)
+def test_raftsim(command, status):
+    outcome = run(find_simulator(), *command.split(), seconds=1800)
+    assert outcome.status == status, outcome.output

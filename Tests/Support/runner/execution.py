@@ -1,0 +1,106 @@
+"""Runs parts, keeps their output, and reports how each ended."""
+
+import os
+import re
+import resource
+import shlex
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from xml.etree import ElementTree
+
+from testbed import children
+from testbed.programs import REPOSITORY
+
+from . import orphans
+from .tiers import Part
+
+LOGS = REPOSITORY / ".build" / "test-logs"
+SHOWN_LINES = 100
+POLL_SECONDS = 0.25
+
+
+@dataclass(frozen=True)
+class Result:
+    name: str
+    verdict: str
+    seconds: float
+    cpu_seconds: float
+    summary: str
+    reruns: list[str]
+    """The commands that rerun what failed."""
+
+    @property
+    def has_passed(self) -> bool:
+        return self.verdict == "passed"
+
+    def __str__(self) -> str:
+        return f"{self.verdict:7} {self.name:18} {self.seconds:5.0f} s {self.cpu_seconds:5.0f} s CPU  {self.summary}"
+
+
+class Running:
+    """A part that has started. `command` is how the user selects its tier, such as `scripts/test --extended`."""
+
+    def __init__(self, part: Part, command: str, logs: Path):
+        self.part, self._command = part, command
+        self._log, self._report = logs / f"{part.name}.log", logs / f"{part.name}.xml"
+        logs.mkdir(parents=True, exist_ok=True)
+        self._log.unlink(missing_ok=True)
+        self._report.unlink(missing_ok=True)
+        variables = os.environ | {"REPORT": str(self._report), "PYTHONUNBUFFERED": "1"}
+        self._began = time.monotonic()
+        self.child = children.start(["bash", "-c", part.command], self._log, cwd=REPOSITORY, env=variables)
+
+    def poll(self, limit_seconds: float) -> Result | None:
+        """The result, once it has ended. A part that exceeds the limit is interrupted."""
+        cpu_before = _children_cpu_seconds()
+        seconds = time.monotonic() - self._began
+        hangs = seconds > limit_seconds
+        if hangs:
+            children.interrupt(self.child)
+        if self.child.poll() is None:
+            return None
+        cpu_seconds = _children_cpu_seconds() - cpu_before
+        lines = self._log.read_text(errors="replace").strip().split("\n")
+        if self.child.returncode == 0 and not hangs and not any("No matching test cases" in line for line in lines):
+            return Result(self.part.name, "passed", seconds, cpu_seconds, lines[-1].strip("= ")[:80], [])
+        # Swift Testing prints a line for each test that starts or passes.
+        print(*[line for line in lines if not line.startswith(("◇", "✔"))][-SHOWN_LINES:], sep="\n")
+        reruns = [line.removeprefix("rerun: ") for line in lines if line.startswith("rerun: ")]
+        reruns = reruns or self._swift_reruns() or [self.part.rerun or f"{self._command} {self.part.name}"]
+        verdict = "HANGS" if hangs else "FAILED"
+        return Result(self.part.name, verdict, seconds, cpu_seconds, f"see {self._log}", reruns)
+
+    def _swift_reruns(self) -> list[str]:
+        try:
+            cases = ElementTree.parse(self._report).findall(".//testcase[failure]")
+        except (OSError, ElementTree.ParseError):
+            return []
+        names = [f"{case.get('classname')}/{re.escape(case.get('name', ''))}" for case in cases]
+        return [f"scripts/test --filter {shlex.quote(name)}" for name in names]
+
+
+def run_parts(parts: list[Part], command: str, logs: Path, concurrency: int, limit_seconds: float) -> list[Result]:
+    """Starts the parts in order. If this is interrupted, so are they."""
+    waiting = sorted(parts, key=lambda part: part.is_alone)
+    running: list[Running] = []
+    results: list[Result] = []
+    try:
+        while waiting or running:
+            while waiting and len(running) < (1 if waiting[0].is_alone else concurrency):
+                running.append(Running(waiting.pop(0), command, logs))
+            time.sleep(POLL_SECONDS)
+            orphans.reap(spared={each.child.pid for each in running})
+            for each in list(running):
+                if result := each.poll(limit_seconds):
+                    print(result, flush=True)
+                    running.remove(each)
+                    results.append(result)
+    finally:
+        children.interrupt(*(each.child for each in running))
+    return results
+
+
+def _children_cpu_seconds() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
