@@ -5,7 +5,7 @@ from contextlib import ExitStack, closing
 import pytest
 from support.commands import Command
 from support.grpc import Channel
-from support.nodes import start
+from support.nodes import PATIENCE, start
 from support.waiting import eventually
 from testbed.cluster import Cluster
 from testbed.node import Node
@@ -49,7 +49,8 @@ def new_cluster(programs, tmp_path, cleanup):
     """Makes a cluster that is not started. Its nodes list each other, or with `joins` all join the first."""
 
     def make(*flags, count=3, joins=False, **more):
-        cluster = Cluster.on_free_ports(programs, tmp_path, list(flags), count, founders=1 if joins else None, **more)
+        founders = 1 if joins else None
+        cluster = Cluster.on_free_ports(programs, tmp_path, [*PATIENCE, *flags], count, founders=founders, **more)
         for node in cluster.nodes[1:] if joins else []:
             node.arguments += ["--join", cluster.nodes[0].cluster_address]
         cleanup.callback(kill_running, *cluster.nodes)
@@ -64,8 +65,7 @@ def started_cluster(new_cluster):
 
     def make(*flags, **more):
         cluster = new_cluster(*flags, **more)
-        start(*cluster.nodes)
-        cluster.wait_ready()
+        cluster.start(timeout=60)
         return cluster
 
     return make
@@ -88,7 +88,7 @@ def new_node(programs, tmp_path, cleanup):
     """Makes a standalone node that is not started."""
 
     def make(*flags):
-        node = Node.standalone(programs.raftd, tmp_path, tmp_path / "standalone.log", *flags)
+        node = Node.standalone(programs.raftd, tmp_path, tmp_path / "standalone.log", *PATIENCE, *flags)
         cleanup.callback(kill_running, node)
         return node
 

@@ -82,7 +82,7 @@ def test_raftctl_believes_no_other_web_server(programs, serve, command, status):
 
 @pytest.mark.parametrize("command", ["get a", "heap get a"])
 def test_raftctl_does_not_take_a_cluster_port_for_an_empty_store(programs, serve, member, command):
-    status = member.status() | {"client_addrs": {"node1": member.cluster_address}}
+    status = member.status(timeout=60) | {"client_addrs": {"node1": member.cluster_address}}
     endpoint = serve(lambda path: (200, {}, status) if path == "/raft/status" else (404, {}, {}))
     outcome = run(programs.raftctl, *command.split(), "--endpoints", endpoint)
     assert outcome.status == 1 and "client ports" in outcome.output, outcome

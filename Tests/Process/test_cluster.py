@@ -1,10 +1,10 @@
 """Three nodes that elect, replicate and forward."""
 
-from signal import SIGCONT, SIGSTOP
+from signal import SIGCONT
 
 from support.callers import api, peer, refusal
 from support.commands import output_of
-from support.nodes import PATIENCE, roles, start
+from support.nodes import put_without_majority, roles, start
 from support.waiting import wait_logged, wait_status, wait_voters
 
 
@@ -80,15 +80,12 @@ def test_a_wiped_node_is_told_the_cure(cluster):
     assert peer(leader).change("replace", node_id=wiped.node_id).status == 409
 
 
-def test_without_a_quorum_writes_say_so(started_cluster):
-    cluster = started_cluster(*PATIENCE)
+def test_without_a_quorum_writes_say_so(cluster):
     api(cluster.nodes[0]).put("key", "old")
-    leader, others = roles(cluster)
+    leader, others, answer = put_without_majority(cluster, "key", "unknown")
     client = api(leader)
-    for other in others:
-        other.send_signal(SIGSTOP)
     # It still thinks that it leads: what it appends now may yet be committed.
-    assert refusal(client.put("key", "unknown")) == (504, "outcome_unknown")
+    assert refusal(answer) == (504, "outcome_unknown")
 
     wait_status(leader, "to step down", lambda s: s["role"] != "Leader")
     refused = client.put("key", "refused")

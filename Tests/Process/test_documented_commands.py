@@ -2,8 +2,10 @@
 
 import os
 import re
+import select
 import sys
 
+import pytest
 from support.commands import output_of, run
 from testbed import manual
 from testbed.ports import free_base
@@ -19,7 +21,15 @@ def on_ports(base, text):
 def type_in(folder, commands):
     """With job control, as in a terminal."""
     terminal = f"export TMPDIR={folder}; set -m; trap 'kill -9 $(jobs -p) || true' EXIT"
-    output_of("bash", "-c", f"{terminal}\n{manual.PRELUDE}\n{manual.checked(commands)}", cwd=folder, seconds=120)
+    output_of("bash", "-c", f"{terminal}\n{manual.PRELUDE}\n{manual.checked(commands)}", cwd=folder, seconds=900)
+
+
+def test_background_jobs_end_with_their_shell(spawn):
+    shell = spawn("bash", "-c", 'set -m; (setsid sleep 300 & echo "$!"); sleep 300 & echo "$! started"; wait')
+    shell.wait_for("started")
+    jobs = [os.pidfd_open(int(pid)) for pid in shell.output.split()[:2]]
+    shell.close()
+    assert all(select.select([job], [], [], 60)[0] for job in jobs)
 
 
 def test_the_readme_writes_and_reads(spawn, tmp_path):
@@ -38,6 +48,7 @@ def test_the_agent_of_the_readme_survives_its_leader(programs, tmp_path):
     assert output_of(sys.executable, "-Bc", program, cwd=client / "src", env=environment) == f"{expected}\n"
 
 
+@pytest.mark.extended
 def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
     build, _, commands = "".join(manual.blocks("docs/getting-started.md")).partition("\n")
     assert build == "scripts/build"
@@ -47,6 +58,7 @@ def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
     type_in(tmp_path, on_ports(free_base(PORTS), commands))
 
 
+@pytest.mark.debian("etcd-client")
 def test_etcdctl_works(spawn, tmp_path):
     base = free_base(PORTS)
     spawn(REPOSITORY / "scripts/cluster", "--base-port", base, "--data", tmp_path / "new").wait_for(

@@ -2,14 +2,15 @@
 
 import json
 
+import pytest
 from support.callers import api
 from support.commands import output_of
 from support.etcd import call, etcdctl
 from support.waiting import eventually
 
 
-def test_events_a_lease_and_the_past_outlive_every_node(started_cluster, spawn):
-    cluster = started_cluster()
+@pytest.mark.debian("etcd-client")
+def test_events_a_lease_and_the_past_outlive_every_node(cluster, spawn):
     ctl = etcdctl(*cluster.nodes)
     lease = output_of(*ctl, "lease", "grant", 600).split()[1]
     for node in cluster.nodes:
@@ -27,10 +28,14 @@ def test_events_a_lease_and_the_past_outlive_every_node(started_cluster, spawn):
 
 
 def test_a_lease_is_renewed_at_once_anywhere_and_then_ends(cluster):
-    for number, node in enumerate(cluster.nodes * 5, 1):
-        assert call(api(cluster.nodes[0]), "lease/grant", ID=number, TTL=3).status == 200
-        assert json.loads(call(api(node), "lease/keepalive", ID=number).body)["result"]["TTL"] == "3"
-    assert call(api(node), "kv/put", key=b"key", lease=number).status == 200
+    def renew_new(node, lease, ttl):
+        assert call(api(cluster.nodes[0]), "lease/grant", ID=lease, TTL=ttl).status == 200
+        return call(api(node), "lease/keepalive", ID=lease).json()["result"].get("TTL") == str(ttl)
+
+    for number, node in enumerate(cluster.nodes * 5, 100):
+        assert renew_new(node, number, 600)
+    # On a busy machine the first lease may expire before it has a key.
+    assert any(renew_new(node, n, n) and call(api(node), "kv/put", key=b"key", lease=n).status == 200 for n in (3, 30))
     eventually("the key to end", lambda: api(node).get("key").status == 404)
 
 
@@ -42,6 +47,7 @@ def test_keys_that_are_no_text_are_listed_and_large_requests_refused(node):
     assert [entry["key_base64"] for entry in entries] == ["/w=="]
 
 
+@pytest.mark.debian("etcd-client")
 def test_a_restored_snapshot_goes_on_at_higher_revisions(programs, member, tmp_path):
     ctl, backup = etcdctl(member), tmp_path / "backup"
     output_of(*ctl, "put", "key", "saved")

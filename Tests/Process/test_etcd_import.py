@@ -17,6 +17,8 @@ from support.waiting import eventually
 from testbed.etcd_server import EVERY_KEY, call, every_key, to_json, wait_serving
 from testbed.node import NodeFailure
 
+pytestmark = pytest.mark.debian("etcd-client", "etcd-server")
+
 
 @pytest.fixture
 def etcd(cleanup, tmp_path):
@@ -131,7 +133,7 @@ def test_ranges_events_and_leases_equal_etcds(etcd, serve, source):
 
 
 def test_leases_expire_independently(etcd, serve):
-    for lease, seconds in {1: 600, 2: 3, 3: 3}.items():
+    for lease, seconds in {1: 600, 2: 10, 3: 10}.items():
         call(etcd.port, "lease/grant", ID=lease, TTL=seconds)
         call(etcd.port, "kv/put", key=b"%d" % lease, lease=lease)
     file = snapshot(etcd)

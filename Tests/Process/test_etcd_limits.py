@@ -42,7 +42,7 @@ def test_members_with_different_flags_agree(new_cluster):
         return next(member["clientURLs"] for member in members if member["name"] == generous.node_id)
 
     eventually("all URLs to be published", lambda: urls() == ["https://a.example:443", "http://[::1]:2379"])
-    assert third.status()["client_addrs"][generous.node_id] == "https://a.example:443"
+    assert third.status(timeout=60)["client_addrs"][generous.node_id] == "https://a.example:443"
 
     generous.kill()
     generous.arguments.remove("--max-txn-ops=10000")
@@ -72,5 +72,5 @@ def test_the_first_write_of_a_node_may_have_a_long_key_which_rest_lists(node):
 def test_probes_report_alarms(node):
     assert call(api(node), "maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=1).status == 200
     paths = ["/health", "/health?serializable=true", "/health?exclude=NOSPACE", "/readyz/linearizable_read"]
-    assert [node.ask(path).status for path in paths] == [503, 503, 200, 200]
+    assert [node.get(path).status for path in paths] == [503, 503, 200, 200]
     assert json.loads(call(api(node), "maintenance/status").body)["errors"] == ["memberID:1 alarm:NOSPACE "]

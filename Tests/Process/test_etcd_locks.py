@@ -10,7 +10,7 @@ from support.callers import api
 from support.etcd import call
 from support.grpc import LOCK, OK, request
 from support.metrics import etcd_watches
-from support.nodes import PATIENCE, roles
+from support.nodes import roles
 from support.waiting import eventually
 
 CAMPAIGN, UNLOCK = "/v3electionpb.Election/Campaign", "/v3lockpb.Lock/Unlock"
@@ -100,8 +100,9 @@ def test_a_campaign_with_a_new_value_updates_it_once_and_keeps_its_place(node):
 
 
 @pytest.mark.parametrize("outcome", ["cancelled", "rejected"])
-def test_failed_repeats_on_all_nodes_never_pass_the_lock_on(started_cluster, connect, rng, outcome):
-    nodes = started_cluster(*PATIENCE).nodes
+@pytest.mark.extended
+def test_failed_repeats_on_all_nodes_never_pass_the_lock_on(cluster, connect, rng, outcome):
+    nodes = cluster.nodes
     channels, rival = [connect(node) for node in nodes], connect(nodes[0])
     grant_leases(nodes[0])
     assert channels[0].ask(LOCK, request(b"door", 1)) == OK
@@ -129,10 +130,10 @@ def test_failed_repeats_on_all_nodes_never_pass_the_lock_on(started_cluster, con
 
 
 @pytest.mark.parametrize("first", ["original", "retry"])
-def test_a_cancelled_call_leaves_the_key_that_its_retry_has_won(started_cluster, connect, rng, first):
+def test_a_cancelled_call_leaves_the_key_that_its_retry_has_won(cluster, connect, rng, first):
     """`first` is the call that reaches the log first. Even rounds delay the cancellation until the retry has won, by
     pausing the original's node; in odd rounds it races with the unlock."""
-    leader, (node_a, node_b) = roles(started_cluster(*PATIENCE))
+    leader, (node_a, node_b) = roles(cluster)
     holder, a, b = connect(leader), connect(node_a), connect(node_b)
     grant_leases(leader)
     won = {}

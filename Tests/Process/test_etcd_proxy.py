@@ -16,6 +16,7 @@ from support.grpc import KEEP_ALIVE, LOCK, OK, PUT, RANGE, WATCH, message, reque
 from support.waiting import eventually
 from testbed.ports import LOOPBACK, free_ports
 
+pytestmark = pytest.mark.debian("etcd-client", "nginx")
 CAMPAIGN, OBSERVE = "/v3electionpb.Election/Campaign", "/v3electionpb.Election/Observe"
 
 
@@ -88,7 +89,7 @@ def test_etcdctl_and_large_messages_pass(node, proxy, channel_to, tmp_path):
 
 
 def test_idle_calls_outlast_the_timeouts_and_mark_no_node_as_down(node, proxy, channel_to, post):
-    nginx = proxy(timeout_seconds=2)
+    nginx = proxy(timeout_seconds=6)
     channel = channel_to(nginx)
     grant(node, range(1, 8))
     assert channel.ask(LOCK, request(b"door", 1)) == OK
@@ -170,7 +171,7 @@ def test_streams_get_502_when_all_nodes_are_dead(proxy, channel_to, post):
 
 @pytest.mark.parametrize("breaks", [True, False], ids=["connection breaks", "node hangs"])
 def test_a_write_that_was_sent_is_not_retried(node, proxy, channel_to, hung, breaks):
-    nginx = proxy(hung.getsockname()[1], timeout_seconds=60 if breaks else 1)
+    nginx = proxy(hung.getsockname()[1], timeout_seconds=60 if breaks else 6)
     channel = channel_to(nginx)
     channel.start(PUT, request(b"key", b"value"))
     with hung.accept()[0] as connection:

@@ -1,6 +1,5 @@
 """Each resource is used up; the message must name it, and its advice must work. Bytes: contents/test_heap_room.py."""
 
-import os
 import socket
 from contextlib import suppress
 
@@ -14,7 +13,6 @@ from testbed.node import Site
 from testbed.ports import LOOPBACK
 from testbed.small_disk import SmallDisk
 
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root mounts a file system")
 SMALL_SEGMENTS = ["--max-value-size=32KiB", "--segment-size=128KiB"]
 VALUE = bytes(30_000)
 
@@ -34,7 +32,7 @@ def few_inodes(started_cluster, cleanup, tmp_path):
     return node
 
 
-@needs_root
+@pytest.mark.root
 def test_heaps_leave_inodes_for_the_log(few_inodes):
     node = few_inodes
     count, rejected = fill(lambda number: put(node, f"h{number}", noise(number, 1000)))
@@ -52,7 +50,7 @@ def test_heaps_leave_inodes_for_the_log(few_inodes):
     wait_verdict(node, "Healthy")
 
 
-@needs_root
+@pytest.mark.root
 def test_inodes_that_other_files_take_are_named(few_inodes):
     node, others = few_inodes, []
     with suppress(OSError):

@@ -3,7 +3,7 @@
 import shutil
 
 from support.callers import api
-from support.nodes import PATIENCE, roles, start
+from support.nodes import put_without_majority, roles, start
 from support.waiting import wait_logged
 
 
@@ -34,14 +34,12 @@ def test_a_follower_that_lost_its_last_write_is_told_of_and_fed(started_cluster)
     cluster.wait_caught_up()
 
 
-def test_what_no_majority_held_is_never_served(started_cluster, tmp_path):
+def test_what_no_majority_held_is_never_served(cluster, tmp_path):
     """An older image holds an entry that only this node ever had."""
-    cluster = started_cluster(*PATIENCE)
-    forgetful, others = roles(cluster)
-    for node in others:
+    forgetful, others, answer = put_without_majority(cluster, "key", "never")
+    assert answer.status == 504
+    for node in cluster.nodes:
         node.kill()
-    assert api(forgetful).put("key", "never").status == 504
-    forgetful.kill()
     image = shutil.copytree(forgetful.directory, tmp_path / "image")
     cluster.start(others)
     for number in range(1, 6):

@@ -30,7 +30,7 @@ def test_all_have_one_list(new_cluster):
         node.arguments.remove(f"--advertise-addr={node.cluster_address}")
         node.peers = addresses(cluster)
     expect_one_cluster(cluster)
-    assert cluster.nodes[0].status()["peer_addrs"]["node1"] == cluster.nodes[0].cluster_address
+    assert cluster.nodes[0].status(timeout=60)["peer_addrs"]["node1"] == cluster.nodes[0].cluster_address
 
 
 def test_all_move_at_once(cluster, new_cluster):
@@ -54,7 +54,7 @@ def test_all_move_at_once(cluster, new_cluster):
 def test_before_there_is_a_cluster_the_status_shows_the_list(new_cluster):
     cluster = new_cluster()
     start(cluster.nodes[0])
-    status = cluster.nodes[0].status()
+    status = cluster.nodes[0].status(timeout=60)
     assert status["peers"] == addresses(cluster)[1:]
     assert sorted(status["peer_addrs"]) == ["node1", "node2", "node3"]
     assert status.get("cluster_id") is None

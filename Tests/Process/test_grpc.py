@@ -3,11 +3,11 @@
 import re
 import signal
 
+import pytest
 from support.callers import api
 from support.commands import output_of
 from support.etcd import call, etcdctl
 from support.grpc import LOCK, OK, PUT, RANGE, WATCH, message, request
-from support.nodes import start
 from support.waiting import eventually, wait_logged, wait_status
 
 
@@ -52,11 +52,14 @@ def test_only_calls_that_require_a_leader_end_without_one(cluster, connect):
     assert b"lost" not in channel.bodies[patient]
 
 
+@pytest.mark.debian("etcd-client")
 def test_a_founder_that_is_lost_before_it_tells_its_release_is_named(new_cluster, connect):
     """It dies before the first election."""
     cluster = new_cluster("--election-timeout-min=6000", "--election-timeout-max=7000")
     lost, node, other = cluster.nodes
-    start(*cluster.nodes)
+    for each in cluster.nodes:
+        each.start()
+    wait_logged(lost, " ready ")
     wait_logged(other, "a majority is in contact")
     lost.kill()
     cluster.wait_ready([node, other])
@@ -152,6 +155,7 @@ def test_a_node_that_stops_ends_its_watches_and_answers_the_write_that_has_begun
     assert api(cluster.wait_leader()).get("key").body == b"value"
 
 
+@pytest.mark.debian("etcd-client")
 def test_a_watch_goes_on_elsewhere_while_each_node_is_restarted(cluster, spawn):
     watch = spawn(*etcdctl(*cluster.nodes), "watch", "key", "--rev=1")
     for node in cluster.nodes:

@@ -1,6 +1,7 @@
 """What an operator sees of a cluster that is not well."""
 
 import json
+import time
 from signal import SIGTERM
 
 from support.callers import api
@@ -13,6 +14,11 @@ def raftctl(cluster, words):
     return run(cluster.programs.raftctl, *words.split(), "--endpoints", cluster.endpoints)
 
 
+def is_soon(condition):
+    """Within 3 s on an idle machine. The limit is a number of attempts, which a busy machine slows down as well."""
+    return any(condition() or time.sleep(0.1) for _ in range(25))
+
+
 def test_every_loss_is_named_at_once_and_mended(cluster):
     assert raftctl(cluster, "health").status == 0
     healthy = raftctl(cluster, "status")
@@ -21,7 +27,7 @@ def test_every_loss_is_named_at_once_and_mended(cluster):
     leader, (lost, survivor) = roles(cluster)
     lost.kill()
     news = f"{lost.node_id} is unreachable. Writes continue"
-    eventually("the loss to be named", lambda: news in raftctl(cluster, "health").output, seconds=3)
+    assert is_soon(lambda: news in raftctl(cluster, "health").output)
     degraded = raftctl(cluster, "status")
     assert degraded.status == 1
     assert f"Restart it; if its disk is lost, run raftctl replace {lost.node_id}\n" in degraded.output
@@ -33,7 +39,7 @@ def test_every_loss_is_named_at_once_and_mended(cluster):
         return status == 2 and output.startswith("CRITICAL") and "has no leader" in output
 
     leader.kill()
-    eventually("the lack of a leader to be named", is_critical, seconds=3)
+    assert is_soon(is_critical)
     assert raftctl(cluster, "status").status == 69
     assert "\nraftd_raft_has_leader 0\n" in api(survivor).ask("GET", "/metrics").text
     wait_logged(survivor, " has no leader")

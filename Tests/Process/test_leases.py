@@ -46,11 +46,14 @@ def test_keys_written_anew_leave_the_others_of_their_transaction_their_time(node
     feed = spawn(*client.curl("/v1/watch?prefix="))
     feed.wait_for("revision")
     puts = [{"put": {"key": key, "value": "1"}} for key in "abc"]
-    assert client.ask("POST", "/v1/txn?ttl=1", json={"then": puts}).status == 200
-    for key in "ac":
-        assert client.put(f"{key}?ttl=60", "2").status == 200
-    assert client.put("later?ttl=2", "1").status == 201
+    # On a busy machine the keys may expire before they are rewritten.
+    for ttl in (1, 5, 25):
+        assert client.ask("POST", f"/v1/txn?ttl={ttl}", json={"then": puts}).status == 200
+        if (statuses := [client.put(f"{key}?ttl=600", "2").status for key in "ac"]) == [200, 200]:
+            break
+    assert statuses == [200, 200]
+    assert client.put(f"later?ttl={ttl + 1}", "1").status == 201
     last = '{"key":"later","expired":true'
     feed.wait_for(last)
     assert '{"key":"b","expired":true' in feed.output.partition(last)[0]
-    assert client.get("a").text == "2"
+    assert (client.get("a").text, client.get("b").status) == ("2", 404)

@@ -5,6 +5,8 @@ from benchmarks.loadgen.driver import Generator, Load, build
 from testbed.etcd_server import every_key
 from testbed.node import NodeFailure
 
+pytestmark = pytest.mark.debian("gcc")
+
 
 @pytest.fixture(scope="module")
 def binary(tmp_path_factory):

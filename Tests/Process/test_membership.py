@@ -32,7 +32,7 @@ def test_a_learner_stays_one(new_cluster):
     start(voter, learner)
     cluster.wait_ready()
     wait_status(voter, "to list node2", lambda s: s["learners"] == ["node2"])
-    assert learner.status()["is_learner"] is True
+    assert learner.status(timeout=60)["is_learner"] is True
     assert api(learner).put("key", "through a learner").status == 201
     assert peer(voter).change("transfer", to="node2").status == 409
 
@@ -41,7 +41,7 @@ def test_another_nodes_id_or_address_is_a_conflict(new_cluster):
     first, second = grow(new_cluster(count=2, joins=True)).nodes
     assert peer(first).change("join", node_id="node2", addr=second.cluster_address).status == 200
     assert peer(second).change("join", node_id="node3", addr=second.cluster_address).status == 409
-    assert len(first.status()["peers"]) == 1
+    assert len(first.status(timeout=60)["peers"]) == 1
 
 
 def test_leadership_moves_where_it_is_asked(cluster):

@@ -5,12 +5,13 @@ import time
 import pytest
 from support.callers import api
 from support.commands import shared_library
-from support.nodes import start
+from support.nodes import PATIENCE, start
 from support.waiting import eventually, wait_logged
 from testbed.cluster import Cluster
 from testbed.node import Site
 from testbed.ports import free_ports
 
+pytestmark = pytest.mark.extended
 RESOLVER = """
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -41,7 +42,7 @@ def test_a_leader_that_dies_in_an_outage_has_a_successor_that_writes(programs, t
     (tmp_path / "db.test").symlink_to("127.0.0.1")
     ports = free_ports(3)
     sites = [Site(peer_address=f"db.test:{port}", launcher=launcher) for port in ports]
-    with Cluster(programs, tmp_path, ports, free_ports(3), sites=sites) as cluster:
+    with Cluster(programs, tmp_path, ports, free_ports(3), PATIENCE, sites=sites) as cluster:
         cluster.start()
         leader = cluster.wait_leader()
         assert api(leader).put("key", "before").status == 201

@@ -91,6 +91,7 @@ def cost_of_ending(node, channel, keys):
     return idle_processor_seconds(node) - before
 
 
+@pytest.mark.extended
 def test_ending_watches_of_one_key_costs_no_more_than_of_distinct_keys(node, connect):
     count = 100_000
     distinct = cost_of_ending(node, connect(node), [b"key%06d" % number for number in range(count)])

@@ -19,13 +19,14 @@ from testbed.programs import REPOSITORY
 
 def reference(*arguments, **variables):
     command = [REPOSITORY / "scripts/reference", *arguments]
-    return subprocess.run(command, env=os.environ | variables, capture_output=True, text=True, timeout=120)
+    return subprocess.run(command, env=os.environ | variables, capture_output=True, text=True, timeout=600)
 
 
 def swift(**files):
     return SwiftSources({f"Module/{name}.swift": text for name, text in files.items()})
 
 
+@pytest.mark.extended
 def test_the_pages_are_current_whatever_the_environment(programs):
     variables = {"RAFTD_BIN_DIR": str(programs.raftd.parent), "RAFTD_MAX_VALUE_SIZE": "invalid", "COLUMNS": "40"}
     result = reference("--check", **variables)

@@ -60,7 +60,8 @@ def test_a_pause_of_the_leader_does_not_renew_leases(member):
     eventually("the lease to age", lambda: remaining() <= 3598)
     before = remaining()
     member.send_signal(signal.SIGSTOP)
-    time.sleep(0.8)
+    # Longer than the election timeout.
+    time.sleep(2.5)
     member.send_signal(signal.SIGCONT)
     # After a write the leader has certainly noticed the pause.
     assert api(member).put("key", "value").status == 201

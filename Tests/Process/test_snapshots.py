@@ -34,7 +34,7 @@ def test_a_compacted_log_is_started_from_its_snapshot(started_cluster):
         node.kill()
     cluster.start()
     for node in cluster.nodes:
-        assert node.status()["snapshot_index"] > 0
+        assert node.status(timeout=60)["snapshot_index"] > 0
         expect_filled(node)
 
 
@@ -48,7 +48,7 @@ def test_who_comes_later_gets_the_snapshot(new_cluster):
     cluster.wait_ready()
     wait_voters(cluster, 2)
     expect_filled(second)
-    assert second.status()["first_log_index"] > 1
+    assert second.status(timeout=60)["first_log_index"] > 1
     second.kill()
     start(second)
     cluster.wait_ready()
@@ -63,7 +63,7 @@ def test_one_survivor_becomes_a_cluster_of_its_own(started_cluster, programs):
     # Without a majority no term begins and nothing is logged any more.
     for node in others:
         node.kill()
-    old = survivor.status()
+    old = survivor.status(timeout=60)
     recover = [programs.raftd, "recover", "--force-single", "--node-id", "node3", "--session-db-path", survivor.data]
     busy = run(*recover, "--yes")
     assert busy.status == 1 and "is in use by process" in busy.output
@@ -79,7 +79,7 @@ def test_one_survivor_becomes_a_cluster_of_its_own(started_cluster, programs):
     assert Path(f"{survivor.directory}.before-recovery-1/FORMAT").exists()
     cluster.start([survivor])
     expect_filled(survivor)
-    new = survivor.status()
+    new = survivor.status(timeout=60)
     assert new["cluster_id"] != old["cluster_id"]
     assert new["term"] > old["term"]
     assert new["peers"] == []

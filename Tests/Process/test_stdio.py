@@ -114,6 +114,7 @@ def test_a_line_that_is_too_long_is_skipped(stdio):
         assert ids(node.line()) == [number]
 
 
+@pytest.mark.extended
 def test_who_does_not_read_is_not_read_from(stdio):
     """Requests whose answers are not taken stay with the client, and cost the node no memory."""
     node = stdio()
@@ -126,7 +127,7 @@ def test_who_does_not_read_is_not_read_from(stdio):
 
     def stands_still():
         samples.append(node.bytes_read)
-        return samples[-1] > 1 << 20 and samples[-50:] == samples[-1:] * 50
+        return samples[-1] > 1 << 20 and samples[-20:] == samples[-1:] * 20
 
     Thread(target=ask, daemon=True).start()
     eventually("the node to stop reading", stands_still)

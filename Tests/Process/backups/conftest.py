@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from support.backups import Raftctl, write
 from support.heaps import noise
+from support.nodes import PATIENCE
 from testbed.cluster import Cluster
 
 
@@ -41,7 +42,8 @@ def spare(new_cluster):
 def originals(programs, tmp_path_factory):
     raftctl = Raftctl(programs, tmp_path_factory.mktemp("saved"))
     backups, versions = [], []
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("source"), ["--peers", ""], count=1) as cluster:
+    flags = ["--peers", "", *PATIENCE]
+    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("source"), flags, count=1) as cluster:
         cluster.start()
         (node,) = cluster.nodes
         raftctl.connect(node)

@@ -13,6 +13,8 @@ from support.etcd import etcdctl
 from support.heaps import expect, get, noise, sha256, store, wait_verdict
 from support.waiting import eventually
 
+pytestmark = pytest.mark.extended
+
 
 def test_a_backup_is_complete_by_default(raftctl, source):
     data = write(source, {"empty": b"", "small": b"small", "large": noise(1), "twin": noise(1)})
@@ -177,6 +179,7 @@ def test_a_flag_accepts_the_loss_of_contents(raftctl, saved, spare, tmp_path):
     assert get(spare, "changing").body == b"rewritten"
 
 
+@pytest.mark.debian("etcd-client")
 def test_verify_checks_a_snapshot_from_etcdctl(raftctl, source, tmp_path):
     file = tmp_path / "snapshot"
     output_of(*etcdctl(source), "put", "key", "value")

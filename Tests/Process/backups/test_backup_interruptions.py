@@ -7,8 +7,9 @@ from contextlib import closing
 import pytest
 from support.backups import check, files, ids, metric, wait_stopped, write
 from support.heaps import QUICK_SWEEPS, chunk_files, delete, noise, sha256, store
-from support.nodes import PATIENCE
 from support.waiting import eventually
+
+pytestmark = pytest.mark.debian("rclone")
 
 
 def wait_collected(nodes, *contents):
@@ -20,7 +21,7 @@ def wait_collected(nodes, *contents):
 def test_a_paused_backup_survives_rewrites_and_a_leader_change(
     raftctl, started_cluster, cleanup, tmp_path, destination
 ):
-    cluster = started_cluster(QUICK_SWEEPS, *PATIENCE)
+    cluster = started_cluster(QUICK_SWEEPS)
     raftctl.connect(*cluster.nodes)
     # More chunks than raftctl requests concurrently, and the first of them fill a pipe.
     data = write(cluster.wait_leader(), {f"heap{number}": noise(number, 10_000) for number in range(40)})

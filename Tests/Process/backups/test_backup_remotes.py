@@ -12,6 +12,7 @@ from support.commands import output_of
 from support.waiting import eventually
 from testbed.ports import LOOPBACK
 
+pytestmark = pytest.mark.debian("rclone")
 ACCESS_KEY = "AKIA0TEST0ACCESS0KEY"
 SECRET_KEY = "test0secret0key0of0the0bucket"
 

@@ -9,6 +9,8 @@ import pytest
 from support.backups import backup_object, check, files, flip_bit, ids, write
 from support.heaps import noise, sha256
 
+pytestmark = pytest.mark.debian("rclone")
+
 
 def chunk_ids(repository):
     return sorted(path.name.partition("-")[0] for path in (repository / "chunks").iterdir())

@@ -3,15 +3,16 @@
 import pty
 from contextlib import closing, suppress
 
+import pytest
 from support.backups import metric, wait_backups, write
 from support.commands import Command, read_some
-from support.nodes import PATIENCE
 from support.tokens import new_caller, require_tokens
 from support.waiting import eventually
 
+pytestmark = pytest.mark.extended
 
-def test_concurrent_scheduled_runs_make_one_backup_that_all_members_know(raftctl, started_cluster, cleanup, tmp_path):
-    cluster = started_cluster(*PATIENCE)
+
+def test_concurrent_scheduled_runs_make_one_backup_that_all_members_know(raftctl, cluster, cleanup, tmp_path):
     write(cluster.wait_leader(), {"h": b"contents"})
     scheduled = ["backup", "--repo", "repo", "--every", "1h"]
     runs = [raftctl.start(*scheduled, "--endpoints", node.cluster_address, "--timeout", 60) for node in cluster.nodes]

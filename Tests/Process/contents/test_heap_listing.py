@@ -52,6 +52,7 @@ def test_names_are_merged_in_byte_order(raftctl, node):
     assert [json.loads(line)["heap"] for line in raftctl("heaps", "--all", "--output", "json")] == names
 
 
+@pytest.mark.extended
 def test_both_listings_are_paged(raftctl, node):
     """Each listing exceeds a page of 1,000 heaps, and their pages end at different names."""
     sizes = {f"h{number:04}": None if number % 20 == 0 else 0 for number in range(1100)}

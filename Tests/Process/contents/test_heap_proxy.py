@@ -10,6 +10,8 @@ from support.heaps import MIB, Transfer, chunk_files, expect, get, noise, put
 from support.waiting import eventually
 from testbed.ports import LOOPBACK, free_ports
 
+pytestmark = pytest.mark.debian("nginx")
+
 
 @pytest.fixture
 def proxy_before(node, tmp_path, cleanup):

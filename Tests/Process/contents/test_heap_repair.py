@@ -122,6 +122,8 @@ def test_each_cure_for_lost_contents(member):
 def test_a_minority_takes_no_upload_and_serves_stale_reads(cluster):
     leader, others = roles(cluster)
     data = store(leader, "h")
+    wait_holding(len(data), leader)
+    cluster.wait_caught_up()
     for node in others:
         node.kill()
     refused = put(leader, "h", b"alone")

@@ -1,7 +1,5 @@
 """What contents take of a disk, and what happens when there is no more."""
 
-import os
-
 import pytest
 from support.callers import api, refusal
 from support.heaps import (
@@ -71,7 +69,7 @@ def test_a_full_member_passes_contents_on_until_its_limit_is_raised(new_cluster)
     wait_verdict(other, "Healthy")
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root mounts a file system")
+@pytest.mark.root
 def test_a_full_disk_costs_nothing_but_uploads(started_cluster, cleanup, tmp_path):
     disk = cleanup.enter_context(SmallDisk(tmp_path / "disk", 16))
     flags = ["--max-value-size=32KiB", "--segment-size=1MiB", "--max-contents-size=1GiB", QUICK_SWEEPS]

@@ -23,13 +23,6 @@ from support.waiting import eventually
 MORE_THAN_THE_BUDGET = 70
 
 
-def store_long(node):
-    """The heap `long`, which no socket's buffer takes whole."""
-    part = store(node, "part")
-    assert compose(api(node), "long", *["part"] * 12).status == 201
-    return part * 12
-
-
 def wait_sweeps(node):
     """Until garbage of this moment is gone."""
     store(node, "witness", b"witness")
@@ -112,7 +105,9 @@ def test_an_upload_outlives_sweeps_and_its_leader(started_cluster):
 
 def test_a_download_outlives_its_heap(started_node):
     node = started_node(QUICK_SWEEPS)
-    data = store_long(node)
+    # No socket's buffer takes it whole.
+    data = store(node, "part") * 12
+    assert compose(api(node), "long", *["part"] * 12).status == 201
     with Transfer(node, "GET", "long") as download:
         assert download.first_status() == 200
         delete(node, "long")
@@ -123,9 +118,10 @@ def test_a_download_outlives_its_heap(started_node):
 
 
 def test_a_node_that_is_stopped_finishes_its_transfers(cluster):
+    """It allows them 5 s, so little is left to transfer."""
     leader, (other, _) = roles(cluster)
-    long, data = store_long(leader), noise(1)
-    with Transfer(leader, "GET", "long") as download, Transfer.upload(leader, "h", len(data)) as upload:
+    long, data = store(leader, "long"), noise(1, MIB)
+    with Transfer(leader, "GET", "long", is_narrow=True) as download, Transfer.upload(leader, "h", MIB) as upload:
         assert (download.first_status(), upload.first_status()) == (200, 100)
         leader.ask_to_stop()
         eventually("the node to be stopping", lambda: not leader.is_ready)

@@ -1,6 +1,6 @@
 """Transfers whose clients pause. A node has memory for 64 chunks in each direction."""
 
-import socket
+from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPResponse
 
 import pytest
@@ -29,9 +29,13 @@ def test_paused_uploads_delay_nobody_and_store_the_same_chunks(node, paused_uplo
     data, uploads = paused_uploads
     store(node, "fast", data)
     chunks = chunk_files(node)
-    for upload in uploads:
-        upload.send(data[300_000:])
+    for number, upload in enumerate(uploads):
+        sent = 300_000 + number
+        upload.send(data[sent:])
         assert upload.answer().json()["digest"] == sha256(data)
+        # A body without progress times out after 30 s.
+        for paused in uploads[number + 1 :]:
+            paused.send(data[sent : sent + 1])
     assert chunk_files(node) == chunks and not spool_files(node)
     expect(node, "h0", data)
 
@@ -52,10 +56,10 @@ def test_paused_downloads_delay_nobody_and_resume(node, cleanup):
     """Each download begins only if earlier ones have given up their memory; those must still complete."""
     data, responses = store(node, "large", noise(1, 8 * MIB)), []
     for number in range(PAUSED):
-        download = cleanup.enter_context(Transfer(node, "GET", "large", f"Range: bytes={number}-"))
-        download.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 17)
+        download = cleanup.enter_context(Transfer(node, "GET", "large", f"Range: bytes={number}-", is_narrow=True))
         responses.append(cleanup.enter_context(HTTPResponse(download.socket)))
         responses[-1].begin()
     expect(node, "large", data)
-    for number, response in list(enumerate(responses))[::8]:
-        assert response.read() == data[number:]
+    # Concurrently, since a response that is not read for 30 s is reset.
+    with ThreadPoolExecutor(PAUSED) as pool:
+        assert all(pool.map(lambda number: responses[number].read() == data[number:], range(0, PAUSED, 8)))

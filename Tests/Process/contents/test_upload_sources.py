@@ -38,6 +38,7 @@ def upload(programs, member, tmp_path, cleanup):
     return through_proxy
 
 
+@pytest.mark.extended
 def test_every_source_through_a_faulty_proxy(upload, member, tmp_path):
     seed = int(os.environ.get("RAFTD_TEST_SEED", random.randrange(1 << 32)))
     print(f"seed {seed}")

@@ -1,8 +1,10 @@
 """Moves an etcd that demands client certificates to raftd as docs/etcd/migration.md says, with etcdctl as client."""
 
+import pytest
 from support.commands import output_of, run
 from support.migration import SecureMigration
 
+pytestmark = pytest.mark.debian("etcd-client", "etcd-server", "openssl")
 APISERVER = "kube-apiserver-etcd-client"
 
 

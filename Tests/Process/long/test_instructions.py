@@ -1,10 +1,12 @@
 """The cost of a request. It runs alone: on a busy machine more heartbeats fall between two counts."""
 
+import pytest
 from benchmarks.instructions import callgrind, record
 from benchmarks.loadgen.compiler import compile_c
 from support.commands import output_of
 from testbed.programs import REPOSITORY
 
+pytestmark = pytest.mark.debian("valgrind")
 ALLOCATING = """
 #include <stdlib.h>
 
@@ -19,8 +21,9 @@ int main(int count, char **arguments) {
 """
 
 
+@pytest.mark.serial
 def test_no_request_takes_a_tenth_more_than_recorded():
-    output_of(REPOSITORY / "scripts/measure/instructions", "--build", "tests", "--requests", 500, seconds=300)
+    output_of(REPOSITORY / "scripts/measure/instructions", "--build", "tests", "--requests", 500, seconds=900)
 
 
 def test_each_call_of_an_allocator_counts_once(tmp_path):

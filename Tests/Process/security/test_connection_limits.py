@@ -2,6 +2,7 @@
 
 from contextlib import suppress
 
+import pytest
 from support.callers import api, peer, refusal
 from support.nodes import roles
 from support.secure import secure_cluster
@@ -10,6 +11,7 @@ from support.waiting import eventually
 from testbed.client import NoAnswer, NotSent
 
 
+@pytest.mark.extended
 def test_who_says_nothing_disturbs_nobody_and_is_sent_away(secure):
     """etcd CVE-2026-73500, Consul CVE-2020-7219 and CVE-2020-13250."""
     client = api(secure.cluster.wait_leader(), secure.token)
@@ -20,6 +22,7 @@ def test_who_says_nothing_disturbs_nobody_and_is_sent_away(secure):
     assert closed.result() == 2000
 
 
+@pytest.mark.extended
 def test_one_address_cannot_take_all_places_of_the_cluster_port(secure):
     """Consul CVE-2020-7219."""
     client = peer(secure.cluster.nodes[0], secure.token)
@@ -42,6 +45,7 @@ def test_the_body_of_a_stranger_is_not_waited_for(secure):
     assert answer.headers["www-authenticate"] == 'Bearer realm="raftd"'
 
 
+@pytest.mark.extended
 def test_a_new_leader_finds_its_followers(programs, tmp_path, cleanup):
     """Consul CVE-2020-7219. Strangers fill the cluster ports, each address within its limit, and the leader is lost."""
     secure = cleanup.enter_context(secure_cluster(programs, tmp_path))

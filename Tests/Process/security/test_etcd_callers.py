@@ -1,5 +1,6 @@
 """Who may do what through etcd's API."""
 
+import pytest
 from support.commands import output_of, run
 from support.etcd import admit_kubernetes, call, etcdctl
 from support.tokens import new_caller
@@ -25,6 +26,7 @@ def test_rules_hold_for_ranges_nested_operations_and_leases(admin, stranger):
     assert admin.ask("POST", "/v3/kv/range", '{"key": "Yg=="}', {"Origin": "http://other.example"}).status == 403
 
 
+@pytest.mark.debian("etcd-client")
 def test_a_login_takes_a_token(node, admin):
     token = new_caller(admin, "guest", write=["kv/a*"]).access.token
     output_of(*etcdctl(node), f"--user=guest:{token}", "put", "a", "1")
@@ -32,6 +34,7 @@ def test_a_login_takes_a_token(node, admin):
     assert "authentication failed" in run(*etcdctl(node), f"--user=administrator:{token}", "get", "a").output
 
 
+@pytest.mark.debian("etcd-client", "openssl")
 def test_only_a_certificate_of_the_clients_authority_names_a_token(programs, secure, tmp_path):
     admit_kubernetes(programs, secure, tmp_path)
     ctl, own = etcdctl(*secure.cluster.nodes), tmp_path / "kubernetes.pem"
@@ -42,6 +45,7 @@ def test_only_a_certificate_of_the_clients_authority_names_a_token(programs, sec
     assert "user name is empty" in run(*ctl, "get", "a").output
 
 
+@pytest.mark.debian("openssl")
 def test_the_client_port_prefers_http2(secure):
     address = f"127.0.0.1:{secure.cluster.nodes[0].client_port}"
     for offered, chosen in [("grpc-exp,h2", "h2"), ("h2,http/1.1", "h2"), ("http/1.1,h2", "h2"), ("http/1.1",) * 2]:

@@ -2,6 +2,7 @@
 
 from collections import Counter
 
+import pytest
 from support.callers import api
 from support.grpc import KEEP_ALIVE, OK, PUT, RANGE, TOO_MANY, WATCH, message, request
 from support.waiting import eventually
@@ -40,6 +41,7 @@ def test_halves_of_strangers_do_not_crowd_out_callers(node, admin, connect):
     assert_served(connect(node, admin.access.token))
 
 
+@pytest.mark.extended
 def test_halves_of_requests_are_bounded_and_end(node, connect):
     hoarder, other = connect(node), connect(node)
     idle = other.start(KEEP_ALIVE, ends=False)
@@ -51,6 +53,7 @@ def test_halves_of_requests_are_bounded_and_end(node, connect):
     assert idle not in other.statuses
 
 
+@pytest.mark.extended
 def test_answers_that_nobody_takes_are_bounded(node, connect):
     api(node).put("key", bytes(60_000))
     hoarder, other = connect(node, window=0), connect(node)

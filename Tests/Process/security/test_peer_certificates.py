@@ -30,15 +30,16 @@ def test_a_node_speaks_for_itself_only(secure):
     hellos = [send(peer(node, certificate=node9), "hello", frames.hello("node9")) for node in (first, second)]
     assert [answer.status for answer in hellos] == [200, 200]
     sender, recipient = (frames.sender_of(answer.body) for answer in hellos)
-    term = second.status()["term"] + 1000
+    term = second.status(timeout=60)["term"] + 1000
     forged = frames.heartbeat("node1", sender, recipient, term)
 
     assert refusal(send(peer(second, certificate=node9), "append-entries", forged)) == (403, "wrong_certificate")
     assert refusal(send(peer(second, secure.token), "append-entries", forged)) == (403, "no_certificate")
-    assert second.status()["term"] < term
+    assert second.status(timeout=60)["term"] < term
 
     assert send(peer(second, certificate=secure.authority.issue("node1")), "append-entries", forged).status == 200
-    assert second.status()["term"] >= term
+    assert second.status(timeout=60)["term"] >= term
+    secure.cluster.wait_leader()
     secure.cluster.wait_ready()
 
 
@@ -97,6 +98,7 @@ def test_a_node_tells_nothing_to_who_is_none_of_its_cluster(has_certificate, sec
     assert b"/raft/" not in heard and b"RAFT" not in heard
 
 
+@pytest.mark.extended
 def test_a_node_that_wants_tokens_tells_the_leader_its_release(programs, tmp_path):
     """An upgrade ends by that, and a node that has left comes back."""
     with secure_cluster(programs, tmp_path) as secure:

@@ -16,7 +16,7 @@ class Caller:
         return Caller(self.port, replace(self.access, **access))
 
     def connection(self):
-        return Client(self.port, timeout=30, access=self.access)
+        return Client(self.port, timeout=90, access=self.access)
 
     def ask(self, method, target, body=None, headers=None, json=None):
         """Raises NotSent or NoAnswer."""

@@ -7,6 +7,7 @@ import subprocess
 import time
 from contextlib import suppress
 from typing import NamedTuple
+from uuid import uuid4
 
 from testbed import children
 
@@ -23,6 +24,8 @@ class Command:
 
     def __init__(self, *words, **options):
         options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT} | options
+        self._tag = f"COMMAND_{uuid4().hex}"
+        options["env"] = (options.get("env") or os.environ) | {self._tag: "1"}
         self.process = children.start([str(word) for word in words], **options)
         self._read = b""
 
@@ -44,12 +47,24 @@ class Command:
         return self.process.wait(seconds)
 
     def close(self):
-        """Kills its process group, unless it was waited for."""
+        """Kills it and all its descendants, unless it was waited for."""
         if self.process.returncode is None:
             with suppress(ProcessLookupError):
                 os.killpg(self.process.pid, signal.SIGKILL)
             self.process.wait()
+            while self._kill_tagged():
+                time.sleep(0.01)
         self.process.stdout.close()
+
+    def _kill_tagged(self):
+        """Descendants inherit the tag, also those that leave the process group or lose their parent."""
+        found = False
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            with suppress(OSError), open(f"/proc/{pid}/environ", "rb") as environment:
+                if self._tag.encode() in environment.read():
+                    os.kill(int(pid), signal.SIGKILL)
+                    found = True
+        return found
 
     def _read_more(self, deadline):
         data = read_some(self.process.stdout, deadline - time.monotonic())

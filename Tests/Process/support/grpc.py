@@ -37,6 +37,8 @@ class Connection(H2Connection):
     """Goes on with its open streams after GOAWAY (RFC 9113, section 6.8), which h2 takes for the end."""
 
     is_told_to_go = False
+    open_outbound_streams = 0
+    """h2 counts them for each new stream, which makes a flood so slow that its first calls time out."""
 
     def _receive_goaway_frame(self, frame):
         self.is_told_to_go = True

@@ -85,8 +85,14 @@ def wait_verdict(node, text):
 class Transfer:
     """A request whose head is sent. The test sends the body and reads the answer, each when it likes."""
 
-    def __init__(self, node, method, heap, *headers):
-        self.socket = socket.create_connection((LOOPBACK, node.client_port), 30)
+    def __init__(self, node, method, heap, *headers, is_narrow=False):
+        """`is_narrow` keeps the kernel's buffers small at both ends, so that an unread response stalls early."""
+        self.socket = socket.socket()
+        self.socket.settimeout(90)
+        if is_narrow:
+            self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
+            self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 4000)
+        self.socket.connect((LOOPBACK, node.client_port))
         self.send("\r\n".join([f"{method} /v1/heaps/{heap} HTTP/1.1", f"Host: {LOOPBACK}", *headers, "", ""]).encode())
 
     @classmethod

@@ -1,9 +1,12 @@
 """Nodes as the tests start and pick them."""
 
+from signal import SIGCONT, SIGSTOP
+
+from .callers import api
 from .waiting import wait_logged, wait_voters
 
-PATIENCE = ["--election-timeout-min=600", "--election-timeout-max=1000"]
-"""For tests that act before a leader knows that it has lost its majority: that takes twice as long as by default."""
+PATIENCE = ["--election-timeout-min=1500", "--election-timeout-max=2000"]
+"""Of all nodes from fixtures, so that a busy machine causes no election. Requests time out after thrice the maximum."""
 
 
 def start(*nodes):
@@ -26,3 +29,18 @@ def roles(cluster):
     """The leader, and the list of the other running nodes."""
     leader = cluster.wait_leader()
     return leader, [node for node in cluster.running if node is not leader]
+
+
+def put_without_majority(cluster, key, value):
+    """Pauses the followers and writes at the leader. Returns the roles and the response. A write that arrives 750 ms
+    late is rejected before it is appended, because the leader cannot confirm its tokens; then this is retried."""
+    for is_last in (False, False, True):
+        leader, others = roles(cluster)
+        api(leader).get(key)
+        for other in others:
+            other.send_signal(SIGSTOP)
+        if (answer := api(leader).put(key, value)).status != 503 or is_last:
+            return leader, others, answer
+        assert not any(value.encode() in file.read_bytes() for file in leader.directory.glob("raft_log/*.segment"))
+        for other in others:
+            other.send_signal(SIGCONT)

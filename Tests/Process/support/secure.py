@@ -8,6 +8,7 @@ from uuid import uuid4
 from testbed.cluster import Cluster
 
 from .commands import output_of
+from .nodes import PATIENCE
 from .tokens import require_tokens
 
 
@@ -37,7 +38,7 @@ class Secure:
 @contextmanager
 def secure_cluster(programs, folder):
     authority = Authority(programs.raftctl, folder)
-    flags = [f"--cluster-ca={authority.file}", "--http-cert=auto"]
+    flags = [f"--cluster-ca={authority.file}", "--http-cert=auto", *PATIENCE]
     with Cluster.on_free_ports(programs, folder, flags, authorities=authority.file) as cluster:
         cluster.start()
         token = require_tokens(cluster.wait_leader()).access.token

@@ -7,7 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
-SECONDS = 30
+SECONDS = 90
 
 
 def connect_silently(count, port, addresses=1):

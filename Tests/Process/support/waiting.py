@@ -7,11 +7,11 @@ import pytest
 
 def eventually(what, condition, seconds=60):
     """Asks until `condition` returns something true, and returns that."""
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
+    start = time.monotonic()
+    while (waited := time.monotonic() - start) < seconds:
         if result := condition():
             return result
-        time.sleep(0.01)
+        time.sleep(min(0.01 + waited / 10, 0.2))
     pytest.fail(f"waited {seconds} s in vain for {what}")
 
 

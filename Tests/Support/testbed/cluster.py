@@ -138,8 +138,7 @@ class Cluster:
         should run."""
         deadline = time.monotonic() + timeout
         while time.monotonic() < deadline:
-            result = condition()
-            if result:
+            if result := condition():
                 return result
             for node in self.nodes:
                 if node.is_expected:

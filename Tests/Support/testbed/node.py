@@ -161,7 +161,7 @@ class Node:
         except (NotSent, NoAnswer):
             return None
 
-    def get(self, path: str, timeout: float = 10.0) -> Answer:
+    def get(self, path: str, timeout: float = 60.0) -> Answer:
         """As `ask`, of a node that must answer. Raises NodeFailure."""
         answer = self.ask(path, timeout)
         if answer is None:
