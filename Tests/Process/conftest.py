@@ -51,6 +51,7 @@ def new_cluster(programs, tmp_path, cleanup):
     def make(*flags, count=3, joins=False, **more):
         founders = 1 if joins else None
         cluster = Cluster.on_free_ports(programs, tmp_path, [*PATIENCE, *flags], count, founders=founders, **more)
+        cluster.poll_seconds = 0.1
         for node in cluster.nodes[1:] if joins else []:
             node.arguments += ["--join", cluster.nodes[0].cluster_address]
         cleanup.callback(kill_running, *cluster.nodes)

@@ -40,6 +40,7 @@ def secure_cluster(programs, folder):
     authority = Authority(programs.raftctl, folder)
     flags = [f"--cluster-ca={authority.file}", "--http-cert=auto", *PATIENCE]
     with Cluster.on_free_ports(programs, folder, flags, authorities=authority.file) as cluster:
+        cluster.poll_seconds = 0.1
         cluster.start()
         token = require_tokens(cluster.wait_leader()).access.token
         cluster.wait_caught_up()

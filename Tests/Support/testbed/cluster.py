@@ -11,11 +11,12 @@ from .ports import free_ports, is_free
 from .programs import Programs
 
 T = TypeVar("T")
-POLL_SECONDS = 0.01
 
 
 class Cluster:
     """Started on entry to a `with`, stopped on exit."""
+
+    poll_seconds = 0.01
 
     def __init__(
         self,
@@ -143,7 +144,7 @@ class Cluster:
             for node in self.nodes:
                 if node.is_expected:
                     node.check_running()
-            time.sleep(POLL_SECONDS)
+            time.sleep(self.poll_seconds)
         words = "\n".join(f"{node.node_id}: {node.last_words(2)}" for node in self.nodes if node.was_started)
         raise NodeFailure(f"waited {timeout:.0f} s in vain for {what}; the logs end so:\n{words}")
 
