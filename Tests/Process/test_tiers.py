@@ -26,9 +26,9 @@ def files(*patterns):
 
 
 def test_every_command_and_scenario_is_in_a_tier():
-    scenarios = {path.stem.replace("_", "-") for path in (REPOSITORY / "Tests/Support/scenarios").glob("[a-z]*")}
-    # `promises` is a library, and etcd's own tests run `as-etcd`.
-    assert set(PROVE) == scenarios - {"promises"} | set(SUITES)
+    sources = "".join(path.read_text() for path in files("Tests/Support/scenarios/*.py"))
+    assert set(PROVE) == {*re.findall(r"Usage: scripts/prove/([\w-]+)", sources), *SUITES}
+    # etcd's own tests run `as-etcd`.
     assert set(PROVE) - set(re.findall(r"scripts/prove/([\w-]+)", ALL_COMMANDS)) == {"as-etcd"}
 
 

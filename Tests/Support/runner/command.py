@@ -55,7 +55,7 @@ def main() -> int:
 def run_tier(tier: str, parts: list[Part], is_short: bool) -> list[Result]:
     command = "scripts/test" + ("" if tier == "default" else f" --{tier}") + (" --short" if is_short else "")
     # Nightly jobs and extended tests run on the same binaries.
-    os.environ["RAFTD_TEST_COMMAND"] = "scripts/test" if tier == "default" else "scripts/test --extended"
+    os.environ["TEST_RERUN_COMMAND"] = "scripts/test" if tier == "default" else "scripts/test --extended"
     preparations = []
     if not os.environ.get("RAFTD_BIN_DIR") and any(part.needs_binaries for part in parts):
         build = builds.INCREMENTAL if tier == "default" else builds.OPTIMIZED

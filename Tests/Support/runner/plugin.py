@@ -59,7 +59,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    command = os.environ.get("RAFTD_TEST_COMMAND", "scripts/test")
+    command = os.environ.get("TEST_RERUN_COMMAND", "scripts/test")
     reports = terminalreporter.getreports("failed") + terminalreporter.getreports("error")
     for name in dict.fromkeys(report.nodeid for report in reports):
         test = f"{Path(config.rootpath).relative_to(REPOSITORY)}/{name}"

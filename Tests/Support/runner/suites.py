@@ -60,7 +60,7 @@ SUITES = {
         Suite(
             "python-frameworks",
             f"{CLIENT}/tests/frameworks",
-            "the Python client under Gunicorn, Celery, Streamlit and mypy",
+            "the Python client under Gunicorn, Celery, Streamlit, LangGraph and mypy",
             "python-client",
             installs_client=True,
         ),
