@@ -18,7 +18,7 @@ from .selection import chosen_parts
 from .suites import SUITES
 from .tiers import Part
 
-CONCURRENT_PARTS = 3
+CONCURRENT_PARTS = 4
 HANG_SECONDS = {"default": 3600, "extended": 3600, "nightly": 24 * 3600}
 """The limit of each part."""
 GRACE_SECONDS = 10

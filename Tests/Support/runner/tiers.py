@@ -36,12 +36,12 @@ def swift(options: str) -> str:
 
 DEFAULT = [
     Part("swift", swift(f"--skip '{SLOW_SWIFT_TESTS}'"), needs_binaries=False),
-    Part("processes", pytest("processes", "default", 5)),
+    Part("processes", pytest("processes", "default", 6)),
     Part("python-client", pytest("python-client", "default", 2)),
 ]
 
 EXTENDED = [
-    Part("scenarios", pytest("processes", "extended", 2, "--dist load --maxschedchunk 1 long")),
+    Part("scenarios", pytest("processes", "extended", 3, "--dist load --maxschedchunk 1 long")),
     Part("processes", pytest("processes", "extended", 4, "--dist loadfile --ignore long")),
     Part("mutants", "nice scripts/prove/mutants --rotate 2", needs_binaries=False),
     Part("langgraph", pytest("langgraph", None, 2)),
