@@ -28,9 +28,8 @@ enum DirectoryPromises {
             return try DirectoryStart(on: disk, newcomer: newcomer, settings: Disks.settings)
         } catch {
             guard let corruption = error.corruption else {
-                let isReason = ["there is no FORMAT", "written by a newer raftd"].contains {
-                    error.message.contains($0)
-                }
+                let isReason = ["there is no FORMAT", "written by a newer raftd", "written by a later release"]
+                    .contains { error.message.contains($0) }
                 try promise(isReason, "a start ends with: \(error.message)")
                 return nil
             }
