@@ -5,6 +5,7 @@ from base64 import b64encode
 
 from support.callers import api
 from support.etcd import call
+from support.metrics import metric
 from support.nodes import start
 from support.waiting import eventually
 
@@ -17,10 +18,6 @@ def put_all(node, keys):
 def count(node):
     found = call(api(node), "kv/range", key=b"\0", range_end=b"\0", count_only=True)
     return int(json.loads(found.body).get("count", 0))
-
-
-def metric(node, name):
-    return int(node.get("/metrics").text.partition(f"\nraftd_{name} ")[2].split()[0])
 
 
 def test_members_with_different_flags_agree(new_cluster):

@@ -15,7 +15,7 @@ from testbed.running import Arguments, run
 
 CLIENT = REPOSITORY / "clients" / "python"
 LIBRARY = REPOSITORY / "scripts" / "lib"
-SHARED = ["runner", "scenarios", "testbed"]
+SHARED = ["launch.py", "runner", "scenarios", "testbed"]
 
 
 def main() -> int:
@@ -38,7 +38,7 @@ def main() -> int:
 def commands() -> list[Path]:
     """The Python files without an extension."""
     files = [file for file in sorted(LIBRARY.parent.rglob("*")) if file.is_file() and not file.is_symlink()]
-    return [file for file in files if not file.suffix and b"python3" in file.read_bytes().partition(b"\n")[0]]
+    return [file for file in files if not file.suffix and b"-S python3" in file.read_bytes().partition(b"\n")[0]]
 
 
 if __name__ == "__main__":

@@ -1,6 +1,11 @@
 """Values from a node's /metrics."""
 
 
+def metric(node, name):
+    """The metric raftd_`name`."""
+    return int(node.get("/metrics").text.partition(f"\nraftd_{name} ")[2].split()[0])
+
+
 def etcd_watches(node):
     """The open watches of etcd's API, including those of waiting Lock and Campaign calls."""
-    return int(node.get("/metrics").text.partition("\nraftd_etcd_watches ")[2].split()[0])
+    return metric(node, "etcd_watches")

@@ -10,6 +10,7 @@ import signal
 import sys
 import time
 
+from testbed.programs import REPOSITORY
 from testbed.running import Arguments
 
 from . import builds, orphans
@@ -38,6 +39,8 @@ def main() -> int:
         print(*(f"{part.name:18} {part.command}" for part in parts), sep="\n")
         return 0
     began = time.monotonic()
+    # A background job inherits an ignored SIGINT, but parts are stopped with it.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGHUP, lambda *_: sys.exit(129))
     orphans.adopt()
     try:
@@ -58,9 +61,12 @@ def run_tier(tier: str, parts: list[Part], is_short: bool) -> list[Result]:
     os.environ["TEST_RERUN_COMMAND"] = "scripts/test" if tier == "default" else "scripts/test --extended"
     preparations = []
     if not os.environ.get("RAFTD_BIN_DIR") and any(part.needs_binaries for part in parts):
-        build = builds.INCREMENTAL if tier == "default" else builds.OPTIMIZED
-        os.environ["RAFTD_BIN_DIR"] = str(build.binaries)
-        preparations.append(Part("build", f"scripts/setup && {build.command}", rerun=command))
+        build, binaries = builds.INCREMENTAL if tier == "default" else builds.OPTIMIZED
+        os.environ["RAFTD_BIN_DIR"] = str(REPOSITORY / binaries)
+        if tier == "default" and any(part.name == "swift" for part in parts):
+            # The test targets fill the core that the longest chain of targets leaves idle.
+            build += " --build-tests --disable-xctest"
+        preparations.append(Part("build", f"scripts/setup && {build}", rerun=command))
     elif os.environ.get("RAFTD_BIN_DIR"):
         os.environ["RAFTD_BIN_DIR"] = os.path.abspath(os.environ["RAFTD_BIN_DIR"])
     suites = [name for name in SUITES if any(f"scripts/prove/{name} " in part.command for part in parts)]

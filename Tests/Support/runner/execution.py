@@ -2,7 +2,6 @@
 
 import os
 import re
-import resource
 import shlex
 import time
 from dataclasses import dataclass
@@ -102,5 +101,4 @@ def run_parts(parts: list[Part], command: str, logs: Path, concurrency: int, lim
 
 
 def _children_cpu_seconds() -> float:
-    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return usage.ru_utime + usage.ru_stime
+    return os.times().children_user + os.times().children_system

@@ -2,7 +2,6 @@
 
 import os
 import shlex
-from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -17,7 +16,6 @@ MARKERS = {
     "root": ("extended", "mounts file systems; is skipped for other users"),
 }
 """The tier that each marker implies, and its meaning. The first one that a test has decides."""
-RERUN = "rerun: "
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -45,12 +43,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
-    if not session.config.getoption("collectonly") and (packages := debian_packages(session.items)):
-        require_debian(*packages)
-
-
-def debian_packages(items: Iterable[pytest.Item]) -> list[str]:
-    return sorted({package for item in items for marker in item.iter_markers("debian") for package in marker.args})
+    packages = {name for item in session.items for marker in item.iter_markers("debian") for name in marker.args}
+    if packages and not session.config.getoption("collectonly"):
+        require_debian(*sorted(packages))
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
@@ -63,4 +58,4 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     reports = terminalreporter.getreports("failed") + terminalreporter.getreports("error")
     for name in dict.fromkeys(report.nodeid for report in reports):
         test = f"{Path(config.rootpath).relative_to(REPOSITORY)}/{name}"
-        terminalreporter.write_line(f"{RERUN}{command} {shlex.quote(test)}")
+        terminalreporter.write_line(f"rerun: {command} {shlex.quote(test)}")

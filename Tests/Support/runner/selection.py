@@ -33,9 +33,14 @@ def chosen_parts(options: argparse.Namespace) -> tuple[str, list[Part]]:
     parts = [] if options.names or options.filter else list(known.values())
     if tier == "extended":
         known = SCENARIOS | known
-    if unknown := {*names, *options.skip} - known.keys():
+    skippable = {*SCENARIOS, *(part.name for each in TIERS.values() for part in each)}
+    if unknown := (set(names) - known.keys()) | (set(options.skip) - skippable):
         flag = "" if tier == "default" else f" --{tier}"
         raise ValueError(f"the {tier} tier has no part {', '.join(sorted(unknown))}: see scripts/test{flag} --list")
+    if tier == "extended" and not options.tier:
+        parts += [
+            replace(p, name=f"{p.name}-default", rerun=f"scripts/test {p.name}") for p in DEFAULT if p.name in names
+        ]
     parts += [known[name] for name in dict.fromkeys(names)] + test_parts(tests)
     if options.filter:
         filters = shlex.join(word for pattern in options.filter for word in ("--filter", pattern))
@@ -69,11 +74,5 @@ def test_parts(tests: list[str]) -> list[Part]:
         if not path.exists() or not (suite := suite_of(path)):
             raise ValueError(f"{file} is no file or folder of a pytest suite; --filter selects Swift tests")
         by_suite.setdefault(suite, []).append(f"{path}{colons}{name}")
-    return [
-        Part(
-            f"{suite.name}-tests",
-            f"scripts/prove/{suite.name} {shlex.join(paths)}",
-            rerun=f"scripts/test {shlex.join(paths)}",
-        )
-        for suite, paths in by_suite.items()
-    ]
+    joined = {suite.name: shlex.join(paths) for suite, paths in by_suite.items()}
+    return [Part(f"{name}-tests", f"scripts/prove/{name} {p}", rerun=f"scripts/test {p}") for name, p in joined.items()]

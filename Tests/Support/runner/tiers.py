@@ -1,4 +1,4 @@
-"""The parts of each tier. Markers (plugin.py) and the trait `.extended` assign single tests to a tier."""
+"""The parts of each tier. Markers (plugin.py) assign single pytest tests to a tier."""
 
 from dataclasses import dataclass
 
@@ -35,7 +35,7 @@ def swift(options: str) -> str:
 
 
 DEFAULT = [
-    Part("swift", swift(f"--skip '{SLOW_SWIFT_TESTS}'"), needs_binaries=False),
+    Part("swift", swift(f"--skip '{SLOW_SWIFT_TESTS}'")),
     Part("processes", pytest("processes", "default", 6)),
     Part("python-client", pytest("python-client", "default", 2)),
 ]
@@ -55,6 +55,8 @@ EXTENDED = [
     Part("serial", pytest("processes", "serial", 0), is_alone=True),
 ]
 
+FUZZ = "scripts/prove/fuzz --all --seconds"
+FLEET = "scripts/prove/conversation-fleet"
 UPGRADE = f'scripts/prove/upgrade --from "$(scripts/build-release {LAST_RELEASE})/raftd"'
 FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-full", "verdict"]
 """The scenarios that run with their default options, which include time bounds."""
@@ -63,25 +65,11 @@ NIGHTLY = [
     Part("mutants", "scripts/prove/mutants", "scripts/prove/mutants --rotate 4", needs_binaries=False),
     Part("crash-points", "scripts/prove/crash-points", "scripts/prove/crash-points --every 10"),
     Part("seeds", "scripts/prove/sim --runs 1000", "scripts/prove/sim --seed 31 --runs 100"),
-    Part(
-        "fuzz", "scripts/prove/fuzz --all --seconds 600", "scripts/prove/fuzz --all --seconds 2", needs_binaries=False
-    ),
+    Part("fuzz", f"{FUZZ} 600", f"{FUZZ} 2", needs_binaries=False),
     Part("sanitizers", "scripts/check address thread", "scripts/check --short address thread", needs_binaries=False),
-    Part(
-        "fleets",
-        "scripts/prove/conversation-fleet && scripts/prove/langgraph-fleet",
-        "scripts/prove/conversation-fleet --seconds 30",
-    ),
-    Part(
-        "kubernetes",
-        "scripts/prove/processes --tier nightly",
-        "scripts/prove/processes long/test_kubernetes.py",
-    ),
-    Part(
-        "packaging",
-        "env -u RAFTD_BIN_DIR scripts/prove/package",
-        "scripts/prove/package --only portable",
-    ),
+    Part("fleets", f"{FLEET} && scripts/prove/langgraph-fleet", f"{FLEET} --seconds 30"),
+    Part("kubernetes", "scripts/prove/processes --tier nightly", "scripts/prove/processes long/test_kubernetes.py"),
+    Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
     Part("release-upgrade", UPGRADE, f"{UPGRADE} --rounds 1"),
     Part("coverage", "scripts/prove/sim-coverage", "scripts/prove/sim-coverage --runs 20", needs_binaries=False),
     Part("torture", "scripts/prove/torture --minutes 30"),

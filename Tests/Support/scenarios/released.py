@@ -15,7 +15,6 @@ from pathlib import Path
 
 from testbed.client import Client
 from testbed.node import Node, NodeFailure
-from testbed.ports import free_ports
 from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
@@ -52,9 +51,8 @@ def main() -> int:
 
 def node(programs: Programs, data: Path, *flags: str) -> Node:
     data.mkdir(parents=True, exist_ok=True)
-    (port,) = free_ports(1)
-    command = [str(programs.raftd), "--http-port", str(port), "--session-db-path", str(data), "--segment-size=128KiB"]
-    return Node("node1", 0, port, [*command, "--max-value-size=16KiB", *flags], data, data.with_suffix(".log"))
+    sizes = ["--segment-size=128KiB", "--max-value-size=16KiB"]
+    return Node.standalone(programs.raftd, data, data.with_suffix(".log"), *sizes, *flags)
 
 
 def answers(node: Node, requests: list[dict], then: list[str | Path] | None = None) -> list[dict]:

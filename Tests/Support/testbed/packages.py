@@ -17,7 +17,7 @@ def require(name: str, requirements: Path) -> None:
     script again there."""
     if Path(sys.prefix) != ENVIRONMENTS / name:
         python = install(name, requirements)
-        os.execv(python, [str(python), "-B", *sys.argv])
+        os.execv(python, [str(python), *sys.orig_argv[1:]])
 
 
 def install(name: str, requirements: Path) -> Path:

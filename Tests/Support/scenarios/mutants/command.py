@@ -30,7 +30,7 @@ def main() -> int:
         mutants = rotated(mutants, options.rotate, commit)
         print(f"commit {commit[:10]} chooses {', '.join(mutant.name for mutant in mutants)}", flush=True)
     if options.draw:
-        mutants = sorted(Random(options.seed).sample(mutants, options.draw), key=lambda mutant: mutant.name)
+        mutants = Random(options.seed).sample(mutants, min(options.draw, len(mutants)))
         print(f"--seed {options.seed} draws {', '.join(mutant.name for mutant in mutants)}", flush=True)
     state_path = options.state or options.work / "state.json"
     if options.list:

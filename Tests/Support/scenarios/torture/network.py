@@ -34,7 +34,7 @@ def seclude() -> None:
     )
     if tried.returncode == 0:
         os.environ[MARK] = whose
-        os.execvp(command[0], [*command, sys.executable, "-B", *sys.argv])
+        os.execvp(command[0], [*command, sys.executable, *sys.orig_argv[1:]])
 
 
 def has_network() -> bool:
