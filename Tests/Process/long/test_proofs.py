@@ -1,7 +1,7 @@
 """A fixed part of the simulation and of the crash points."""
 
 import pytest
-from support.commands import run
+from support.commands import output_of, run
 from testbed.programs import find_simulator
 
 extended = pytest.mark.extended
@@ -22,3 +22,12 @@ extended = pytest.mark.extended
 def test_raftsim(command, status):
     outcome = run(find_simulator(), *command.split(), seconds=1800)
     assert outcome.status == status, outcome.output
+
+
+@extended
+def test_one_seed_goes_the_same_way_in_two_processes():
+    """Hashed collections are seeded anew in each process: an order that leaks from one shows here."""
+    command = [find_simulator(), "run", "--faults", "--nodes", 5, "--seed", 4242, "--runs", 1, "--log"]
+    first, second = (output_of(*command, seconds=900) for _ in range(2))
+    assert "trace " in first
+    assert first.split("\n") == second.split("\n")

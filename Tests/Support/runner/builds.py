@@ -4,10 +4,10 @@ COMPILER_FLAGS = "-whole-module-optimization -num-threads 2 -no-emit-module-sepa
 SWIFT_OPTIONS = (
     f"--scratch-path .build/tests -debug-info-format none -Xswiftc {COMPILER_FLAGS.replace(' ', ' -Xswiftc ')}"
 )
-SWIFT_TEST = f"swift test {SWIFT_OPTIONS} --disable-xctest"
+WITH_TESTS = "--build-tests --disable-xctest"
 
 INCREMENTAL = (f"swift build {SWIFT_OPTIONS}", ".build/tests/debug")
-"""The command and the folder of the default tier's binaries. `SWIFT_TEST` adds the test targets to that build."""
+"""The command and the folder of the default tier's binaries. `WITH_TESTS` adds the test targets to that build."""
 
 CHECKS = "-Xswiftc -enforce-exclusivity=checked -Xswiftc -assert-config -Xswiftc Debug"
 OPTIMIZED = (f"scripts/build raftd raftctl raftsim --scratch-path .build/extended {CHECKS}", ".build/extended/release")

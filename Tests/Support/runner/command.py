@@ -65,7 +65,7 @@ def run_tier(tier: str, parts: list[Part], is_short: bool) -> list[Result]:
         os.environ["RAFTD_BIN_DIR"] = str(REPOSITORY / binaries)
         if tier == "default" and any(part.name == "swift" for part in parts):
             # The test targets fill the core that the longest chain of targets leaves idle.
-            build += " --build-tests --disable-xctest"
+            build += f" {builds.WITH_TESTS}"
         preparations.append(Part("build", f"scripts/setup && {build}", rerun=command))
     elif os.environ.get("RAFTD_BIN_DIR"):
         os.environ["RAFTD_BIN_DIR"] = os.path.abspath(os.environ["RAFTD_BIN_DIR"])

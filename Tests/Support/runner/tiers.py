@@ -2,11 +2,16 @@
 
 from dataclasses import dataclass
 
-from .builds import SWIFT_TEST
+from .builds import SWIFT_OPTIONS, WITH_TESTS
 
 LAST_RELEASE = "0.5"
-SLOW_SWIFT_TESTS = "CrashPointTests/everyCrash|CrashTests/crashes(UnderLoad|OfAGroupOfOne)?LoseNothing"
-"""The Swift tests of the extended tier. Each takes 5 to 25 s of CPU time."""
+SLOW_SWIFT_TESTS = (
+    "CrashPointTests/everyCrash|CrashTests/crashes(UnderLoad|OfAGroupOfOne)?LoseNothing|partitionsAndLossBreakNoPromise"
+    "|disksThatFillAndEmptyLoseNothing|TrialTests/(promisesHold|aSeedGoesOneWay)"
+)
+"""The Swift tests of the extended tier: whole simulations and crash points, of 2 to 25 s of CPU time each."""
+IO_SWIFT_TESTS = "^(Reactor|Transport|Node|Raftctl)Tests"
+"""They block their threads while they wait, so they run in a separate process."""
 
 
 @dataclass(frozen=True)
@@ -31,11 +36,13 @@ def pytest(suite: str, tier: str | None, workers: int, more: str = "--dist loadf
 
 def swift(options: str) -> str:
     """Builds the test targets first. HouseTests inspect the binaries of the same build."""
-    return f'scripts/setup && RAFTD_BIN_DIR=$PWD/.build/tests/debug {SWIFT_TEST} --xunit-output "$REPORT" {options}'
+    test = f'swift test {SWIFT_OPTIONS} --skip-build --ignore-lock --disable-xctest --xunit-output "$REPORT" {options}'
+    return f"scripts/setup && swift build {SWIFT_OPTIONS} {WITH_TESTS} && RAFTD_BIN_DIR=$PWD/.build/tests/debug {test}"
 
 
 DEFAULT = [
-    Part("swift", swift(f"--skip '{SLOW_SWIFT_TESTS}'")),
+    Part("swift", swift(f"--skip '{SLOW_SWIFT_TESTS}|{IO_SWIFT_TESTS}'")),
+    Part("swift-io", swift(f"--filter '{IO_SWIFT_TESTS}'")),
     Part("processes", pytest("processes", "default", 6)),
     Part("python-client", pytest("python-client", "default", 2)),
 ]
