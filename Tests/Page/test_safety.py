@@ -20,7 +20,7 @@ def test_names_and_values_are_text(world: World) -> None:
     page.get_by_role("button", name="#0").click()
     expect(page.locator("pre")).to_have_text(VISIBLE)
     page.get_by_role("link", name="All sessions").click()
-    row = page.locator("main tbody").filter(has_text="onerror")
+    row = page.locator("main tbody").filter(has=page.get_by_role("link", name=VISIBLE, exact=True))
     expect(row.locator("[data-label='Latest entry']")).to_have_text(VISIBLE)
     page.get_by_role("link", name=f"{VISIBLE}-0").click()
     expect(page.locator("pre")).to_have_text(VISIBLE)
