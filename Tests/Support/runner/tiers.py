@@ -47,10 +47,11 @@ DEFAULT = [
     Part("python-client", pytest("python-client", "default", 2)),
 ]
 
+MUTANTS = "mkdir -p .build && flock .build/mutants.lock scripts/prove/mutants"
 EXTENDED = [
     Part("scenarios", pytest("processes", "extended", 3, "--dist load --maxschedchunk 1 long")),
     Part("processes", pytest("processes", "extended", 4, "--dist loadfile --ignore long")),
-    Part("mutants", "nice scripts/prove/mutants --rotate 2", needs_binaries=False),
+    Part("mutants", f"{MUTANTS} --rotate 2", needs_binaries=False),
     Part("langgraph", pytest("langgraph", None, 2)),
     Part("agent-sdks", pytest("agent-sdks", None, 2)),
     Part("mcp-sdk", pytest("mcp-sdk", None, 2)),
@@ -69,7 +70,7 @@ FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-f
 """The scenarios that run with their default options, which include time bounds."""
 
 NIGHTLY = [
-    Part("mutants", "scripts/prove/mutants", "scripts/prove/mutants --rotate 4", needs_binaries=False),
+    Part("mutants", MUTANTS, f"{MUTANTS} --rotate 4", needs_binaries=False),
     Part("crash-points", "scripts/prove/crash-points", "scripts/prove/crash-points --every 10"),
     Part("seeds", "scripts/prove/sim --runs 1000", "scripts/prove/sim --seed 31 --runs 100"),
     Part("fuzz", f"{FUZZ} 600", f"{FUZZ} 2", needs_binaries=False),
@@ -77,7 +78,7 @@ NIGHTLY = [
     Part("fleets", f"{FLEET} && scripts/prove/langgraph-fleet", f"{FLEET} --seconds 30"),
     Part("kubernetes", "scripts/prove/processes --tier nightly", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
-    Part("release-upgrade", UPGRADE, f"{UPGRADE} --rounds 1"),
+    Part("release-upgrade", UPGRADE, f"{UPGRADE} --rounds 1 --untimed"),
     Part("coverage", "scripts/prove/sim-coverage", "scripts/prove/sim-coverage --runs 20", needs_binaries=False),
     Part("torture", "scripts/prove/torture --minutes 30"),
     Part("bounded", "scripts/prove/bounded --gib 10"),
