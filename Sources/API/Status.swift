@@ -42,6 +42,8 @@ enum Status {
             }
             json.pair("version", Version.current)
             json.pair("log_format", status.logContents.rawValue)
+            json.pair("held_format", status.heldFormat) { format, json in json.value(format.rawValue) }
+            json.pair("format_hold", optional: status.formatHold)
         }
         return .json(.ok, body)
     }

@@ -176,6 +176,7 @@ public struct ClusterHealth {
         let informed: [MemberReport] = reports.filter { $0.document["backups"] != nil }
         document["backups"] =
             informed.max { $0.number("last_applied") < $1.number("last_applied") }?.document["backups"] ?? .null
+        document["format_hold"] = node.status.formatHold.map { .string($0) } ?? .null
         document["events"] = .array(events)
         return .object(document)
     }

@@ -28,8 +28,9 @@ public struct MemberReport {
         document["contents_limit"] = JSONValue(status.heapContents.limit)
         document["contents_missing"] = JSONValue(status.heapContents.missing)
         document["contents_garbage"] = JSONValue(status.heapContents.garbage)
-        // The others are for whoever makes the whole of the parts.
         document["log_format"] = JSONValue(status.logContents.rawValue)
+        document["held_format"] = status.heldFormat.map { JSONValue($0.rawValue) } ?? .null
+        // The others are for whoever makes the whole of the parts.
         document["backups"] = status.backups.document(now: figures.now)
         document["term"] = JSONValue(status.term)
         document["leader_id"] = status.leaderID.map { .string($0) } ?? .null
@@ -72,7 +73,7 @@ public struct MemberReport {
     static let shown = [
         "client_address", "version", "started", "last_applied", "sync_p99", "request_p99", "requests", "disk_free",
         "disk_free_inodes", "state_size", "state_limit", "contents_size", "contents_limit", "contents_missing",
-        "contents_garbage",
+        "contents_garbage", "log_format", "held_format",
     ]
 
     var role: String { document["role"]?.string ?? "?" }

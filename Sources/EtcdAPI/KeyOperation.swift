@@ -68,7 +68,7 @@ final class KeyOperation {
         guard server.mayWait(call) else {
             throw EtcdError(
                 .failedPrecondition,
-                "the request exceeds the limits of release 0.4 (\(StateMachine.formerEtcdLimits)). Nothing was changed: upgrade every member to 0.5 or later, and start any that is down"
+                "the request exceeds the limits of release 0.4 (\(StateMachine.formerEtcdLimits)). Nothing was changed: upgrade every member to 0.5 or later, start any that is down, and remove --max-format 6 if it is set"
             )
         }
         server.countRevisions(for: call) { [self] in server.later(call, start) }

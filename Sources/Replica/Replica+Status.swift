@@ -57,6 +57,8 @@ extension Replica {
         status.contentLimit = admission.stateLimit
         status.heapContents = contentsStatus
         status.logContents = storage.logContents
+        status.heldFormat = heldFormat
+        status.formatHold = formatHold(below: .newest).map { "The \($0)." }
         status.upgradeNeed = mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades)
         status.spaceAlarms = stateMachine.etcdAlarms.map(\.memberID)
         status.backups = stateMachine.backups

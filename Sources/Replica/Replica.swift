@@ -124,6 +124,7 @@ public final class Replica {
             formation = FormationDriver(start.formation.listing(raft.configuration))
         }
         updateAdmission()
+        reportExceededMaxFormat()
         if settings.join != nil, raft.configuration.members.count == 1 {
             report(
                 .warning,

@@ -32,10 +32,12 @@ public struct ReplicaStart: Sendable {
     ///   - cluster: as `FORMAT` tells it
     ///   - formerCluster: the same
     ///   - logContents: the same
+    ///   - maxFormat: `--max-format`
     /// - Throws: `RecoveryFailure` when something is damaged or cannot be read.
     public static func recover(
         identity: Identity, formation: Formation, cluster: ClusterID, formerCluster: ClusterID = .none,
-        logContents: FormatFile.LogContents = .first, image: some DirectoryImage, settings: SegmentedLog.Settings
+        logContents: FormatFile.LogContents = .first, maxFormat: FormatFile.LogContents = .newest,
+        image: some DirectoryImage, settings: SegmentedLog.Settings
     ) throws(RecoveryFailure) -> ReplicaStart {
         let found = try FoundSnapshot.find(in: image, cluster: cluster)
         var replay = Replay(found.newest)
@@ -52,17 +54,19 @@ public struct ReplicaStart: Sendable {
         if let unknown = replay.stateMachine.unknownEntry { throw .newer("\(unknown)") }
         let hardState = try readHardState(image, last: recovery.lastPosition)
         // A node alone asks nobody whether the log may have new contents, so its directory is closed to older programs before it runs.
-        let isAlone = cluster != .none && replay.configurations.last?.configuration.members.count == 1
+        let members: [Member] = replay.configurations.last?.configuration.members ?? []
+        let isAlone = cluster != .none && members.map(\.instance) == [identity.instance]
+        let raised: FormatFile.LogContents = isAlone ? max(logContents, maxFormat) : logContents
         let format = FormatFile(
-            nodeID: identity.nodeID, instance: identity.instance, clusterID: cluster, logContents: .newest)
-        let closing = isAlone && logContents < .newest ? format.operations() : []
+            nodeID: identity.nodeID, instance: identity.instance, clusterID: cluster, logContents: raised)
+        let closing = raised > logContents ? format.operations() : []
         let (chunks, chunkRepairs) = try Result { [state = replay.stateMachine] () throws(DiskReadFailure) in
             try ChunkLedger.recover(from: image, state)
         }.mapError(RecoveryFailure.disk).get()
         return ReplicaStart(
             identity: identity, formation: formation, hardState: hardState, log: recovery.log,
             stateMachine: replay.stateMachine, commitIndex: commitIndex, recordedCluster: cluster,
-            formerCluster: formerCluster, logContents: isAlone ? .newest : logContents,
+            formerCluster: formerCluster, logContents: raised,
             repairs: found.repairs + recovery.repairs + (try MetaFile.repairs(in: image)) + chunkRepairs + closing,
             tornTail: recovery.tornTail,
             snapshot: found.newest?.stored, chunks: chunks,

@@ -46,7 +46,7 @@ import Testing
             "client_addrs": ["n1": "h1:8080", "n2": "h2:8080"], "removed": false,
             "not_ready": nil,
             "replica_hash": ["index": 0, "hash": nil, "mismatch": false, "convicted": []],
-            "version": .string(Version.current), "log_format": 2,
+            "version": .string(Version.current), "log_format": 2, "held_format": .null, "format_hold": .null,
         ]
         #expect(JSONValue.object(try document()) == expected)
     }

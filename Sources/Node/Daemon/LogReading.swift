@@ -35,6 +35,7 @@ struct LogReading {
         let startedAt = loop.nowNanoseconds
         let (identity, format, image) = (directory.identity, directory.format, image)
         let (formation, settings) = (options.formation(identity), options.logSettings)
+        let maxFormat: FormatFile.LogContents = options.maxFormat
         let notices = Timer(on: loop) {
             logger.info("\(progress)")
             notifier?.starting(progress)
@@ -45,8 +46,8 @@ struct LogReading {
             Result { () throws(RecoveryFailure) in
                 try ReplicaStart.recover(
                     identity: identity, formation: formation, cluster: format.clusterID,
-                    formerCluster: format.formerClusterID, logContents: format.logContents, image: image,
-                    settings: settings)
+                    formerCluster: format.formerClusterID, logContents: format.logContents, maxFormat: maxFormat,
+                    image: image, settings: settings)
             }
         } completion: { [loop] in
             read = $0

@@ -5,7 +5,7 @@ import Bytes
 /// `null` until the first configuration entry is durable.
 ///
 /// Format 3 is an empty directory that also has `"former_cluster_id"`, after `cluster_id`. Formats from 4 on tell what the log may hold
-/// (``LogContents``). A new directory has the newest: no older program needs to read it.
+/// (``LogContents``). The format of a member's directory never decreases.
 public struct FormatFile: Sendable, Equatable {
     public static let path = "FORMAT"
 
@@ -26,7 +26,7 @@ public struct FormatFile: Sendable, Equatable {
 
     /// The newest kind of command that the log may hold. A program that does not know it would take it for invalid and make another state of
     /// the log, so it must not start with it. The number is the format version.
-    public enum LogContents: UInt64, Sendable, Comparable {
+    public enum LogContents: UInt64, Sendable, Comparable, CaseIterable {
         case first = 2
         /// Commands whose times may be earlier than those before.
         case fallingTimes = 4
@@ -37,8 +37,14 @@ public struct FormatFile: Sendable, Equatable {
         case upgrades = 6
         /// Backup holds and the record of the last backup.
         case backups = 7
+        /// The format of release 0.6.
+        case format8 = 8
 
-        public static let newest = LogContents.backups
+        public static let newest = LogContents.format8
+        /// The format of the previous release. A directory starts with it if its cluster may still return to that release.
+        public static let previous: LogContents = .backups
+        /// The values of `--max-format`. Earlier formats have no upgrade entry that could be withheld.
+        public static let holdable: [LogContents] = allCases.filter { $0 >= .upgrades }
 
         public static func < (left: LogContents, right: LogContents) -> Bool { left.rawValue < right.rawValue }
     }

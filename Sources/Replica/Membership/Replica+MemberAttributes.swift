@@ -30,7 +30,10 @@ extension Replica {
 
     /// The attributes that the state should have of this node.
     var attributes: MemberAttributes? {
-        storage.logContents >= .tokens ? publication.attributes?.final : publication.attributes?.provisional
+        let own: MemberAttributes? =
+            storage.logContents >= .tokens ? publication.attributes?.final : publication.attributes?.provisional
+        guard let heldFormat else { return own }
+        return own?.holding(heldFormat)
     }
 
     /// Writes the attributes if the state lacks them, like a client's write.
@@ -67,11 +70,16 @@ extension Replica {
     // for later ones see `Replica+Upgrade.swift`.
 
     /// The contents that the log may have once every member's `FORMAT` permits them.
-    var logContents: FormatFile.LogContents {
+    var logContents: FormatFile.LogContents { min(max(commonFormat, stateMachine.logContents), formatLimit) }
+
+    /// The newest format of the releases that the members have announced.
+    private var commonFormat: FormatFile.LogContents {
         let old = { [raft, stateMachine] release in
             raft.configuration.members.count > 1
                 && raft.configuration.members.contains { stateMachine.mayRun($0, before: release) }
         }
+        // A joining node replays configurations from before its time, which say nothing about the present members.
+        if raft.configuration.isMember(identity.instance), !old(.withFormat8) { return .format8 }
         if !old(.withBackups) { return .backups }
         if !old(.withUpgrades) { return .upgrades }
         if stateMachine.tokenRevision > 0 || !old(.withTokens) { return .tokens }
@@ -101,7 +109,13 @@ extension Replica {
         let format = operation.requiredFormat
         // The upgrade entry enables its format; `driveUpgrade` has checked every member's directory.
         let isPermitted = if case .upgrade = operation { isUpgraded } else { mayLog(format: format) }
-        return isPermitted ? nil : upgradeNeed(format.firstRelease)
+        return isPermitted ? nil : upgradeNeed(format: format)
+    }
+
+    /// The reason why operations of a format may not be logged yet: a hold, or members of an older release.
+    func upgradeNeed(format: FormatFile.LogContents) -> String {
+        guard let hold = formatHold(below: format) else { return upgradeNeed(format.firstRelease) }
+        return "this needs disk format \(format.rawValue), but the \(hold)"
     }
 
     /// The reason why what came with a release may not be logged yet.

@@ -36,11 +36,14 @@ extension Replica {
         }
     }
 
-    /// A node alone queues the entry ahead of the first command of a session log, so that this has a revision.
+    /// A node alone queues the entry ahead of the first command of a session log, so that this has a revision, and
+    /// ahead of the first command of format 8 or later, so that the state's format covers its contents.
     func upgradeIfAlone(before operation: Operation, now: Instant) {
         guard stateMachine.logContents < storage.logContents, storage.logContents >= .backups,
-            raft.configuration.members.count == 1, operation.changesSessionLog, !writes.isWaiting(upgrade.write)
+            raft.configuration.members.count == 1, !writes.isWaiting(upgrade.write),
+            operation.changesSessionLog || operation.requiredFormat > max(.backups, stateMachine.logContents)
         else { return }
+        if case .upgrade = operation { return }
         upgrade.write = startWrite(.upgrade(to: storage.logContents), now: now)
     }
 

@@ -120,7 +120,7 @@ extension Replica {
         if formation != nil { formation = nil }
         let isNewCluster = recordedCluster != raft.clusterID
         // Asked in every turn: what the members run is looked up only as long as it matters.
-        guard isNewCluster || recordedLogContents < .newest && recordedLogContents < logContents else { return }
+        guard isNewCluster || recordedLogContents < formatLimit && recordedLogContents < logContents else { return }
         // `FORMAT` names the cluster only once the first entry of its log is durable here, or a snapshot that covers it: a named cluster
         // promises a log.
         guard raft.persistedIndex > 0, !receiver.isInstalling else { return }
@@ -130,7 +130,8 @@ extension Replica {
             FormatFile(
                 nodeID: identity.nodeID, instance: identity.instance, clusterID: recordedCluster,
                 logContents: recordedLogContents))
-        guard isNewCluster else { return }
+        reportExceededMaxFormat()
+        guard isNewCluster else { return report(.info, "raising the disk format to \(recordedLogContents.rawValue)") }
         report(
             .info,
             "belongs to cluster \(recordedCluster) of \(raft.configuration.members.map(\.name).joined(separator: ", "))"

@@ -55,6 +55,8 @@ public struct ReplicaSettings: Sendable {
     public var outgrownStateSize: UInt64?
     /// The limit of etcd's history that this node publishes; `nil` for a quarter of its limit of the state.
     public var maxHistorySize: UInt64?
+    /// `--max-format`: the node raises neither its own disk format nor the cluster's above it.
+    public var maxFormat: FormatFile.LogContents = .newest
     /// The URLs of this node for etcd's clients, if the operator has given any.
     public var clientURLs: [String] = []
     /// The interval at which a leader has all members compare their states.

@@ -12,6 +12,8 @@ public final class SimulatedNode {
     public var aliases: [String] = []
     /// The release of its program.
     public var version = Version.current
+    /// `--max-format`
+    public var maxFormat: FormatFile.LogContents = .newest
     /// True if `--advertise-addr` gives the address.
     public var isAddressExplicit = false
     /// The `--join` of the node: its way to the cluster instead of `--peers`, or beside it where `peers` are given.

@@ -56,7 +56,8 @@ extension Simulation {
             needsEverybody: node.joinSettings != nil)
         return try ReplicaStart.recover(
             identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID,
-            logContents: format.logContents, image: node.disk, settings: settings.replica.log)
+            logContents: format.logContents, maxFormat: node.maxFormat, image: node.disk, settings: settings.replica.log
+        )
     }
 
     private func run(_ start: ReplicaStart, on node: SimulatedNode) throws(Violation) {
@@ -68,6 +69,7 @@ extension Simulation {
         node.endsWhenQuiet = false
         var settings = settings.replica
         settings.join = node.joinSettings
+        settings.maxFormat = node.maxFormat
         settings.maxHistorySize = settings.maxHistorySize.map { $0 * UInt64(node.place + 1) }
         let replica = Replica(
             start, settings: settings, boot: node.boot, seed: random.next(), now: node.clock.local(now))
@@ -102,7 +104,8 @@ extension Simulation {
             throw Violation("\(node.nodeID) cannot read its FORMAT after a crash: \(error)")
         }
         let format = FormatFile(
-            nodeID: node.nodeID, instance: random.nextID(), clusterID: .none, logContents: .newest)
+            nodeID: node.nodeID, instance: random.nextID(), clusterID: .none,
+            logContents: node.joinSettings == nil ? node.maxFormat : min(node.maxFormat, .previous))
         // The machine was set up in peace: a disk that ignores syncs loses what the running node writes.
         node.disk.ignoresSync = false
         node.disk.perform(format.operations())

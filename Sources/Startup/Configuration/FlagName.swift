@@ -28,6 +28,7 @@ enum FlagName: String, CaseIterable, Sendable {
     case sweepInterval = "sweep-interval"
     case segmentSize = "segment-size"
     case snapshotEntries = "snapshot-entries"
+    case maxFormat = "max-format"
     case allowedHosts = "allowed-hosts"
     case allowedOrigins = "allowed-origins"
     case clusterCA = "cluster-ca"

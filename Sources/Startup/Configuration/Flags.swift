@@ -55,7 +55,7 @@ struct DaemonFlags: SettingsCommand {
             .snapshotEntries: storage.snapshotEntries, .heartbeatInterval: timing.heartbeatInterval,
             .electionTimeoutMin: timing.electionTimeoutMin, .electionTimeoutMax: timing.electionTimeoutMax,
             .drainWait: timing.drainWait, .logLevel: logging.logLevel, .logFormat: logging.logFormat,
-            .config: logging.config,
+            .maxFormat: storage.maxFormat, .config: logging.config,
         ]
     }
 
@@ -220,6 +220,12 @@ struct StorageFlags: ParsableArguments {
 
     @Option(help: "Take a snapshot and compact the log after this many entries. (default: 100000)", value: "n")
     var snapshotEntries: String?
+
+    @Option(
+        help:
+            "Hold the disk format at this version, so that an upgrade can be rolled back: 7 for release 0.5. (default: the newest that all members support)",
+        value: "n")
+    var maxFormat: String?
 }
 
 struct TimingFlags: ParsableArguments {

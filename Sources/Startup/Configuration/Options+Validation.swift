@@ -45,6 +45,7 @@ extension Options {
         maxStateSize = stateSize.map { max($0, Default.leastStateSize) }
         isStateSizeRaised = stateSize != maxStateSize
         maxHistorySize = try settings.size(.maxHistorySize, in: (64 << 10)...(256 << 30))
+        maxFormat = try Self.maxFormat(settings)
         maxTxnOperations =
             try settings.number(.maxTxnOps, in: 1...UInt64(RequestLimits.maximumOperations)).map { Int($0) }
             ?? RequestLimits.defaultOperations
@@ -83,6 +84,18 @@ extension Options {
             throw setting.refusal("is not a node id: give \(NodeName.rule)")
         }
         return setting.text
+    }
+
+    private static func maxFormat(_ settings: Settings) throws(StartFailure) -> FormatFile.LogContents {
+        guard let setting = settings[.maxFormat] else { return .newest }
+        let number: UInt64? = Decimal.number(setting.text)
+        if let format = FormatFile.LogContents.holdable.first(where: { $0.rawValue == number }) { return format }
+        let choices: [String] = FormatFile.LogContents.holdable.map {
+            "\($0.rawValue) (release \($0.firstRelease.provisionalText))"
+        }
+        throw setting.refusal(
+            "is not a disk format that raftd \(Version.current) can hold: give one of \(choices.joined(separator: ", "))"
+        )
     }
 
     private static func raftSettings(_ settings: Settings) throws(StartFailure) -> RaftSettings {

@@ -23,6 +23,7 @@ extension Options {
         settings.maxStateSize = maxStateSize ?? MemoryLimit.available / 4
         if maxStateSize == nil { settings.outgrownStateSize = MemoryLimit.ofMachine / 4 }
         settings.maxHistorySize = maxHistorySize
+        settings.maxFormat = maxFormat
         settings.clientURLs = clientURLs.map(\.description)
         if let maxContentsSize { settings.contents.maxSize = maxContentsSize }
         if let sweepMilliseconds { settings.contents.sweepMilliseconds = sweepMilliseconds }

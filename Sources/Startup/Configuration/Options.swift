@@ -30,6 +30,8 @@ public struct Options: Sendable, Equatable {
     let isStateSizeRaised: Bool
     /// Nil for the default, which follows from the limit of the state.
     let maxHistorySize: UInt64?
+    /// `--max-format`; the newest format by default.
+    public let maxFormat: FormatFile.LogContents
     /// `--max-txn-ops`
     public let maxTxnOperations: Int
     /// `--advertise-client-urls`; empty to advertise the listening address.
@@ -63,6 +65,9 @@ public struct Options: Sendable, Equatable {
 
     /// True for a standalone node without a port, whose only client is on stdin and stdout.
     public var servesStdio: Bool { cluster == nil && client == nil }
+
+    /// The format of a new data directory. A joining node leaves the last step to its cluster, which may hold the format.
+    var initialFormat: FormatFile.LogContents { cluster?.join == nil ? maxFormat : min(maxFormat, .previous) }
 
     /// The log's settings.
     public var logSettings: SegmentedLog.Settings { SegmentedLog.Settings(segmentSize: segmentSize) }

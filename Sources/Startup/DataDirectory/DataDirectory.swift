@@ -57,7 +57,7 @@ public final class DataDirectory {
         let formatStore = FormatFileStore(directory: path)
         let isNew = try formatStore.isNew()
         let neighbours = isNew ? NeighbouringData.warnings(beside: path) : []
-        let format = try formatStore.format(nodeID: options.nodeID)
+        let format = try formatStore.format(nodeID: options.nodeID, initial: options.initialFormat)
         servesAnybody = try DiskFailure.atStart { [path] () throws(DiskFailure) in
             try PendingRestore.finish(in: path)
             return try OpenDirectory.isMarked(path, format, isNew: isNew)

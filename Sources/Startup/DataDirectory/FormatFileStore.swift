@@ -10,9 +10,9 @@ struct FormatFileStore {
         try reading { image throws(DiskReadFailure) in try image.size(of: FormatFile.path) == nil }
     }
 
-    /// Reads `FORMAT`. In an empty directory it creates one, with a new instance id.
+    /// Reads `FORMAT`. In an empty directory it creates one, with a new instance id and the format `initial`.
     /// - Throws: exit 65 if it is damaged, or missing beside data; exit 1 if it is unreadable, of a newer version or another node's.
-    func format(nodeID: String) throws(StartFailure) -> FormatFile {
+    func format(nodeID: String, initial: FormatFile.LogContents) throws(StartFailure) -> FormatFile {
         let leftovers = try reading { image throws(DiskReadFailure) in try ReplacedFile.repairs(in: image) }
         if let format = try existing(nodeID: nodeID) {
             try perform(leftovers)
@@ -25,7 +25,7 @@ struct FormatFileStore {
                 status: .corruption)
         }
         let format = FormatFile(
-            nodeID: nodeID, instance: .random(), clusterID: .none, logContents: .newest)
+            nodeID: nodeID, instance: .random(), clusterID: .none, logContents: initial)
         try perform(leftovers + format.operations())
         return format
     }

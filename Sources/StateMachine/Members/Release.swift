@@ -47,6 +47,9 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
     /// The first whose nodes know ``BackupCommand``.
     public static let withBackups: Release = Release(0, 5)
 
+    /// The first whose nodes know disk format 8.
+    public static let withFormat8: Release = Release(0, 6)
+
     public var description: String { "\(major).\(minor).\(patch)" }
 
     /// The text of a node whose directory an earlier program could still use: without the patch number. All releases read it as the same one.
@@ -69,6 +72,7 @@ extension FormatFile.LogContents {
         case .tokens: .withTokens
         case .upgrades: .withUpgrades
         case .backups: .withBackups
+        case .format8: .withFormat8
         }
     }
 }

@@ -49,6 +49,7 @@ struct StatusReport {
             let head = ["NODE", "CONTENTS", "LIMIT", "MISSING", "GARBAGE"]
             lines += [TextTable([head] + health.members.map(contentsRow)).text, ""]
         }
+        if let hold = health.document["format_hold"]?.string { lines.append(ShownText.line(hold)) }
         if let backups = health.document["backups"]?.object { lines.append(StatusReport.line(ofBackups: backups)) }
         let id = health.document["cluster_id"]?.string ?? "not formed yet"
         let leader = health.leaderID.map { "led by \($0)" } ?? "without a leader"
@@ -70,7 +71,7 @@ struct StatusReport {
 
     private static let head = [
         "NODE", "ROLE", "SILENT", "LAG", "SYNC P99", "DISK FREE", "STATE", "UP SINCE", "VERSION", "CLUSTER ADDRESS",
-        "CLIENT ADDRESS",
+        "CLIENT ADDRESS", "FORMAT",
     ]
 
     private func contentsRow(_ member: JSONObject) -> [String] {
@@ -92,6 +93,7 @@ struct StatusReport {
             member["sync_p99"]?.double.map { "\(Printable.decimal($0 * 1000)) ms" } ?? "-",
             number("disk_free").map(Printable.size) ?? "-", state ?? "-", String(text("started").prefix(16)),
             text("version"), text("address"), text("client_address"),
+            number("log_format").map { number("held_format") == nil ? "\($0)" : "\($0) (held)" } ?? "-",
         ]
     }
 }

@@ -60,7 +60,7 @@ import Testing
         simulation.start(3)
         let refusal = try simulation.refusal(of: .join(node, asLearner: asLearner), at: 1)
         #expect(
-            refusal.code == .conflict && refusal.message.contains("0.2.9") && refusal.message.contains("0.5"),
+            refusal.code == .conflict && refusal.message.contains("0.2.9") && refusal.message.contains("0.6"),
             "\(refusal)")
         #expect(simulation.committed.members.count == 3)
         simulation.kill(3)

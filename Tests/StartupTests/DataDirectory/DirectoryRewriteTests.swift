@@ -32,6 +32,7 @@ import Testing
         let image = FileDirectoryImage(directory: directory)
         let format = try FormatFile.decode(folder.contents("cluster-n1/FORMAT"))
         #expect(format.instance == identity.instance && format.clusterID == configuration.clusterID)
+        #expect(format.logContents == .previous)
         let start = try ReplicaStart.recover(
             identity: identity,
             formation: Formation(identity: identity, address: "h:1", isAddressExplicit: true, peers: []),
@@ -41,6 +42,20 @@ import Testing
         #expect(start.stateMachine.configuration == configuration)
         #expect(start.stateMachine.get(Array("key".utf8))?.value == Array("value".utf8))
         #expect(try folder.mode("cluster-n1") == 0o700)
+    }
+
+    @Test(arguments: [FormatFile.LogContents.backups, .format8])
+    func theDirectoryHasTheFormatOfItsState(format: FormatFile.LogContents) throws {
+        let identity = Identity(nodeID: "n1", instance: .random())
+        let configuration = Configuration(
+            clusterID: .random(),
+            members: [Member(number: 1, nodeID: "n1", address: "h:1", instance: identity.instance)])
+        var state = StateMachine()
+        let payload: [UInt8] = Command.payload(timestamp: 5, commandBytes: Command(.upgrade(to: format)).encode())
+        state.apply(LogEntry(term: 1, index: 1, kind: .command, payload: payload))
+        state = state.rebased(to: LogPosition(index: 2, term: 1), configuration: configuration)
+        try DirectoryRewrite.write(state, identity: identity, term: 1, into: folder.at("d"))
+        #expect(try FormatFile.decode(folder.contents("d/FORMAT")).logContents == format)
     }
 
     @Test func nothingIsWrittenOverAnotherDirectory() throws {
