@@ -65,7 +65,9 @@ EXTENDED = [
 
 FUZZ = "scripts/prove/fuzz --all --seconds"
 FLEET = "scripts/prove/conversation-fleet"
-UPGRADE = f'scripts/prove/upgrade --from "$(scripts/build-release {LAST_RELEASE})/raftd"'
+FROM_LAST_RELEASE = f'--from "$(scripts/build-release {LAST_RELEASE})/raftd"'
+UPGRADE = f"scripts/prove/upgrade {FROM_LAST_RELEASE}"
+ROLLBACK = f"scripts/prove/rollback {FROM_LAST_RELEASE}"
 FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-full", "verdict"]
 """The scenarios that run with their default options, which include time bounds."""
 
@@ -78,7 +80,7 @@ NIGHTLY = [
     Part("fleets", f"{FLEET} && scripts/prove/langgraph-fleet", f"{FLEET} --seconds 30"),
     Part("kubernetes", "scripts/prove/processes --tier nightly", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
-    Part("release-upgrade", UPGRADE, f"{UPGRADE} --rounds 1 --untimed"),
+    Part("release-upgrade", f"{UPGRADE} && {ROLLBACK}", f"{UPGRADE} --rounds 1 --untimed && {ROLLBACK} --untimed"),
     Part("coverage", "scripts/prove/sim-coverage", "scripts/prove/sim-coverage --runs 20", needs_binaries=False),
     Part("torture", "scripts/prove/torture --minutes 30"),
     Part("bounded", "scripts/prove/bounded --gib 10"),
