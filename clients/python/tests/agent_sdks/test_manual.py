@@ -48,7 +48,9 @@ def test_types(tmp_path):
     for page, program in zip(pages, PROGRAMS, strict=True):
         page.write_text(program)
     package = CLIENT / "src" / "raftd"
-    adapters = [*package.glob("claude_agent/*.py"), *package.glob("google_adk/*.py"), package / "openai_agents.py"]
+    adapters = [
+        file for name in ("claude_agent", "google_adk", "openai_agents") for file in package.glob(f"{name}/*.py")
+    ]
     cache = REPOSITORY / ".build" / "mypy-agent-sdks-cache"
     command = [sys.executable, "-m", "mypy", f"--cache-dir={cache}", *adapters, EXAMPLE, *pages]
     done = subprocess.run(command, cwd=CLIENT, stdout=subprocess.PIPE, text=True)

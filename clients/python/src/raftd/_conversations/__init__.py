@@ -2,5 +2,6 @@
 
 from .conversation import Conversation
 from .conversations import Conversations, LeaseSource, escaped, unescaped
+from .forwarding import not_forwarded
 
-__all__ = ["Conversation", "Conversations", "LeaseSource", "escaped", "unescaped"]
+__all__ = ["Conversation", "Conversations", "LeaseSource", "escaped", "not_forwarded", "unescaped"]

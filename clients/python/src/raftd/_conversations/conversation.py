@@ -38,6 +38,8 @@ class Conversation:
         self._is_held = is_held
         self._subject = f"write to session {name}"
         self._exists = False
+        self._has_vanished = False
+        """True from a `load` that has found the log gone until it is seen again or `delete` is called."""
         self._head: tuple[int, int, int] | None = None
         """The revision, epoch and next index that were seen last, unless a write may have changed them since."""
         self._known = KnownIds()
@@ -50,7 +52,9 @@ class Conversation:
         view = await logs.read(self._transport, self.name, "index,id,data", last)
         if view is None and self._exists and self._is_held:
             raise writes.changed(f"read session {self.name}", None)
+        has_vanished = view is None and (self._exists or self._has_vanished)
         self._saw(view)
+        self._has_vanished = has_vanished
         if cache_ids:
             self._known = KnownIds().after_read(view)
         return view
@@ -81,12 +85,33 @@ class Conversation:
             except SessionChanged:
                 if head is None:
                     raise
-                # A change of the state alone, such as a new title, does not concern the run.
-                view = await logs.read(self._transport, self.name, "index", last=0)
-                if view is None or (view.epoch, view.next_index) != head[1:]:
+                if (revision := await self._revision_at(*head[1:])) is None:
                     raise
-                head = (view.revision, view.epoch, view.next_index)
+                head = (revision, *head[1:])
             await retries.pause()
+
+    async def replace(self, entries: Sequence[Any], start: int = 0, if_revision: int | None = None) -> None:
+        """Replaces the entries from index `start` on, atomically, and keeps the state and the TTL. Every replacement
+        goes through here. Raises InvalidRequest if the new entries exceed the limits of one write."""
+        await self.write(truncate=start, append=entries, if_revision=if_revision)
+
+    async def compact(self, entries: Sequence[Any]) -> None:
+        """Replaces all entries with their summary, which must not revive a log that has vanished."""
+        if self._has_vanished:
+            raise writes.changed(self._subject, None)
+        await self.replace(entries)
+
+    async def replace_if_unchanged(self, seen: View, start: int, entries: Sequence[Any]) -> bool:
+        """False, without any change, if entries were added or removed since `seen`."""
+        revision: int | None = seen.revision
+        retries = logs.Retries(self._transport, self._subject)
+        while revision is not None:
+            with suppress(SessionChanged):
+                await self.replace(entries, start, revision)
+                return True
+            await retries.pause()
+            revision = await self._revision_at(seen.epoch, seen.next_index)
+        return False
 
     async def append_new(
         self, messages: Sequence[Message], complete: Callable[[KnownIds, Write], Awaitable[Write]]
@@ -137,8 +162,14 @@ class Conversation:
         self._known = KnownIds()
         self._unsettled = None
 
+    async def _revision_at(self, epoch: int, next_index: int) -> int | None:
+        """The log's revision, if it still ends there. A change of the state alone, such as a title, is no conflict."""
+        view = await logs.read(self._transport, self.name, "index", last=0)
+        return view.revision if view and (view.epoch, view.next_index) == (epoch, next_index) else None
+
     def _saw(self, head: View | WriteResult | None) -> None:
         self._exists = head is not None
+        self._has_vanished = False
         self._head = None if head is None else (head.revision, head.epoch, head.next_index)
 
     async def _send(self, call: Call[WriteResult]) -> WriteResult:

@@ -16,7 +16,7 @@ from claude_agent_sdk import (
 )
 
 from .. import AsyncClient, Lease, SessionInfo
-from .._conversations import Conversations, LeaseSource
+from .._conversations import Conversations, LeaseSource, not_forwarded
 from . import _batches as batches
 from . import _summaries as summaries
 
@@ -38,6 +38,7 @@ class RaftdSessionStore:
         """The lease of `exclusive`, in the store that it yields."""
         return self._conversations.held
 
+    @not_forwarded
     @asynccontextmanager
     async def exclusive(
         self,

@@ -16,7 +16,7 @@ from google.adk.sessions import BaseSessionService, Session
 from google.adk.sessions.base_session_service import GetSessionConfig, ListSessionsResponse
 
 from .._async.client import AsyncClient
-from .._conversations import Conversation, Conversations, LeaseSource
+from .._conversations import Conversation, Conversations, LeaseSource, not_forwarded
 from .._errors import SessionChanged
 from .._lease import Lease
 from . import _events, _state
@@ -40,6 +40,7 @@ class RaftdSessionService(BaseSessionService):
         """The lease that `exclusive` holds, in the service that it yields."""
         return self._conversations.held
 
+    @not_forwarded
     @asynccontextmanager
     async def exclusive(
         self,

@@ -1,0 +1,39 @@
+"""Reads from the call stack what the SDK's session protocol does not tell a store: why it is being called."""
+
+import sys
+from collections.abc import Iterator
+from types import FrameType
+
+from agents.memory import OpenAIResponsesCompactionSession
+
+
+def replacing_compaction() -> FrameType | None:
+    """Within `clear_session`: the compaction that clears the history in order to add its replacement. None if the
+    application wants it cleared, directly or through wrappers."""
+    compaction = None
+    entry = ""
+    for frame in _stack():
+        if frame.f_globals.get("__name__") == OpenAIResponsesCompactionSession.__module__:
+            # A callback of the application that runs during a compaction has another name.
+            if entry != "clear_session" or frame.f_code.co_name == "clear_session":
+                return None
+            compaction = frame
+        elif compaction is None and not _is_sdk(frame):
+            entry = frame.f_code.co_name
+    return compaction
+
+
+def is_called_by(caller: FrameType) -> bool:
+    return any(frame is caller for frame in _stack())
+
+
+def _is_sdk(frame: FrameType) -> bool:
+    return str(frame.f_globals.get("__name__")).startswith("agents.")
+
+
+def _stack() -> Iterator[FrameType]:
+    """The frames of the running task, innermost first."""
+    frame: FrameType | None = sys._getframe()
+    while frame is not None:
+        yield frame
+        frame = frame.f_back

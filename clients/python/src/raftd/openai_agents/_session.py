@@ -1,0 +1,162 @@
+"""The SDK's session protocol on one session log."""
+
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
+from copy import copy
+from math import inf
+from types import FrameType
+from typing import Any, Self, TypeVar
+
+from agents import TResponseInputItem
+from agents.memory import (
+    SessionABC,
+    SessionSettings,
+    await_session_mutation,
+    coerce_session_settings,
+    resolve_session_limit,
+)
+
+from .. import AsyncClient, Lease
+from .._conversations import Conversation, Conversations, LeaseSource, not_forwarded
+from .._sessions import data_of, is_message
+from . import _callers as callers
+from . import _hooks as hooks
+
+T = TypeVar("T")
+
+
+class RaftdSession(SessionABC):
+    """An `agents.memory.Session` in one session log, which expires `ttl` seconds after its last write.
+
+    With `lease` every write depends on a lease: give a Lease, its claim, or a function of the session id. A write that
+    has begun is completed before its caller is cancelled."""
+
+    def __init__(
+        self,
+        client: AsyncClient,
+        session_id: str,
+        *,
+        prefix: str = "openai/",
+        ttl: float | None = None,
+        lease: LeaseSource = None,
+        session_settings: SessionSettings | dict[str, Any] | None = None,
+    ):
+        self._conversations = Conversations(client, prefix, ttl, lease)
+        self.session_id = session_id
+        self.session_settings: SessionSettings | None = coerce_session_settings(session_settings or {})
+        self._compaction: FrameType | None = None
+        """The compaction that has called `clear_session`, and whose `add_items` will replace the history."""
+
+    def __repr__(self) -> str:
+        return f"RaftdSession({self.session_id!r})"
+
+    @property
+    def name(self) -> str:
+        """The name of the log, and of the lease that `exclusive` acquires."""
+        return self._conversations.name(self.session_id)
+
+    @property
+    def lease(self) -> Lease | None:
+        """The lease of `exclusive`, in the session that it yields."""
+        return self._conversations.held
+
+    @not_forwarded
+    @asynccontextmanager
+    async def exclusive(
+        self,
+        *,
+        wait: float = inf,
+        lease_ttl: float = 15.0,
+        owner: str | None = None,
+        on_lost: Callable[[Lease], object] | None = None,
+    ) -> AsyncIterator[Self]:
+        """Holds the conversation, and yields the session to run with. Raises LeaseHeld if another run still holds it
+        after `wait` seconds. If the lease is lost, writes fail, the body is cancelled, and LeaseLost is raised."""
+        holding = self._conversations.exclusive(self.name, wait=wait, lease_ttl=lease_ttl, owner=owner, on_lost=on_lost)
+        async with holding as held:
+            session = copy(self)
+            session._conversations = held
+            yield session
+
+    async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
+        """All items, or the last `limit`, oldest first."""
+        limit = resolve_session_limit(limit, self.session_settings)
+        hooks.report_window(self, limit)
+        view = await self._in_turn(lambda log: log.load(None if limit is None else max(limit, 0)))
+        return [] if view is None else view.data()
+
+    async def add_items(self, items: list[TResponseInputItem]) -> None:
+        """Appends all of them or none. Raises SessionChanged if the log has vanished since it was read."""
+        if self._compaction is not None and callers.is_called_by(self._compaction):
+            self._compaction = None
+            await await_session_mutation(self._in_turn(lambda log: log.compact(items)))
+        elif items:
+            await await_session_mutation(self._in_turn(lambda log: log.write(append=items)))
+
+    @not_forwarded
+    async def replace_items(self, items: list[TResponseInputItem]) -> None:
+        """Replaces the history in one write, and keeps the log's state and TTL. A failure leaves it intact."""
+        await await_session_mutation(self._in_turn(lambda log: log.replace(items)))
+
+    async def pop_item(self) -> TResponseInputItem | None:
+        """Removes and returns the newest item."""
+        entry = await await_session_mutation(self._in_turn(Conversation.pop))
+        return None if entry is None else entry.data
+
+    async def clear_session(self) -> None:
+        """Deletes the log."""
+        # A compaction that cannot use the hooks below clears and then adds. That becomes one write.
+        if compaction := callers.replacing_compaction():
+            self._compaction = compaction
+        else:
+            await await_session_mutation(self._in_turn(Conversation.delete))
+
+    # The SDK's private hooks
+
+    _windowed_get_items = get_items
+
+    async def _atomic_replace_items(self, items: list[TResponseInputItem]) -> bool:
+        """False makes the SDK use the public methods."""
+        if self._is_customized:
+            return False
+        await await_session_mutation(self._in_turn(lambda log: log.compact(items)))
+        return True
+
+    @not_forwarded
+    async def _get_compaction_snapshot(
+        self, limit: int, *, prune_prefix: Callable[[TResponseInputItem], bool] | None = None, **unknown: object
+    ) -> Any:
+        """The last `limit` items, and a function that replaces those from a position on unless the log has changed.
+        It also drops the older items if `prune_prefix` is true of them all."""
+        if unknown or self._is_customized:
+            return None
+        view = await self._in_turn(lambda log: log.load(limit + 1))
+        if view is None:
+            return None
+        is_complete = len(view.rows) <= limit
+        rows = list(filter(is_message, view.rows if is_complete else view.rows[1:]))
+
+        async def replace(log: Conversation, index: int, items: list[TResponseInputItem]) -> bool:
+            if prune_prefix is not None and index > 0 and (whole := await log.load()):
+                older = (row for row in whole.rows if row["index"] < index)
+                if all(is_message(row) and prune_prefix(data_of(row)) for row in older):
+                    index = 0
+            return await log.replace_if_unchanged(view, index, items)
+
+        async def replace_suffix(start: int, items: list[TResponseInputItem]) -> bool:
+            if not 0 <= start < len(rows):
+                return False
+            return await await_session_mutation(self._in_turn(lambda log: replace(log, rows[start]["index"], items)))
+
+        return hooks.snapshot(list(map(data_of, rows)), is_complete, replace_suffix)
+
+    @property
+    def _is_customized(self) -> bool:
+        """True if a subclass may transform the items, which the hooks would bypass."""
+        methods = ("get_items", "add_items", "clear_session")
+        return any(getattr(type(self), name) is not getattr(RaftdSession, name) for name in methods)
+
+    async def _in_turn(self, operation: Callable[[Conversation], Awaitable[T]]) -> T:
+        name = self.name
+        async with self._conversations.turn(name):
+            return await operation(self._conversations.log(name, self.session_id))
