@@ -78,6 +78,8 @@ export const NEW_ENTRIES = list(
   (each) => isObject(each) && each.data !== undefined && (each.id === undefined || typeof each.id === "string"),
 );
 /** @type {Type} */
+const SIGNAL = ["an AbortSignal", (value) => typeof value.addEventListener === "function" && "aborted" in value];
+/** @type {Type} */
 const FUNCTION = ["a function", (value) => typeof value === "function"];
 /** @type {Type} */
 export const MESSAGE = ["a plain object", (value) => isObject(serialized(value))];
@@ -87,7 +89,8 @@ export const MESSAGE = ["a plain object", (value) => isObject(serialized(value))
  * @type {Record<string, Type>}
  */
 const OPTIONS = {
-  signal: nullable(["an AbortSignal", (value) => typeof value.addEventListener === "function" && "aborted" in value]),
+  signal: nullable(SIGNAL),
+  releaseOn: nullable(SIGNAL),
   lease: [
     "a Lease, its `ending` or its `claim`",
     (value) => typeof value === "string" || typeof value?._guard === "function",

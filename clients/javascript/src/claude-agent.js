@@ -91,17 +91,19 @@ export class RaftdSessionStore {
 
   /**
    * Waits until no other run holds the conversation, and returns the store to use for this run. After `wait` seconds it
-   * throws LeaseHeld. A run that stalls for `leaseTtl` seconds, 15 unless given, loses the conversation.
+   * throws LeaseHeld. A run that stalls for `leaseTtl` seconds, 15 unless given, loses the conversation. So does
+   * one whose `releaseOn` aborts.
    * @param {Omit<SessionKey, "subpath">} key
-   * @param {{ wait?: number, leaseTtl?: number, owner?: string, signal?: AbortSignal }} options
+   * @param {{ wait?: number, leaseTtl?: number, owner?: string, signal?: AbortSignal,
+   *   releaseOn?: AbortSignal }} options
    * @returns {Promise<ExclusiveSessionStore>}
    */
   async exclusive({ projectKey, sessionId }, options = {}) {
     checkOptions(options);
     if (this.#options.lease) throw new TypeError("this store already has a lease: call exclusive on one without it");
-    const { wait = Infinity, leaseTtl, owner, signal } = options;
+    const { wait = Infinity, leaseTtl, owner, signal, releaseOn } = options;
     const name = nameOf(this.#options.prefix, { projectKey, sessionId });
-    const lease = await this.#client.lease(name, { wait, ttl: leaseTtl, owner, signal });
+    const lease = await this.#client.lease(name, { wait, ttl: leaseTtl, owner, signal, releaseOn });
     const renew = () => renewLogs(this.#client, name, lease, this.#options.ttl);
     try {
       return new ExclusiveSessionStore(this.#client, { ...this.#options, lease }, renew, await renew());

@@ -3,14 +3,14 @@
 import { check, checkOptions, JSON_SECONDS } from "./arguments.js";
 import { AbortError, LeaseHeld, LeaseLost, RaftdError } from "./errors.js";
 import { uniqueId } from "./runtime.js";
-import { Deadline, sleep } from "./time.js";
+import { Deadline, forwardAbort, onAbort, sleep } from "./time.js";
 import { segment } from "./wire.js";
 
 /** @typedef {import("./transport.js").Transport} Transport */
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {{ lease: string, owner: string, value: string, token: Integer, ttl: number }} Holder */
 /** @typedef {{ wait?: number, signal?: AbortSignal }} Waiting */
-/** @typedef {Waiting & { owner?: string, ttl?: number, value?: string }} Terms */
+/** @typedef {Waiting & { owner?: string, ttl?: number, value?: string, releaseOn?: AbortSignal }} Terms */
 
 const SHORTEST_PAUSE_SECONDS = 0.05;
 /** A machine that has slept does not say so: the time is looked at so often. */
@@ -26,9 +26,14 @@ export class Lease {
   #renewal = new AbortController();
   /** While a write is under way that ends the lease, only that write can tell why a renewal is refused. */
   #isEnding = false;
+  /** @type {Promise<unknown> | undefined} */
+  #releasing;
 
-  /** @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline */
-  constructor(transport, name, token, deadline) {
+  /**
+   * @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline
+   * @param {AbortSignal} [releaseOn]
+   */
+  constructor(transport, name, token, deadline, releaseOn) {
     this.#transport = transport;
     this.#deadline = deadline;
     this.name = name;
@@ -37,6 +42,8 @@ export class Lease {
     /** The lease as a string, which the option `lease` also accepts. Pass it to another thread or process. */
     this.claim = `${segment(name)};${token}`;
     this.#keep();
+    if (releaseOn?.aborted) this.#abandon(releaseOn.reason);
+    else onAbort(this.#renewal.signal, onAbort(releaseOn, () => this.#abandon(releaseOn?.reason)));
   }
 
   /** Aborts with LeaseLost once another owner may hold the lease although its holder did not release it. */
@@ -75,10 +82,11 @@ export class Lease {
 
   /** Releases the lease. If no node responds, the lease expires after its TTL. */
   async release() {
-    if (!this.isHeld) return;
-    this.#renewal.abort();
-    const request = { ...about(this.name, "release", ["deleted"]), method: "DELETE", query: { token: this.token } };
-    await this.#transport.write({ ...request, timeLimit: this.#deadline.left }).catch(() => {});
+    if (this.isHeld) {
+      this.#renewal.abort();
+      this.#sendRelease();
+    }
+    await this.#releasing;
   }
 
   [Symbol.asyncDispose]() {
@@ -97,6 +105,21 @@ export class Lease {
       if (error instanceof LeaseLost) this.#lose(error);
       throw error;
     }
+  }
+
+  #sendRelease() {
+    const request = { ...about(this.name, "release", ["deleted"]), method: "DELETE", query: { token: this.token } };
+    this.#releasing = this.#transport.write({ ...request, timeLimit: this.#deadline.left }).catch(() => {});
+  }
+
+  /**
+   * The work may still be running, so it sees the lease as lost before another owner can get it.
+   * @param {unknown} cause
+   */
+  #abandon(cause) {
+    if (!this.isHeld) return;
+    this.#lose(cause);
+    this.#sendRelease();
   }
 
   async #keep() {
@@ -125,8 +148,19 @@ export class Lease {
 
 /** @param {Transport} transport @param {string} name @param {Terms} terms */
 export async function acquire(transport, name, terms) {
-  checkOptions(terms, "owner", "value", "wait");
-  const { ttl = 15, wait = 0, value = "", signal } = terms;
+  checkOptions(terms, "owner", "value", "wait", "releaseOn");
+  const waiting = new AbortController();
+  const subscriptions = [terms.signal, terms.releaseOn].map((signal) => forwardAbort(signal, waiting));
+  try {
+    return await waitFor(transport, name, terms, waiting.signal);
+  } finally {
+    subscriptions.forEach((unsubscribe) => unsubscribe());
+  }
+}
+
+/** @param {Transport} transport @param {string} name @param {Terms} terms @param {AbortSignal} signal */
+async function waitFor(transport, name, terms, signal) {
+  const { ttl = 15, wait = 0, value = "", releaseOn } = terms;
   check("the option ttl", ttl, JSON_SECONDS);
   const owner = terms.owner ?? `js-${await uniqueId()}`;
   const target = about(name, "acquire", GRANT);
@@ -140,7 +174,7 @@ export async function acquire(transport, name, terms) {
       const { token } = (await transport.write(request, { idempotencyKey, signal })).json;
       // A silent node may have used up the time. The lease counts anew if the cluster still renews it.
       if (deadline.left < ttl / 3) deadline = await renew(transport, name, token, ttl);
-      return new Lease(transport, name, token, deadline);
+      return new Lease(transport, name, token, deadline, releaseOn);
     };
     try {
       return await ask(signal);

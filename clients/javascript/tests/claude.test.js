@@ -148,3 +148,11 @@ test("a transcript that was deleted or replaced since it was loaded aborts the r
     assert.deepEqual([run.signal.reason.name, await store.load(CHAT) ?? []], ["NotFound", replacement]);
   }
 });
+
+test("releaseOn aborts a run and lets the next one begin", async () => {
+  const [store, request] = [storeAt(newPrefix()), new AbortController()];
+  const run = await store.exclusive(CHAT, { leaseTtl: 600, releaseOn: request.signal });
+  request.abort();
+  assert.ok(run.abortController.signal.aborted);
+  await (await store.exclusive(CHAT, { wait: 50 })).release();
+});

@@ -54,6 +54,19 @@ test("a call that is aborted or times out gives back what it got", async () => {
   await until(async () => !await client.holder("given"));
 });
 
+test("releaseOn ends the wait, or the lease of a holder that never leaves its block", async () => {
+  const [request, impatient, wait] = [new AbortController(), new AbortController(), new AbortController()];
+  const lease = await client.lease("dropped", { ttl: 600, releaseOn: request.signal, signal: wait.signal });
+  wait.abort();
+  const waiting = client.lease("dropped", { wait: Infinity, releaseOn: impatient.signal });
+  impatient.abort();
+  await assert.rejects(waiting, { name: "AbortError" });
+  assert.ok(lease.isHeld);
+  request.abort("disconnected");
+  assert.deepEqual([lease.signal.reason.name, lease.signal.reason.cause], ["LeaseLost", "disconnected"]);
+  await until(async () => !await client.holder("dropped"));
+});
+
 test("its signal aborts when no node renews it", async () => {
   const { signal } = await new Client(urls[0]).lease("silent", { ttl: 1 });
   await nodes[0].without("SIGSTOP", () => once(signal, "abort"));

@@ -25,9 +25,11 @@ export class RaftdSessionStore {
     delete(key: SessionKey): Promise<void>;
     /**
      * Waits until no other run holds the conversation, and returns the store to use for this run. After `wait` seconds it
-     * throws LeaseHeld. A run that stalls for `leaseTtl` seconds, 15 unless given, loses the conversation.
+     * throws LeaseHeld. A run that stalls for `leaseTtl` seconds, 15 unless given, loses the conversation. So does
+     * one whose `releaseOn` aborts.
      * @param {Omit<SessionKey, "subpath">} key
-     * @param {{ wait?: number, leaseTtl?: number, owner?: string, signal?: AbortSignal }} options
+     * @param {{ wait?: number, leaseTtl?: number, owner?: string, signal?: AbortSignal,
+     *   releaseOn?: AbortSignal }} options
      * @returns {Promise<ExclusiveSessionStore>}
      */
     exclusive({ projectKey, sessionId }: Omit<SessionKey, "subpath">, options?: {
@@ -35,6 +37,7 @@ export class RaftdSessionStore {
         leaseTtl?: number | undefined;
         owner?: string | undefined;
         signal?: AbortSignal | undefined;
+        releaseOn?: AbortSignal | undefined;
     }): Promise<ExclusiveSessionStore>;
     #private;
 }

@@ -69,7 +69,8 @@ export class Client {
     }): Feed<import("./feed.js").Change>;
     /**
      * Acquires the lease. Throws LeaseHeld if another owner holds it for longer than `wait`. It expires `ttl` seconds
-     * after the last renewal: 15 by default, and more than 5 to survive the loss of a node.
+     * after the last renewal: 15 by default, and more than 5 to survive the loss of a node. `signal` ends only the wait;
+     * `releaseOn` also releases the lease whenever it aborts.
      * @param {string} name @param {import("./lease.js").Terms} terms
      */
     lease(name: string, terms?: import("./lease.js").Terms): Promise<import("./lease.js").Lease>;

@@ -8,8 +8,11 @@ export function nextHolder(transport: Transport, name: string, options: Waiting 
 export function holderOf({ name, owner, value, token, ttl }: any): Holder;
 /** A lock with a TTL, held by one client at a time. It is renewed until it is released or lost. */
 export class Lease {
-    /** @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline */
-    constructor(transport: Transport, name: string, token: Integer, deadline: Deadline);
+    /**
+     * @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline
+     * @param {AbortSignal} [releaseOn]
+     */
+    constructor(transport: Transport, name: string, token: Integer, deadline: Deadline, releaseOn?: AbortSignal | undefined);
     name: string;
     /** The fencing token. It increases with each grant, so another service can reject a former holder. */
     token: import("./wire.js").Integer;
@@ -53,5 +56,6 @@ export type Terms = Waiting & {
     owner?: string;
     ttl?: number;
     value?: string;
+    releaseOn?: AbortSignal;
 };
 import { Deadline } from "./time.js";

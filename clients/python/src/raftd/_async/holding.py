@@ -1,14 +1,19 @@
 """Holds a lease while the body of an `async with` runs."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+import logging
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from contextlib import asynccontextmanager, contextmanager, suppress
 from os import getpid
+from typing import Any
+
+import anyio
 
 from .. import _leases as leases
-from .._errors import RaftdError, Unavailable
+from .._errors import LeaseLost, RaftdError, Unavailable
 from .._lease import Lease
 from .._leases import Terms
+from .._messages import Call
 from .._waits import Asking
 from .transport import AsyncTransport
 
@@ -23,35 +28,94 @@ _endings: set[asyncio.Task[None]] = set()
 async def holding(
     transport: AsyncTransport, terms: Terms, on_lost: Callable[[Lease], object] | None
 ) -> AsyncIterator[Lease]:
-    """Whatever was granted, or may have been, is given back, however this ends."""
+    """Whatever was granted, or may have been, is released, however this ends."""
     asking = Asking(transport.cluster, terms)
     process = getpid()
     try:
         lease = await transport.acquire(asking)
     except Unavailable:
         # The time of the call is over, so nobody waits for this.
-        ending = asyncio.create_task(transport.release(asking))
-        _endings.add(ending)
-        ending.add_done_callback(_endings.discard)
+        _in_background(transport.release(asking))
         raise
     except BaseException:
-        await transport.release(asking)
+        await _despite_cancellation(transport.release(asking))
         raise
     try:
         # It never runs out by itself: whoever keeps the lease ends it.
         async with asyncio.timeout(None) as work:
             keeper = asyncio.create_task(_keep(transport, lease, work, on_lost), name=repr(lease))
             try:
-                yield lease
+                with _tied_to_task(transport, lease):
+                    yield lease
                 lease.check()
             finally:
                 if getpid() == process:
                     keeper.cancel()
-                    await asyncio.wait([keeper])
-                    await transport.release(asking)
+                    if asking.may_hold or not keeper.done():
+                        await _despite_cancellation(_end(transport, asking, keeper))
     except TimeoutError:
         lease.check()
         raise
+
+
+async def _end(transport: AsyncTransport, asking: Asking, keeper: asyncio.Task[None]) -> None:
+    await asyncio.wait([keeper])
+    await transport.release(asking)
+
+
+@contextmanager
+def _tied_to_task(transport: AsyncTransport, lease: Lease) -> Iterator[None]:
+    """Releases the lease if the current task is cancelled or fails without leaving the block, which happens when the
+    block is in a suspended generator. A task that returns may have handed the block over to another one."""
+
+    def abandon(task: asyncio.Task[Any]) -> None:
+        error = None if task.cancelled() else task.exception()
+        if not lease.is_held or not (task.cancelled() or error):
+            return
+        message = f"lease {lease.name}: released, because the task that acquired it was cancelled or has failed"
+        if error:
+            # Reading the exception has disabled asyncio's own report of it.
+            logging.getLogger("raftd").warning("%s.", message, exc_info=error)
+        release = leases.release(lease.name, lease.token, min(lease.seconds_left, transport.cluster.timeout))
+        lease._lose(LeaseLost(f"{message}. Acquire it in the task that does the work."))
+        _in_background(_release_abandoned(transport, release))
+
+    task = asyncio.current_task()
+    assert task is not None
+    task.add_done_callback(abandon)
+    try:
+        yield
+    finally:
+        task.remove_done_callback(abandon)
+
+
+async def _release_abandoned(transport: AsyncTransport, release: Call[None]) -> None:
+    # If it fails, or the client is closed, the lease expires.
+    with suppress(RaftdError, RuntimeError):
+        await transport.call(release)
+
+
+def _in_background(ending: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+    task = asyncio.create_task(ending)
+    _endings.add(task)
+    task.add_done_callback(_endings.discard)
+    return task
+
+
+async def _despite_cancellation(ending: Coroutine[Any, Any, None]) -> None:
+    """Raises a cancellation only after `ending`, since the caller may close the client or the event loop next."""
+    task = _in_background(ending)
+    cancellation = None
+    # Within a cancelled scope of anyio, as in Starlette, every wait would be cancelled again.
+    with anyio.CancelScope(shield=True):
+        while not task.done():
+            try:
+                await asyncio.wait([task])
+            except asyncio.CancelledError as error:
+                cancellation = error
+    if cancellation is not None:
+        raise cancellation
+    task.result()
 
 
 async def _keep(

@@ -116,10 +116,11 @@ class Conversations:
     async def _keep(self, name: str, is_prefix: bool, pause: float) -> None:
         while pause < inf:
             await asyncio.sleep(pause)
+            if self.held is None or not self.held.is_held:
+                return
             try:
                 pause = await self._renew(name, is_prefix)
             except RaftdError:
-                # A lost lease ends the run, and with it this task.
                 pause = RETRY_SECONDS
 
     async def _renew(self, name: str, is_prefix: bool) -> float:
