@@ -1,7 +1,7 @@
 // One pass over the source of an upload.
 
 import { typeName } from "./arguments.js";
-import { SourceChanged } from "./errors.js";
+import { changed, guardFile } from "./file-guard.js";
 import { copyOf, isBinary } from "./wire.js";
 
 /** @typedef {string | ArrayBufferView | ArrayBuffer} Piece */
@@ -27,9 +27,10 @@ export class Pass {
   /**
    * Begins to read at once: Node.js discards the output of a child that exits before anybody listens.
    * @param {() => unknown} open @param {NodeModules} [modules]
+   * @param {number} fileSize Where to stop reading a file, which may have grown since an earlier pass.
    */
-  constructor(open, modules) {
-    this.#pieces = this.#read(open, modules);
+  constructor(open, modules, fileSize = Infinity) {
+    this.#pieces = this.#read(open, modules, fileSize);
     this.#first = this.#pieces.next();
     // `next` reports the error.
     this.#first.catch(() => {});
@@ -48,15 +49,19 @@ export class Pass {
     this.#pieces.return(undefined).catch(() => {});
   }
 
-  /** @param {() => unknown} open @param {NodeModules} [modules] @returns {AsyncGenerator<Uint8Array, undefined>} */
-  async *#read(open, modules) {
+  /**
+   * @param {() => unknown} open @param {NodeModules | undefined} modules @param {number} fileSize
+   * @returns {AsyncGenerator<Uint8Array, undefined>}
+   */
+  async *#read(open, modules, fileSize) {
     const opened = /** @type {any} */ (await open());
     const pieces = opened instanceof Owned ? [opened.bytes] : encoded(iterableOf(opened));
     const wasRead = opened.readableDidRead ?? (opened.getReader && modules?.stream.isDisturbed?.(opened));
-    const checkFile = modules && guardFile(opened, modules.fs);
+    const checkFile = modules && guardFile(opened, modules);
     const hash = modules?.crypto.createHash("sha256");
     if (opened.getReader) yield* untilNeeded(opened);
-    for await (const bytes of pieces) {
+    for await (const read of pieces) {
+      const bytes = checkFile ? read.subarray(0, fileSize - this.size) : read;
       this.size += bytes.length;
       if (opened instanceof Blob && this.size > opened.size) break;
       for (let start = 0; start < bytes.length; start += PIECE_BYTES) {
@@ -64,11 +69,13 @@ export class Pass {
         hash?.update(piece);
         yield piece;
       }
+      if (bytes.length < read.length) break;
     }
     if (wasRead && this.size === 0) throw new TypeError(REUSED);
     if (opened instanceof Blob && this.size !== opened.size) throw changed("the file of the Blob");
-    checkFile?.();
-    this.digest = hash?.digest("hex");
+    const digest = hash?.digest("hex");
+    await checkFile?.(digest);
+    this.digest = digest;
     this.isComplete = true;
     return undefined;
   }
@@ -142,39 +149,4 @@ async function* encoded(pieces) {
     yield bytes;
   }
   if (pending) yield copyOf(pending);
-}
-
-/**
- * For a file stream of Node.js, returns a function that throws if the file changed while it was read.
- * It examines the descriptor, so a file that is replaced or deleted meanwhile is still uploaded as it was.
- * @param {any} stream @param {any} fs @returns {(() => void) | undefined}
- */
-function guardFile(stream, fs) {
-  if (!(stream instanceof fs.ReadStream)) return undefined;
-  /** @type {any[]} */
-  const states = [];
-  const record = () => {
-    try {
-      states.push(fs.fstatSync(stream.fd, { bigint: true }));
-    } catch {
-      // With the option `fs`, the descriptor need not belong to the operating system.
-    }
-  };
-  if (stream.pending) stream.prependOnceListener("open", record);
-  else record();
-  stream.prependOnceListener("end", record);
-  return () => {
-    const [before, after] = states;
-    if (!after?.isFile()) return;
-    // The change time reveals a writer that restores the modification time, but it also moves with the link count.
-    const isTouched = before.ctimeNs !== after.ctimeNs && before.nlink === after.nlink;
-    if (isTouched || before.size !== after.size || before.mtimeNs !== after.mtimeNs) {
-      throw changed(stream.path ? `the file ${stream.path}` : "the file");
-    }
-  };
-}
-
-/** @param {string} what */
-function changed(what) {
-  return new SourceChanged(`${what} changed during the upload. Upload it again when nothing writes to it.`);
 }

@@ -115,7 +115,7 @@ export class Upload {
     if (this.#current !== this.#reference) this.#current?.close();
     const unused = this.#current ? undefined : this.#reference;
     const pass = this.#current = unused ??
-      new Pass(typeof source === "function" ? source : () => source, this.#modules);
+      new Pass(typeof source === "function" ? source : () => source, this.#modules, this.#reference?.size);
     let count = 0;
     // With a Content-Length, the last byte completes the body. It is held back until the checks have passed.
     let last;

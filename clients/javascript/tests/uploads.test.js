@@ -188,7 +188,7 @@ test("a file that changes during its upload is not stored", async () => {
   const changes = {
     rewritten: (path) => fs.writeFileSync(path, Buffer.alloc(bytes.length, "2"), { flag: "r+" }),
     truncated: (path) => fs.truncateSync(path, 1000),
-    grown: (path) => fs.appendFileSync(path, "2"),
+    "rewritten and grown": (path) => fs.writeFileSync(path, Buffer.alloc(bytes.length + 1, "2"), { flag: "r+" }),
   };
   const write = (openStream, change) => {
     const path = fileOf(bytes);
@@ -206,6 +206,26 @@ test("a file that changes during its upload is not stored", async () => {
   assert.equal(await heap.info(), null);
   const replace = (path) => fs.renameSync(fileOf("other"), path);
   assert.equal((await write(fs.createReadStream, replace)).digest, sha256(bytes));
+});
+
+test("a file that only grows is stored as a prefix, also by a retry", async () => {
+  const bytes = Buffer.alloc(1_000_000, "1");
+  const grow = (path) => fs.appendFileSync(path, "2");
+  for (const openStream of [fs.createReadStream, async (path, range) => (await open(path)).createReadStream(range)]) {
+    for (const [options, expected] of [[{}, `${bytes}2`], [{ start: 5, end: 499_999 }, bytes.subarray(5, 500_000)]]) {
+      const path = fileOf(bytes);
+      const source = async () => (await openStream(path, options)).once("readable", () => grow(path));
+      assert.equal((await client.heap("grown").write(source)).digest, sha256(expected));
+    }
+  }
+  const path = fileOf(bytes);
+  const failing = await proxy(urls[0], (_, response) => {
+    grow(path);
+    response.destroy();
+  });
+  const stored = await inOrder(failing, urls[0]).heap("grown").write(() => fs.createReadStream(path));
+  assert.ok(fs.statSync(path).size > bytes.length);
+  assert.equal(stored.digest, sha256(bytes));
 });
 
 test("a Blob that has more or fewer bytes than its size is not stored", async () => {

@@ -3,8 +3,9 @@ export class Pass {
     /**
      * Begins to read at once: Node.js discards the output of a child that exits before anybody listens.
      * @param {() => unknown} open @param {NodeModules} [modules]
+     * @param {number} fileSize Where to stop reading a file, which may have grown since an earlier pass.
      */
-    constructor(open: () => unknown, modules?: NodeModules | undefined);
+    constructor(open: () => unknown, modules?: NodeModules | undefined, fileSize?: number);
     /** The number of bytes read so far. */
     size: number;
     /** @type {string | undefined} The SHA-256 of a complete pass, in hex. Browsers compute none. */

@@ -194,7 +194,7 @@ def rewrite(path: Path) -> None:
 CHANGES: dict[str, Callable[[Path], object]] = {
     "rewritten": rewrite,
     "truncated": lambda path: os.truncate(path, 2 * PIECE),
-    "grown": lambda path: os.truncate(path, len(CONTENT) + 1),
+    "rewritten and grown": lambda path: path.write_bytes(b"new" + CONTENT[3:] + b"more"),
 }
 
 
@@ -219,6 +219,14 @@ def test_size_and_time_reveal_what_the_bytes_do_not(
     assert heap.read() == b"before"
 
 
+@pytest.mark.parametrize(("read", "added"), [(2, b"more"), (7, b"")], ids=["while hashed", "while sent"])
+def test_a_file_that_only_grows_is_stored_as_a_prefix(heap: Heap, tmp_path: Path, read: int, added: bytes) -> None:
+    (path := tmp_path / "file").write_bytes(CONTENT)
+    with path.open("rb", buffering=0) as file, path.open("ab", buffering=0) as writer:
+        heap.write(Meddled(file, read, lambda: writer.write(b"more")))
+    assert heap.read() == CONTENT + added
+
+
 def test_a_file_that_is_replaced_is_stored_as_it_was(heap: Heap, tmp_path: Path) -> None:
     (path := tmp_path / "file").write_bytes(CONTENT)
     (newer := tmp_path / "newer").write_bytes(b"newer")
@@ -232,10 +240,11 @@ def test_a_change_after_a_complete_attempt_leaves_the_outcome_unknown(node: Node
 
     def respond(request: Request) -> Response:
         forward(request, node.url)
-        file.write(b"more")
+        file.seek(0)
+        file.write(b"other")
         return Response(504)
 
-    with serving(respond) as url, Client(url) as client, pytest.raises(SourceChanged, match="grown") as caught:
+    with serving(respond) as url, Client(url) as client, pytest.raises(SourceChanged, match="has changed") as caught:
         client.heaps["uploads/unknown"].write(file)
     assert caught.value.outcome_unknown
 

@@ -29,7 +29,8 @@ class Seekable(Protocol):
 class Source:
     """The rest of a file that can seek. Each attempt of an upload reads it again.
 
-    An attempt gets the last piece only if the file is unchanged, so no node ever receives a complete wrong body."""
+    An attempt gets the last piece only if those bytes are unchanged, so no node ever receives a complete wrong body.
+    Bytes that are appended after the first read are left out."""
 
     def __init__(self, file: Seekable, may_change: bool = True, subject: str = "write heap"):
         self._subject = subject
@@ -44,8 +45,7 @@ class Source:
             self._hashed.update(piece)
             self._size += len(piece)
         self.digest = self._hashed.digest()
-        if self._read_version() != self._version:
-            raise self._changed("changed")
+        self._check_version()
 
     def __len__(self) -> int:
         return self._size
@@ -66,10 +66,29 @@ class Source:
         return piece
 
     def _check_unchanged(self) -> None:
-        if self._file.read(1):
-            raise self._changed("grown")
-        if self._hashed.digest() != self.digest or self._read_version() != self._version:
+        if self._hashed.digest() != self.digest:
             raise self._changed("changed")
+        # The time of a file that grows cannot reveal a rewrite.
+        if self._check_version() and self._read_digest() != self.digest:
+            raise self._changed("changed")
+
+    def _check_version(self) -> bool:
+        """Returns whether the file has grown. Raises SourceChanged if its size or time shows another change."""
+        before, now = self._version, self._read_version()
+        if now == before:
+            return False
+        if before and now and now[0] > before[0] and self._start + self._size >= before[0]:
+            return True
+        raise self._changed("changed")
+
+    def _read_digest(self) -> bytes:
+        self._file.seek(self._start)
+        hashed = sha256()
+        left = self._size
+        while left and (piece := self._file.read(min(PIECE_SIZE, left))):
+            hashed.update(piece)
+            left -= len(piece)
+        return hashed.digest()
 
     def _read_version(self) -> tuple[int, int] | None:
         """Not the change time: a file that is renamed or replaced keeps its bytes for those who have it open."""
