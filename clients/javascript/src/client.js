@@ -1,6 +1,7 @@
 // What can be asked of a cluster.
 
 import {
+  allowAsCallbacks,
   check,
   checkOptions,
   checkWriteOptions,
@@ -256,6 +257,21 @@ export class Client {
     return this.#transport.items(request, (page) => page.results, options);
   }
 }
+
+allowAsCallbacks(
+  Client,
+  "get",
+  "delete",
+  "deletePrefix",
+  "list",
+  "watch",
+  "lease",
+  "holder",
+  "holders",
+  "sessions",
+  "heaps",
+  "taggedHeaps",
+);
 
 /**
  * @param {string} method @param {string} key @param {import("./responses.js").Expectation} expects

@@ -1,6 +1,6 @@
 // The contents and the tags of heaps.
 
-import { check, checkOptions, checkWriteOptions, NAMES, TAG_CHANGES, TAGS } from "./arguments.js";
+import { allowAsCallbacks, check, checkOptions, checkWriteOptions, NAMES, TAG_CHANGES, TAGS } from "./arguments.js";
 import { RaftdError, Unavailable } from "./errors.js";
 import { hasNodeModules, nodeModule, streamOf } from "./runtime.js";
 import { forwardAbort } from "./time.js";
@@ -236,6 +236,8 @@ export class Heap {
     return { subject: `${verb} heap ${this.name}`, method, path, expects };
   }
 }
+
+allowAsCallbacks(Heap, "write", "compose", "replaceTags", "mergeTags");
 
 /**
  * The part of the contents that a response has. Undefined if a proxy has removed or changed its length.

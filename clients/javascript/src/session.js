@@ -1,6 +1,7 @@
 // Session logs: the messages of a conversation, or steps that tell what code ran, from which heap to which.
 
 import {
+  allowAsCallbacks,
   check,
   checkOptions,
   checkWriteOptions,
@@ -256,6 +257,8 @@ export class Session {
     return { subject: `${verb} session ${this.name}`, method, path, expects };
   }
 }
+
+allowAsCallbacks(Session, "fork", "trim");
 
 /** @param {any} options @param {...string} names */
 function checkChanges(options, ...names) {

@@ -147,6 +147,15 @@ test("URLs, numbers in strings, and null for an option are accepted", async () =
   assert.equal((await take(lenient.list(2024, { limitPerPage: "1" }))).length, 1);
 });
 
+test("a method can be the callback of map, and wait can be true", async () => {
+  const keys = ["mapped/a", "mapped/b"];
+  for (const key of keys) await client.put(key, key);
+  assert.deepEqual((await Promise.all(keys.map(client.get, client))).map(({ text }) => text), keys);
+  await assert.rejects(client.delete(keys[0], 1), TypeError);
+  assert.deepEqual(await Promise.all(keys.map(client.delete, client)), [true, true]);
+  await (await client.lease("mapped", { wait: true })).release();
+});
+
 test("a write sends its arguments as they were at the call", async () => {
   const [value, meta] = [Uint8Array.of(1), { step: 1 }];
   const writes = [client.put("copied", value), client.session("copied").append("", "h", { meta })];

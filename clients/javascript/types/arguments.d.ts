@@ -23,6 +23,13 @@ export function checkWriteOptions(options: any, ...names: string[]): void;
  * @param {any} options @param {string} advice @param {...string} names
  */
 export function rejectOptions(options: any, advice: string, ...names: string[]): void;
+/**
+ * Lets the methods of a class be callbacks, as in `keys.map(client.get, client)`: the index is not taken for options.
+ * @param {{ prototype: any }} type @param {...string} names Methods that take one argument and options.
+ */
+export function allowAsCallbacks({ prototype }: {
+    prototype: any;
+}, ...names: string[]): void;
 /** @type {Type} */
 export const TEXT: Type;
 /** @type {Type} */

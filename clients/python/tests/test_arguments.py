@@ -4,6 +4,7 @@ from array import array
 from collections.abc import AsyncIterator, Callable
 from datetime import timedelta
 from io import StringIO
+from math import inf
 from types import MappingProxyType
 from typing import Any
 
@@ -45,6 +46,7 @@ WRONG: list[tuple[Callable[[Any], object], str]] = [
     (lambda c: c.session("s").append("code", "h", meta=[]), "meta must be a dict"),
     (lambda c: c.session("s").append("code", "h", tags={"step": 1}), "the value of 'step' is int"),
     (lambda c: c.session("s").fork(c.session("t")), "to must be a str"),
+    (lambda c: c.session("s").fork("t", through=0.5), "through must be an int"),
     (lambda c: c.session("s").trim(None), "before must be an int"),
     (lambda c: c.heaps[0], "name must be a str"),
     (lambda c: c.heaps("kind"), "tags must be a dict"),
@@ -78,6 +80,17 @@ def test_what_worked_by_accident_still_works_with_a_warning(node: Node) -> None:
             assert [found.value for found in client.list(7)] == [b"new"]
             assert client.get(b"missing") is None
     assert [warning.filename for warning in caught] == [__file__] * 5
+
+
+def test_whole_floats_and_an_infinite_stop_work_with_a_warning(node: Node) -> None:
+    client: Any = Client(node.url)
+    with client, pytest.warns(DeprecationWarning, match="must be an int") as caught:
+        heap, log = client.heaps["floats"], client.session("floats")
+        heap.write(b"abc")
+        assert (heap.read(1, inf), heap.read(0, 2.0)) == (b"bc", b"ab")
+        assert [log.append("code", "heap", expected_index=index) for index in (0.0, 1.0)] == [0, 1]
+        assert log.fork("floats/fork", through=0.0).info().next_index == 1
+    assert len(caught) == 5
 
 
 def test_any_buffer_mapping_or_iterable_is_taken_whole(node: Node) -> None:

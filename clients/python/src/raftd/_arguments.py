@@ -4,6 +4,7 @@ import os
 import warnings
 from collections.abc import Callable, Iterable, Mapping
 from decimal import Decimal
+from math import inf
 from numbers import Integral, Real
 from pathlib import PurePath
 from types import NoneType, UnionType
@@ -20,10 +21,14 @@ class _Rule(NamedTuple):
     accepted: tuple[Any, ...]
     tolerated: tuple[Any, ...] = ()
     """Types that released programs may pass, since they happen to work. They get a warning."""
+    tolerated_floats: Callable[[float], bool] = lambda _: False
 
     @property
     def or_none(self) -> "_Rule":
-        return _Rule(f"{self.description}, or None", (*self.accepted, NoneType), self.tolerated)
+        return self._replace(description=f"{self.description}, or None", accepted=(*self.accepted, NoneType))
+
+    def tolerates(self, value: object) -> bool:
+        return isinstance(value, self.tolerated) or (isinstance(value, float) and self.tolerated_floats(value))
 
 
 _TEXT = _Rule("a str", (str,))
@@ -31,6 +36,7 @@ _NAME = _Rule("a str", (str,), (bytes, bytearray))
 _FILTER = _Rule("a str", (str,), (bytes, int, UUID, PurePath, NoneType))
 _INTEGER = _Rule("an int", (int, Integral))
 _IN_URL = _INTEGER._replace(tolerated=(str, Decimal))
+_IN_JSON = _INTEGER._replace(tolerated_floats=float.is_integer)
 _SECONDS = _Rule("a number of seconds (int or float)", (int, float, Real))
 _MAPPING = _Rule("a dict", (Mapping,))
 
@@ -41,11 +47,13 @@ _RULES = {
     **dict.fromkeys(["content_type", "after"], _NAME.or_none),
     **dict.fromkeys(["keys", "sessions", "heaps", "contains"], _FILTER.or_none),
     **dict.fromkeys(["start", "revision"], _INTEGER),
-    **dict.fromkeys(["expected_index", "through", "stop", "truncate", "if_revision", "last"], _INTEGER.or_none),
+    **dict.fromkeys(["truncate", "if_revision", "last"], _INTEGER.or_none),
+    **dict.fromkeys(["expected_index", "through"], _IN_JSON.or_none),
     **dict.fromkeys(["expected_revision", "from_revision", "start_after"], _IN_URL.or_none),
     **dict.fromkeys(["limit_per_page", "after_token"], _IN_URL.or_none),
     **dict.fromkeys(["timeout", "wait", "lease_ttl"], _SECONDS),
     **dict.fromkeys(["if_exists", "state"], _Rule("a bool", (bool,))),
+    "stop": _INTEGER._replace(tolerated_floats=lambda stop: stop == inf or stop.is_integer()).or_none,
     "session_ttl": _SECONDS.or_none,
     "set": _MAPPING.or_none,
     "prefix": _FILTER,
@@ -84,7 +92,7 @@ def check(**arguments: object) -> None:
         if isinstance(value, rule.accepted):
             continue
         error = _wrong(_PARAMETERS.get(name, name), rule.description, value)
-        if not isinstance(value, rule.tolerated):
+        if not rule.tolerates(value):
             raise error
         warnings.warn(str(error), DeprecationWarning, stacklevel=3)
 

@@ -4,6 +4,7 @@ from base64 import b64decode, b64encode
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
+from math import inf
 
 from ._encodings import encoding_of
 from ._errors import Conflict, RaftdError
@@ -129,7 +130,7 @@ class Download:
             raise ValueError(f"start is {start} and stop is {stop}: they must satisfy 0 <= start <= stop")
         self._heap = heap
         self._offset = start
-        self._stop = stop
+        self._stop = None if stop is None or stop == inf else int(stop)
         self._revision: int | None = None
         self._hashed = sha256() if start == 0 else None
 

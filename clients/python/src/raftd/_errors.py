@@ -57,7 +57,7 @@ class InvalidRequest(RaftdError):
 
 
 class SourceChanged(InvalidRequest, OSError):
-    """The file was rewritten, truncated or extended during its upload."""
+    """The file was rewritten or truncated during its upload."""
 
 
 class Compacted(RaftdError):
