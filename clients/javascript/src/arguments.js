@@ -25,6 +25,28 @@ function isPrintable(value) {
   return !String(value).startsWith("[object ");
 }
 
+/** What an entry that was read has beside `data`. It may be appended again. */
+const ENTRY_MEMBERS = ["id", "index", "code", "inputHeap", "outputHeap", "outputFs", "timestamp", "meta"];
+
+/**
+ * False if a member would be dropped, such as `role` beside `data`.
+ * @param {any} entry
+ */
+function isNewEntry(entry) {
+  if (!isObject(entry) || entry.data === undefined || !["undefined", "string"].includes(typeof entry.id)) return false;
+  const known = "outputHeap" in entry ? ENTRY_MEMBERS : ["id"];
+  return Object.keys(entry).every((name) => name === "data" || known.includes(name) || entry[name] === undefined);
+}
+
+/**
+ * True for a message that can be mistaken neither for `{ id, data }` nor for a step.
+ * @param {any} value
+ */
+function isBareMessage(value) {
+  if (!isObject(value) || "data" in value || "outputHeap" in value) return false;
+  return Object.keys(value).some((name) => name !== "id");
+}
+
 /** @param {Type} type @returns {Type} The same type, or null. */
 const nullable = ([accepted, test]) => [accepted, (value) => value === null || test(value)];
 
@@ -73,9 +95,10 @@ export const KEY_WRITES = list(
   "an array of { put: key, value } or { delete: key }",
   (each) => isObject(each) && isText("put" in each ? each.put : each.delete) && !("get" in each),
 );
-export const NEW_ENTRIES = list(
-  "an array of { data } or { id: string, data }",
-  (each) => isObject(each) && each.data !== undefined && (each.id === undefined || typeof each.id === "string"),
+export const NEW_ENTRIES = list("an array of { data } or { id: string, data }, without other members", isNewEntry);
+const NEW_ENTRIES_OR_MESSAGES = list(
+  "an array of messages without a member `data`, or of { data } or { id: string, data }, without other members",
+  (each) => isNewEntry(each) || isBareMessage(each),
 );
 /** @type {Type} */
 const SIGNAL = ["an AbortSignal", (value) => typeof value.addEventListener === "function" && "aborted" in value];
@@ -123,11 +146,12 @@ const OPTIONS = {
   startAfter: nullable(INDEX),
   newestFirst: nullable(["a boolean", (value) => [true, false, 1, 0, "true", "1", ""].includes(value)]),
   contains: OPTIONAL_PREFIX,
-  append: NEW_ENTRIES,
+  append: NEW_ENTRIES_OR_MESSAGES,
   truncate: JSON_INDEX,
   set: record("a plain object", () => true),
   unset: list("an array of strings", isText),
   ifRevision: ['an integer or "*"', (value) => value === "*" || INDEX[1](value)],
+  ifExists: ["a boolean", (value) => typeof value === "boolean"],
   id: ["a string", (value) => typeof value === "string"],
   update: FUNCTION,
   foldSessionSummary: FUNCTION,

@@ -2,6 +2,8 @@
 
 /** The server's limit for the nesting within `data`. */
 const MAX_DEPTH = 48;
+/** Objects whose contents `JSON.stringify` drops or garbles. */
+const NOT_JSON = /^(Map|Set|Promise|Blob|File|ArrayBuffer|DataView|ReadableStream|\w+\d\w*Array)$/;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /**
@@ -103,6 +105,12 @@ export function encode(document) {
   let isStrict = true;
   const text = JSON.stringify(document, function (name, value) {
     values++;
+    const type = value?.[Symbol.toStringTag];
+    if (type && NOT_JSON.test(type)) {
+      throw new TypeError(
+        `data must be a JSON value, but contains a ${type}: convert it to an object, array or string`,
+      );
+    }
     while (ancestors.length > 0 && ancestors.at(-1) !== this) ancestors.pop();
     if (typeof value === "object" && value !== null && ancestors.push(value) > MAX_DEPTH) isStrict = false;
     if (!isWellFormed(name) || (typeof value === "string" && !isWellFormed(value))) isStrict = false;

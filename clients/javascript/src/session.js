@@ -30,13 +30,15 @@ import { ifRevision, segment } from "./wire.js";
  * @typedef {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
  *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} StepOptions
  */
-/** @typedef {WriteOptions & Guard & Changes & { id?: string }} MessageOptions */
+/** @typedef {WriteOptions & Guard & Changes & { id?: string, ifExists?: boolean }} MessageOptions */
 /** @typedef {import("./conversation.js").Head & { entries: Entry[] }} Transcript */
 /**
  * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
  *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
  *   state: Record<string, any> | null }} SessionInfo
  */
+
+const ROLES = ["assistant", "developer", "system", "tool", "user"];
 
 /** The log of one session. */
 export class Session {
@@ -65,11 +67,21 @@ export class Session {
   async append(...given) {
     const [first, second, options = {}] = /** @type {any[]} */ (given);
     if (MESSAGE[1](first) && !TEXT[1](second)) {
-      checkOptions(second, "id");
-      return (await this.write({ ...second, append: [{ id: second?.id, data: first }] })).nextIndex - 1;
+      return await this.appendMessage(first, second);
     }
     if (Array.isArray(first)) throw new TypeError("append takes one message: give several to write({ append })");
     return await this.#appendStep(first, second, options);
+  }
+
+  /**
+   * Appends any JSON value as one message, and returns its index. With `ifExists`, a log that was deleted or has expired
+   * throws Conflict instead of being created again.
+   * @param {unknown} message @param {MessageOptions} [options] @returns {Promise<number>}
+   */
+  async appendMessage(message, options) {
+    checkOptions(options, "id");
+    check("message", message, ["a JSON value", (value) => value !== undefined]);
+    return (await this.write({ ...options, append: [{ id: options?.id, data: message }] })).nextIndex - 1;
   }
 
   /** @param {string} code @param {string} outputHeap @param {StepOptions} options */
@@ -77,7 +89,10 @@ export class Session {
     check("code", code, TEXT);
     check("outputHeap", outputHeap, TEXT);
     checkWriteOptions(options, "inputHeap", "outputFs", "meta", "tags", "expectedHead", "expectedIndex");
-    rejectOptions(options, "guard a step with expectedIndex or expectedHead", "ifRevision");
+    rejectOptions(options, "guard a step with expectedIndex or expectedHead", "ifRevision", "ifExists");
+    if (ROLES.includes(code)) {
+      console.warn(`raftd: append("${code}", …) stores a step. For a message, use appendMessage({ role, content }).`);
+    }
     const { inputHeap, outputFs, meta, tags, expectedHead, expectedIndex } = options;
     const entry = { code, output_heap: outputHeap, input_heap: inputHeap, output_fs: outputFs, meta, tags };
     const json = { ...entry, expected_head: expectedHead, expected_index: expectedIndex };
@@ -87,12 +102,15 @@ export class Session {
 
   /**
    * Atomically drops the entries from index `truncate` on, appends messages, changes the state and the TTL, and writes
-   * keys. Creates the log if it is absent. A `ttl` of null removes it.
-   * @param {WriteOptions & Guard & Changes & { append?: NewEntry[] }} options
+   * keys. Creates the log if it is absent. A `ttl` of null removes it. An object without `data` in `append` is the
+   * message itself. `ifExists` is short for `ifRevision: "*"`.
+   * @param {WriteOptions & Guard & Changes & { append?: (NewEntry | object)[], ifExists?: boolean }} options
    */
   async write(options = {}) {
-    checkChanges(options, "append", "truncate", "set", "unset", "ifRevision");
-    return await this.#write((options.append ?? []).map(encodeEntry), options);
+    checkChanges(options, "append", "truncate", "set", "unset", "ifRevision", "ifExists");
+    if (options.ifExists) rejectOptions(options, "give either ifExists or ifRevision", "ifRevision");
+    const entries = (options.append ?? []).map((each) => encodeEntry("data" in each ? each : { data: each }));
+    return await this.#write(entries, options.ifExists ? { ...options, ifRevision: "*" } : options);
   }
 
   /**
@@ -104,7 +122,7 @@ export class Session {
   async appendNew(entries, options = {}) {
     check("entries", entries, NEW_ENTRIES);
     checkChanges(options, "set", "unset", "update");
-    rejectOptions(options, "use write, or rely on the ids", "ifRevision", "truncate", "idempotencyKey");
+    rejectOptions(options, "use write, or rely on the ids", "ifRevision", "ifExists", "truncate", "idempotencyKey");
     if (options.update) rejectOptions(options, "return it from update", "set", "unset");
     const { set, unset, update = () => ({ set, unset }), signal } = options;
     const write = this.#write.bind(this);

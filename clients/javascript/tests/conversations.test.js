@@ -171,6 +171,21 @@ test("the feed reports messages, truncation, updates and expiry", async () => {
   ]);
 });
 
+test("a message is stored whole, and an entry that was read can be appended again", async (t) => {
+  const [log, copy] = [client.session("whole"), client.session("whole/copy")];
+  const said = { id: "own", role: "user", content: "hi" };
+  await assert.rejects(log.appendMessage(said, { ifExists: true }), { name: "Conflict" });
+  await log.write({ append: [said] });
+  assert.equal(await log.appendMessage({ ...said, data: 1 }, { id: "m", ifExists: true, ttl: 600 }), 1);
+  assert.equal((await log.info()).ttl, 600);
+  await copy.write({ append: (await log.read()).entries });
+  const copied = (await copy.read()).entries.map(({ id, data }) => [id, data]);
+  assert.deepEqual(copied, [[undefined, said], ["m", { ...said, data: 1 }]]);
+  const warn = t.mock.method(console, "warn", () => {});
+  await log.append("user", "hi");
+  assert.match(warn.mock.calls[0].arguments[0], /use appendMessage/);
+});
+
 test("a mistaken argument or guard writes nothing", async () => {
   const log = client.session("mistakes");
   for (
@@ -179,7 +194,14 @@ test("a mistaken argument or guard writes nothing", async () => {
       [() => log.append({ role: "user" }, "heap"), /code must be a string/],
       [() => log.append({}, { expectedIndex: 0 }), /guard it with ifRevision/],
       [() => log.append("code", "heap", { ifRevision: 1 }), /expectedIndex/],
-      [() => log.write({ append: [{ role: "user" }] }), /\{ data \}/],
+      [() => log.write({ append: [{ id: "m", role: "user", data: 1 }] }), /without other members/],
+      [() => log.write({ append: [{ id: "m" }] }), /\{ data \}/],
+      [() => log.appendNew([{ role: "user" }]), /\{ data \}/],
+      [() => log.appendNew([{ role: "user", data: 1 }]), /without other members/],
+      [() => log.appendMessage("user", "hi"), /options must be an object/],
+      [() => log.appendMessage({ tags: new Set(["a"]) }), /contains a Set/],
+      [() => log.appendMessage({ image: new Uint8Array(1) }), /contains a Uint8Array/],
+      [() => log.append("code", "heap", { ifExists: true }), /expectedIndex/],
       [() => log.write({ append: messages(() => {}) }), /JSON value/],
       [() => log.write({ ifRevision: null }), /an integer or "\*"/],
       [() => log.write({ set: { mean: NaN } }), /strict JSON/],

@@ -36,8 +36,8 @@ export async function mistakes(client: Client): Promise<void> {
   await client.session("log").append("", "heap", { expected_index: 0 });
   // @ts-expect-error: a step needs a heap.
   await client.session("log").append("x = 1");
-  // @ts-expect-error: an entry of a write has `data`.
-  await client.session("log").write({ append: [{ role: "user" }] });
+  // @ts-expect-error: an entry of appendNew has `data`.
+  await client.session("log").appendNew([{ role: "user" }]);
   // @ts-expect-error: not every change has a key.
   for await (const change of client.feed()) change.key;
 }

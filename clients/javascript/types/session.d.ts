@@ -1,25 +1,5 @@
 /** @param {any} members @returns {SessionInfo} */
 export function infoOf({ first_index, next_index, forked_from, revision, epoch, changed_at, ttl, expires_in, state }: any): SessionInfo;
-/** @typedef {import("./entries.js").Changes} Changes */
-/** @typedef {import("./entries.js").Entry} Entry */
-/** @typedef {import("./entries.js").NewEntry} NewEntry */
-/** @typedef {import("./transport.js").CallOptions} CallOptions */
-/** @typedef {import("./transport.js").WriteOptions} WriteOptions */
-/** @typedef {import("./wire.js").Integer} Integer */
-/** @typedef {{ session: string, through: number }} Origin The step from which a log was forked. */
-/** @typedef {{ ifRevision?: Integer | "*" }} Guard Conflict at any other revision. 0: no log; "*": any log. */
-/** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
-/**
- * @typedef {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
- *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} StepOptions
- */
-/** @typedef {WriteOptions & Guard & Changes & { id?: string }} MessageOptions */
-/** @typedef {import("./conversation.js").Head & { entries: Entry[] }} Transcript */
-/**
- * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
- *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
- *   state: Record<string, any> | null }} SessionInfo
- */
 /** The log of one session. */
 export class Session {
     /** @param {import("./transport.js").Transport} transport @param {string} name */
@@ -35,12 +15,20 @@ export class Session {
      */
     append(...given: [code: string, outputHeap: string, options?: StepOptions | undefined] | [message: object, options?: MessageOptions | undefined]): Promise<number>;
     /**
+     * Appends any JSON value as one message, and returns its index. With `ifExists`, a log that was deleted or has expired
+     * throws Conflict instead of being created again.
+     * @param {unknown} message @param {MessageOptions} [options] @returns {Promise<number>}
+     */
+    appendMessage(message: unknown, options?: MessageOptions | undefined): Promise<number>;
+    /**
      * Atomically drops the entries from index `truncate` on, appends messages, changes the state and the TTL, and writes
-     * keys. Creates the log if it is absent. A `ttl` of null removes it.
-     * @param {WriteOptions & Guard & Changes & { append?: NewEntry[] }} options
+     * keys. Creates the log if it is absent. A `ttl` of null removes it. An object without `data` in `append` is the
+     * message itself. `ifExists` is short for `ifRevision: "*"`.
+     * @param {WriteOptions & Guard & Changes & { append?: (NewEntry | object)[], ifExists?: boolean }} options
      */
     write(options?: WriteOptions & Guard & Changes & {
-        append?: NewEntry[];
+        append?: (NewEntry | object)[];
+        ifExists?: boolean;
     }): Promise<import("./entries.js").Written>;
     /**
      * Appends the entries whose `id` the log does not have, and those without an `id`, in one write. Throws NotFound if
@@ -140,6 +128,7 @@ export type StepOptions = WriteOptions & {
 };
 export type MessageOptions = WriteOptions & Guard & Changes & {
     id?: string;
+    ifExists?: boolean;
 };
 export type Transcript = import("./conversation.js").Head & {
     entries: Entry[];

@@ -4,9 +4,10 @@ import asyncio
 import json
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from itertools import islice
 from math import isnan
-from typing import Any
+from typing import Any, NamedTuple
 
 import pytest
 from lossy import lossy
@@ -132,12 +133,60 @@ def test_a_limit_is_named_and_nothing_is_written(session: Session, members: dict
     assert session.info() is None
 
 
+@dataclass
+class Said:
+    role: str
+    content: Any
+
+
+class Pair(NamedTuple):
+    role: str
+    content: str
+
+
+def test_a_message_is_one_entry(session: Session) -> None:
+    said = {"role": "user", "content": "hi"}
+    assert session.append_message(Said("user", "hi"), id="m-1") == 0
+    assert session.append_message("hi") == 1
+    session.write(append=[Said("user", [Said("user", "hi")]), Message(Said("user", "\ud83d"))])
+    assert [(entry.id, entry.data) for entry in session.entries()] == [
+        ("m-1", said),
+        (None, "hi"),
+        (None, {"role": "user", "content": [said]}),
+        (None, {"role": "user", "content": "\ud83d"}),
+    ]
+
+
+def test_a_step_that_looks_like_a_message_warns(session: Session) -> None:
+    with pytest.warns(UserWarning, match="use append_message"):
+        session.append("user", "hi")
+    assert [(entry.code, entry.output_heap) for entry in session.entries()] == [("user", "hi")]
+
+
+@pytest.mark.parametrize("method", ["append", "append_message", "append_new"])
+def test_an_append_can_require_the_log_and_set_its_ttl(session: Session, method: str) -> None:
+    def append(**options: Any) -> None:
+        getattr(session, method)([{"n": 1}] if method == "append_new" else {"n": 1}, **options)
+
+    for _ in range(2):
+        with pytest.raises(SessionChanged, match="deleted or has expired"):
+            append(if_exists=True)
+        assert session.info() is None
+        session.write(append=[0])
+        append(if_exists=True, ttl=600)
+        assert (info := session.info()) and (info.next_index, info.ttl) == (2, 600)
+        session.delete()
+
+
 @pytest.mark.parametrize(
     ("call", "message"),
     [
         (lambda session: session.append("code"), "code and output_heap"),
         (lambda session: session.append({}, expected_index=0), "use write"),
         (lambda session: session.write(append={"role": "user"}), "list of messages"),
+        (lambda session: session.write(append=Said("user", "hi")), "list of messages"),
+        (lambda session: session.append_new(Pair("user", "hi")), "list of messages"),
+        (lambda session: session.append("code", "heap", if_exists=True), "neither ttl nor if_exists"),
         (lambda session: session.write(append=[b"bytes"]), "not JSON serializable"),
         (lambda session: session.write(keys=["key"]), "Put or Delete"),
         (lambda session: session.write(if_revision=0, if_exists=True), "contradicts"),

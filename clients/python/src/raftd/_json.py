@@ -3,6 +3,7 @@
 import json
 import re
 from collections.abc import Iterator
+from dataclasses import fields, is_dataclass
 from decimal import Decimal
 from typing import Any
 
@@ -10,11 +11,27 @@ MAX_DEPTH = 48
 """The deepest nesting that raftd accepts in `data`."""
 
 _CONTAINERS = (dict, list, tuple)
-_STRICT = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
-_LENIENT = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"))
 # Decimal is exempt from Python's limit on the digits of an int.
 _SCALARS = json.JSONDecoder(parse_int=lambda digits: int(Decimal(digits)))
 _PUNCTUATION = re.compile(r"[\s,:]*")
+
+
+def is_record(value: object) -> bool:
+    """True for a Pydantic model or an instance of a dataclass."""
+    return not isinstance(value, type) and (hasattr(value, "model_dump") or is_dataclass(value))
+
+
+def members(record: Any) -> Any:
+    """A Pydantic model in the form that it validates, or the fields of a dataclass. Raises TypeError for the rest."""
+    if not is_record(record):
+        raise TypeError(f"{type(record).__name__} is not JSON serializable: convert it to a dict, list, str or number")
+    if hasattr(record, "model_dump"):
+        return record.model_dump(mode="json", by_alias=True)
+    return {field.name: getattr(record, field.name) for field in fields(record)}
+
+
+_STRICT = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=members)
+_LENIENT = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), default=members)
 
 
 def strict(data: Any, max_values: int) -> tuple[bytes, int] | None:

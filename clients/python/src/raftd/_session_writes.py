@@ -73,8 +73,10 @@ class Write:
 
 def messages_of(name: str, entries: Iterable[Any]) -> list[Message]:
     """Raises TypeError for a single entry, which would otherwise be taken apart."""
-    if isinstance(entries, Mapping | str):
-        raise TypeError(f"{name} must be a list of messages, not {type(entries).__name__}")
+    # Pydantic models and named tuples iterate over their fields.
+    is_model = str(getattr(getattr(entries, "__iter__", None), "__module__", "")).startswith("pydantic.")
+    if isinstance(entries, Mapping | str) or is_model or hasattr(entries, "_fields"):
+        raise TypeError(f"{name} must be a list of messages, not {type(entries).__name__}: put one message in a list")
     return [each if isinstance(each, Message) else Message(each) for each in list_of(name, entries, object, "messages")]
 
 
@@ -118,8 +120,9 @@ def _encoded(messages: Iterable[Message]) -> Iterable[bytes]:
     values_left = MAX_VALUES
     for message in messages:
         name = b"" if message.id is None else b'"id":%b,' % json.dumps(message.id).encode()
-        if strict := _json.strict(message.data, values_left):
+        data = _json.members(message.data) if _json.is_record(message.data) else message.data
+        if strict := _json.strict(data, values_left):
             values_left -= strict[1]
             yield b'{%b"data":%b}' % (name, strict[0])
         else:
-            yield b'{%b"data_text":%b}' % (name, json.dumps(_json.dumps(message.data), ensure_ascii=False).encode())
+            yield b'{%b"data_text":%b}' % (name, json.dumps(_json.dumps(data), ensure_ascii=False).encode())

@@ -2,9 +2,11 @@
 
 """One session log."""
 
+import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, overload
 
+from .. import _json
 from .. import _session_writes as writes
 from .. import _sessions as sessions
 from .._arguments import check, list_of, names_of, tags_of
@@ -16,6 +18,8 @@ from .._sessions import UNSET, Entry, SessionInfo, Unset
 from .._transactions import Delete, Put
 from . import logs
 from .transport import Transport
+
+ROLES = ("assistant", "developer", "system", "tool", "user")
 
 
 class Session:
@@ -39,6 +43,8 @@ class Session:
         message: Mapping[str, Any] | Message,
         /,
         *,
+        ttl: float | None | Unset = UNSET,
+        if_exists: bool = False,
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> int: ...
@@ -70,21 +76,27 @@ class Session:
         tags: Mapping[str, str] | None = None,
         expected_head: str | None | Unset = UNSET,
         expected_index: int | None = None,
+        ttl: float | None | Unset = UNSET,
+        if_exists: bool = False,
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> int:
-        """Appends a message (a dict or a Message), or a step with its code and heaps. Returns the index.
+        """Appends a step with its code and heaps, or a dict or Message as `append_message` does. Returns the index.
 
         For a step, `meta` is any JSON object, and `tags` are merged into those of the output heap. Raises Conflict
         unless the entry gets `expected_index` and `expected_head` is the latest output heap (None: the log must be
         empty)."""
         if output_heap is UNSET:
-            if not isinstance(code, Mapping | Message):
-                raise TypeError("append takes a message as a dict or a Message, or a step as code and output_heap")
+            if not (isinstance(code, Mapping) or _json.is_record(code)):
+                raise TypeError("append takes a step as code and output_heap: for a message, use append_message")
             if expected_head is not UNSET or (input_heap, output_fs, meta, tags, expected_index) != (None,) * 5:
-                raise TypeError("a message takes only lease and idempotency_key: for conditions, use write")
-            message = code if isinstance(code, Message) else dict(code)
-            return (self.write(append=[message], lease=lease, idempotency_key=idempotency_key)).next_index - 1
+                raise TypeError("a message takes none of the options of a step: for conditions, use write")
+            return self.append_message(code, ttl=ttl, if_exists=if_exists, lease=lease, idempotency_key=idempotency_key)
+        if ttl is not UNSET or if_exists:
+            raise TypeError("a step takes neither ttl nor if_exists: guard it with expected_index or expected_head")
+        if code in ROLES:
+            advice = f'for a message, use append_message({{"role": "{code}", "content": ...}})'
+            warnings.warn(f'append("{code}", ...) stores a step with the code `{code}`: {advice}', stacklevel=2)
         check(code=code, output_heap=output_heap, input_heap=input_heap, output_fs=output_fs, meta=meta)
         check(expected_head=None if expected_head is UNSET else expected_head, expected_index=expected_index)
         call = sessions.append(
@@ -99,6 +111,26 @@ class Session:
             expected_index=expected_index,
         )
         return self._transport.call(call, lease, idempotency_key)
+
+    def append_message(
+        self,
+        message: Any,
+        *,
+        id: str | None = None,
+        ttl: float | None | Unset = UNSET,
+        if_exists: bool = False,
+        lease: Claim | str | None = None,
+        idempotency_key: str | None = None,
+    ) -> int:
+        """Appends one message and returns its index. It is a JSON value, a Pydantic model, a dataclass or a Message.
+
+        `ttl` sets the log's TTL. With `if_exists`, a log that was deleted or has expired raises SessionChanged instead
+        of being created again."""
+        if not isinstance(message, Message):
+            message = Message(dict(message) if isinstance(message, Mapping) else message)
+        entry = message if id is None else Message(message.data, id)
+        result = self.write(append=[entry], ttl=ttl, if_exists=if_exists, lease=lease, idempotency_key=idempotency_key)
+        return result.next_index - 1
 
     def write(
         self,
@@ -130,17 +162,28 @@ class Session:
         return self._transport.call(call, lease, idempotency_key)
 
     def append_new(
-        self, entries: Iterable[Any], *, ttl: float | None | Unset = UNSET, lease: Claim | str | None = None
+        self,
+        entries: Iterable[Any],
+        *,
+        ttl: float | None | Unset = UNSET,
+        if_exists: bool = False,
+        lease: Claim | str | None = None,
     ) -> int:
         """Appends, in one write, the Messages whose id is not in the log and all entries without an id. Returns their
-        number. Ids stay unique with any number of concurrent callers. Reuse this object: it caches the ids."""
-        check(session_ttl=None if ttl is UNSET else ttl)
+        number. Ids stay unique with any number of concurrent callers. Reuse this object: it caches the ids. With
+        `if_exists` it raises SessionChanged instead of creating the log."""
+        check(session_ttl=None if ttl is UNSET else ttl, if_exists=if_exists)
         messages = messages_of("entries", entries)
         if not messages:
             return 0
         known = self._known
-        retries = logs.Retries(self._transport, f"append to session {self.name}")
+        subject = f"append to session {self.name}"
+        retries = logs.Retries(self._transport, subject)
+        if if_exists and not known.revision:
+            known = logs.catch_up(self._transport, self.name, known)
         while True:
+            if if_exists and not known.revision:
+                raise writes.changed(subject, None)
             # Even an empty write is sent: it verifies the cache.
             write = Write(append=known.unknown(messages), ttl=ttl)
             try:
