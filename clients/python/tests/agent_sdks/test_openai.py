@@ -5,7 +5,8 @@ from threading import Event
 from uuid import uuid4
 
 import pytest
-from agents import Agent, Runner, SQLiteSession, function_tool
+from agents import Agent, Runner, RunState, SQLiteSession, function_tool
+from agents.extensions.memory import EncryptedSession
 from agents.memory import Session
 from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
 from raftd import AsyncClient, InvalidRequest, LeaseLost, SessionChanged
@@ -137,6 +138,53 @@ async def test_a_run_does_not_revive_a_deleted_conversation(client, chat):
     with pytest.raises(SessionChanged):
         await Runner.run(responding(respond), "question", session=session)
     assert await client.session(session.name).info() is None
+
+
+@pytest.mark.parametrize("is_streamed", [False, True])
+@pytest.mark.parametrize(
+    ("is_encrypted", "fate"), [(False, "kept"), (False, "deleted"), (False, "restarted"), (True, "deleted")]
+)
+@with_client
+async def test_an_approval_continues_only_its_own_conversation(client, chat, is_encrypted, fate, is_streamed):
+    @function_tool(needs_approval=True)
+    def refund() -> str:
+        return "Refunded."
+
+    async def run(given):
+        """On another worker each time."""
+        async with RaftdSession(client, chat).exclusive() as held:
+            session = EncryptedSession(chat, held, "a key for tests") if is_encrypted else held
+            if not is_streamed:
+                return await Runner.run(agent, given, session=session)
+            result = Runner.run_streamed(agent, given, session=session)
+            async for _ in result.stream_events():
+                pass
+            return result
+
+    model = ScriptedModel([[function_call("refund", {}, call_id="c1")], [assistant_message("Done.")]])
+    agent, stored = Agent(name="assistant", model=model, tools=[refund]), RaftdSession(client, chat)
+    state = await RunState.from_string(agent, (await run("Refund my order.")).to_state().to_string())
+    state.approve(state.get_interruptions()[0])
+    if fate == "kept":
+        await run(state)
+        assert len(await stored.get_items()) == 4
+        return
+    await stored.clear_session()
+    await stored.add_items(others := [said("Hello")] if fate == "restarted" else [])
+    with pytest.raises(SessionChanged, match="in which this run paused"):
+        await run(state)
+    assert await stored.get_items() == others
+
+
+@with_client
+async def test_a_run_can_require_its_conversation(client, chat):
+    session = RaftdSession(client, chat)
+    with pytest.raises(SessionChanged, match="deleted or has expired"):
+        async with session.exclusive(if_exists=True):
+            pytest.fail("it has run")
+    await session.add_items([said("hi")])
+    async with session.exclusive(wait=0, if_exists=True) as held:
+        assert await held.get_items() == [said("hi")]
 
 
 @with_client

@@ -23,6 +23,11 @@ def replacing_compaction() -> FrameType | None:
     return compaction
 
 
+def is_resumed_run() -> bool:
+    """Within `add_items`: whether the runner continues a run that has paused, such as for an approval."""
+    return any(_is_sdk(frame) and frame.f_code.co_name == "resume_pending_session_write" for frame in _stack())
+
+
 def is_called_by(caller: FrameType) -> bool:
     return any(frame is caller for frame in _stack())
 

@@ -18,9 +18,11 @@ from agents.memory import (
 
 from .. import AsyncClient, Lease
 from .._conversations import Conversation, Conversations, LeaseSource, not_forwarded
+from .._session_writes import changed
 from .._sessions import data_of, is_message
 from . import _callers as callers
 from . import _hooks as hooks
+from . import _resuming as resuming
 
 T = TypeVar("T")
 
@@ -69,13 +71,18 @@ class RaftdSession(SessionABC):
         lease_ttl: float = 15.0,
         owner: str | None = None,
         on_lost: Callable[[Lease], object] | None = None,
+        if_exists: bool = False,
     ) -> AsyncIterator[Self]:
         """Holds the conversation, and yields the session to run with. Raises LeaseHeld if another run still holds it
-        after `wait` seconds. If the lease is lost, writes fail, the body is cancelled, and LeaseLost is raised."""
+        after `wait` seconds. If the lease is lost, writes fail, the body is cancelled, and LeaseLost is raised.
+
+        With `if_exists`, a conversation that was deleted or has expired raises SessionChanged before the body runs."""
         holding = self._conversations.exclusive(self.name, wait=wait, lease_ttl=lease_ttl, owner=owner, on_lost=on_lost)
         async with holding as held:
             session = copy(self)
             session._conversations = held
+            if if_exists and await session._in_turn(lambda log: log.load(0)) is None:
+                raise changed(f"hold session {self.name}", None)
             yield session
 
     async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
@@ -86,10 +93,13 @@ class RaftdSession(SessionABC):
         return [] if view is None else view.data()
 
     async def add_items(self, items: list[TResponseInputItem]) -> None:
-        """Appends all of them or none. Raises SessionChanged if the log has vanished since it was read."""
+        """Appends all of them or none. Raises SessionChanged if the log has vanished since it was read, or since the
+        run paused."""
         if self._compaction is not None and callers.is_called_by(self._compaction):
             self._compaction = None
             await await_session_mutation(self._in_turn(lambda log: log.compact(items)))
+        elif items and callers.is_resumed_run():
+            await await_session_mutation(self._in_turn(lambda log: resuming.append(log, items)))
         elif items:
             await await_session_mutation(self._in_turn(lambda log: log.write(append=items)))
 
