@@ -55,6 +55,9 @@ class Forbidden(RaftdError):
 class InvalidRequest(RaftdError):
     """raftd rejected the request. A retry would fail too."""
 
+    code: str = ""
+    """The server's error code, such as `state_too_large`. Empty if the client has rejected the request."""
+
 
 class SourceChanged(InvalidRequest, OSError):
     """The file was rewritten or truncated during its upload."""

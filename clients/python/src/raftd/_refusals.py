@@ -37,4 +37,7 @@ def refusal(request: Request, answer: Answer, is_unknown: bool) -> RaftdError:
     kind, advice = KINDS.get(answer.status, OTHERS)
     if is_unknown:
         advice += " An earlier attempt may have been applied."
-    return kind(f"{what}. {advice}", outcome_unknown=is_unknown)
+    error = kind(f"{what}. {advice}", outcome_unknown=is_unknown)
+    if isinstance(error, InvalidRequest):
+        error.code = answer.error["code"]
+    return error

@@ -6,5 +6,6 @@ except ImportError as error:
     raise ImportError("raftd.google_adk needs Google's ADK: pip install 'raftd[google-adk]'") from error
 
 from ._service import RaftdSessionService
+from ._uri import service_from_uri
 
-__all__ = ["RaftdSessionService"]
+__all__ = ["RaftdSessionService", "service_from_uri"]

@@ -15,6 +15,7 @@ from .._errors import SessionChanged
 from .._session_views import KnownIds, View
 from .._session_writes import Message, Write, WriteResult
 from . import _events, _state
+from ._limits import with_advice
 
 
 class Appender:
@@ -74,7 +75,8 @@ class Appender:
         time = events[-1].timestamp
         own, keys = _state.changes(logs, session.app_name, session.user_id, delta, time)
         messages = [Message(_events.data(event), event.id) for event in events]
-        result = await log.write(append=messages, set=own, keys=keys, if_revision=known.revision)
+        with with_advice():
+            result = await log.write(append=messages, set=own, keys=keys, if_revision=known.revision)
         self._known[log] = known.after_write(Write(append=messages), result)
         _advance(session, result, time)
 

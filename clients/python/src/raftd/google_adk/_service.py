@@ -21,6 +21,7 @@ from .._errors import SessionChanged
 from .._lease import Lease
 from . import _events, _state
 from ._appender import Appender, not_found
+from ._limits import with_advice
 
 
 class RaftdSessionService(BaseSessionService):
@@ -73,7 +74,8 @@ class RaftdSessionService(BaseSessionService):
         log = self._log(app_name, user_id, session_id)
         own, keys = _state.changes(self._conversations, app_name, user_id, state or {}, get_time())
         try:
-            result = await log.write(set=own, keys=keys, if_revision=0)
+            with with_advice():
+                result = await log.write(set=own, keys=keys, if_revision=0)
         except SessionChanged as error:
             raise AlreadyExistsError(f"Session with id {session_id} already exists.") from error
         self._appender.note_creation(log, result)
