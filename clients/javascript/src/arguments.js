@@ -155,6 +155,7 @@ const OPTIONS = {
   id: ["a string", (value) => typeof value === "string"],
   update: FUNCTION,
   foldSessionSummary: FUNCTION,
+  limit: ["an integer from 1 to 1000", (value) => Number.isInteger(value) && value >= 1 && value <= 1000],
   last: nullable(["an integer of at least 0", (value) => Number.isInteger(value) && value >= 0]),
   order: nullable(['"name" or "changed"', (value) => value === "name" || value === "changed"]),
   state: nullable(["a boolean", (value) => typeof value === "boolean"]),

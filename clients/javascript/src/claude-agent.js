@@ -2,9 +2,12 @@
 
 import { check, checkOptions, checkWriteOptions, TEXT } from "./arguments.js";
 import { ClaudeTranscript, summaryOf } from "./claude-transcript.js";
+import { UserData } from "./claude-user.js";
 import { LeaseLost, NotFound } from "./errors.js";
 import { forwardAbort, sleep } from "./time.js";
 import { percentEncoded } from "./wire.js";
+
+export { UserData };
 
 /** @typedef {{ projectKey: string, sessionId: string, subpath?: string }} SessionKey */
 /** @typedef {{ type: string, uuid?: string, timestamp?: string, [name: string]: unknown }} SessionStoreEntry */
@@ -87,6 +90,16 @@ export class RaftdSessionStore {
     for (const cached of this.#transcripts.keys()) {
       if (key.subpath ? cached === name : cached.startsWith(name)) this.#transcripts.delete(cached);
     }
+  }
+
+  /**
+   * Lists and deletes the conversations with this project key. The SDK knows no users: give each its own key.
+   * @param {string} projectKey
+   */
+  user(projectKey) {
+    const { prefix } = this.#options;
+    const project = `${prefix}${escaped("projectKey", projectKey)}/`;
+    return new UserData(this.#client, project, (sessionId) => nameOf(prefix, { projectKey, sessionId }));
   }
 
   /**

@@ -12,6 +12,8 @@ import { copyOf } from "./wire.js";
 /** The SDKs for TypeScript and Python fold different summaries. Each writer removes the other's, which is stale. */
 const SUMMARY = "summary_ts";
 const PYTHON_SUMMARY = "summary";
+/** The members of a summary that can serve as a title, best first. */
+const TITLES = ["customTitle", "custom_title", "aiTitle", "ai_title", "firstPrompt", "first_prompt"];
 /** In UTF-16 code units. A longer summary might not fit into the log's state. */
 const MAX_SUMMARY_LENGTH = 200_000;
 const MAX_ID_BYTES = 512;
@@ -123,13 +125,21 @@ export class ClaudeTranscript {
 }
 
 /** @param {Record<string, any> | null} state @returns {Record<string, unknown> | undefined} */
-export function summaryOf(state) {
+export function summaryOf(state, name = SUMMARY) {
   try {
-    return JSON.parse(state?.[SUMMARY]) ?? undefined;
+    return JSON.parse(state?.[name]) ?? undefined;
   } catch {
     // It is absent, or another program has put something else there.
     return undefined;
   }
+}
+
+/** @param {Record<string, any> | null} state @returns {string | null} */
+export function titleOf(state) {
+  if (typeof state?.title === "string") return state.title;
+  const summary = summaryOf(state) ?? summaryOf(state, PYTHON_SUMMARY);
+  const titles = TITLES.map((name) => summary?.[name]).filter((title) => title && typeof title === "string");
+  return titles.length > 0 ? String(titles[0]) : null;
 }
 
 /**

@@ -216,8 +216,17 @@ export class Client {
     checkOptions(options, "order", "state");
     const query = { detail: true, order: options?.order, state: options?.state || undefined };
     const request = listRequest("sessions", "sessions", prefix, query);
-    const detailsOf = (/** @type {any} */ members) => ({ name: String(members.name), ...infoOf(members) });
     return this.#transport.items(request, (page) => Array.from(page.sessions, detailsOf), options);
+  }
+
+  /**
+   * Not part of the public API.
+   * @param {string} prefix @param {number} limit @param {string | null} after @param {CallOptions} options
+   */
+  async _newestSessions(prefix, limit, after, options) {
+    const query = { detail: true, order: "changed", state: true, limit, start_after: after ?? undefined };
+    const { json } = await this.#transport.call(listRequest("sessions", "sessions", prefix, query), options);
+    return { sessions: Array.from(json.sessions, detailsOf), next: /** @type {string | null} */ (json.next) };
   }
 
   /**
@@ -287,6 +296,11 @@ function listRequest(kind, member, prefix, query = {}) {
   check("prefix", prefix, OPTIONAL_PREFIX);
   const expects = [member, "next"];
   return { subject: `list ${kind}/${prefix}*`, path: `/v1/${kind}`, query: { prefix, ...query }, expects };
+}
+
+/** @param {any} members */
+function detailsOf(members) {
+  return { name: String(members.name), ...infoOf(members) };
 }
 
 /** @param {Lifetime} options */

@@ -9,6 +9,7 @@ import { env } from "node:process";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { Client, Forbidden, Unauthorized } from "raftd";
+import { RaftdSessionStore } from "raftd/claude-agent";
 import { startNodes, take } from "./cluster.js";
 
 const raftctl = (...words) => execFileSync(`${env.RAFTD_BIN_DIR}/raftctl`, words, { encoding: "utf8", stdio: "pipe" });
@@ -33,6 +34,37 @@ test("a token may change under a running client", async () => {
   assert.deepEqual([await client.heap("h").read(), (await client.heap("h").info()).size], [Uint8Array.of(7), 1]);
   tokens("revoke", "heaps");
   await assert.rejects(client.get("a/1"), Unauthorized);
+});
+
+test("a user's conversations are listed and deleted with its own token", async () => {
+  const storeWith = (name, rules) => {
+    const token = tokens("create", name, ...rules.map((rule) => `--write=${rule}`));
+    return new RaftdSessionStore(new Client(...urls, { authority, token, timeout: 50 }), {
+      foldSessionSummary: () => ({ data: { firstPrompt: "Hello" } }),
+    });
+  };
+  const [projectKey, neighbour] = ["ada/é*", "ada/é*2"];
+  const everyone = storeWith("everyone", ["*"]);
+  const own = storeWith("ada", everyone.user(projectKey).tokenRules);
+  await everyone.append({ projectKey: neighbour, sessionId: "a" }, [{ type: "user" }]);
+  await assert.rejects(own.user(neighbour).conversations(), Forbidden);
+  for (const sessionId of ["a/1", "b", "c"]) {
+    const run = await own.exclusive({ projectKey, sessionId });
+    for (const subpath of [undefined, "agent"]) {
+      await run.append({ projectKey, sessionId, subpath }, [{ type: "user" }]);
+    }
+    await run.release();
+  }
+  const ada = own.user(projectKey);
+  await ada.setTitle("a/1", "Trip");
+  const first = await ada.conversations({ limit: 2 });
+  const second = await ada.conversations({ limit: 2, after: first.next });
+  const pages = [first, second].map((page) => page.conversations.map(({ sessionId, title }) => [sessionId, title]));
+  assert.deepEqual([pages, second.next], [[[["a/1", "Trip"], ["c", "Hello"]], [["b", "Hello"]]], null]);
+  await ada.delete();
+  assert.deepEqual(await own.listSubkeys({ projectKey, sessionId: "b" }), []);
+  assert.deepEqual(await ada.conversations(), { conversations: [], next: null });
+  assert.equal((await everyone.listSessions(neighbour)).length, 1);
 });
 
 test("a token is neither shown nor sent in the clear", async () => {

@@ -1,3 +1,4 @@
+export { UserData };
 /** Keeps each transcript in a session log: `PREFIX` + `PROJECT/SESSION/`, followed by the subpath for a subagent. */
 export class RaftdSessionStore {
     /** @param {Client} client @param {StoreOptions} options */
@@ -23,6 +24,11 @@ export class RaftdSessionStore {
      * @param {SessionKey} key
      */
     delete(key: SessionKey): Promise<void>;
+    /**
+     * Lists and deletes the conversations with this project key. The SDK knows no users: give each its own key.
+     * @param {string} projectKey
+     */
+    user(projectKey: string): UserData;
     /**
      * Waits until no other run holds the conversation, and returns the store to use for this run. After `wait` seconds it
      * throws LeaseHeld. A run that stalls for `leaseTtl` seconds, 15 unless given, loses the conversation. So does
@@ -97,3 +103,4 @@ export type StoreOptions = {
     foldSessionSummary?: Fold | undefined;
 };
 export type Client = import("./client.js").Client;
+import { UserData } from "./claude-user.js";

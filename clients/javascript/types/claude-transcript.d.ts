@@ -1,5 +1,7 @@
 /** @param {Record<string, any> | null} state @returns {Record<string, unknown> | undefined} */
-export function summaryOf(state: Record<string, any> | null): Record<string, unknown> | undefined;
+export function summaryOf(state: Record<string, any> | null, name?: string): Record<string, unknown> | undefined;
+/** @param {Record<string, any> | null} state @returns {string | null} */
+export function titleOf(state: Record<string, any> | null): string | null;
 export class ClaudeTranscript {
     /**
      * @param {import("./client.js").Client} client @param {string} name

@@ -113,6 +113,25 @@ export class Client {
         name: string;
     }, void, any>;
     /**
+     * Not part of the public API.
+     * @param {string} prefix @param {number} limit @param {string | null} after @param {CallOptions} options
+     */
+    _newestSessions(prefix: string, limit: number, after: string | null, options: CallOptions): Promise<{
+        sessions: {
+            firstIndex: number;
+            nextIndex: number;
+            forkedFrom: import("./session.js").Origin | null;
+            revision: import("./wire.js").Integer;
+            epoch: import("./wire.js").Integer;
+            changedAt: Date | null;
+            ttl: number | null;
+            expiresIn: number | null;
+            state: Record<string, any> | null;
+            name: string;
+        }[];
+        next: string | null;
+    }>;
+    /**
      * Deletes all sessions with this prefix and returns their number. After a failure, some may remain.
      * @param {string} prefix @param {WriteOptions} options
      */

@@ -6,8 +6,10 @@ from pathlib import Path
 from random import Random, SystemRandom
 
 import pytest
+from secured import Closed
 from testbed.cluster import Cluster
 from testbed.node import Node
+from testbed.operator import Operator
 from testbed.programs import Programs
 
 SEED = int(os.environ.get("RAFTD_TEST_SEED") or SystemRandom().randrange(1_000_000))
@@ -48,3 +50,17 @@ def node(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterat
 @pytest.fixture(scope="module")
 def urls(cluster: Cluster) -> list[str]:
     return [node.url for node in cluster.nodes]
+
+
+@pytest.fixture(scope="module")
+def closed(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Closed]:
+    folder = Path(tmp_path_factory.mktemp("closed"))
+    # Nodes refuse keys that others can read.
+    mask = os.umask(0o077)
+    operator = Operator(programs.raftctl, folder / "cluster.pem")
+    operator.run("cert", "new", operator.authorities)
+    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto"]
+    with Cluster.on_free_ports(programs, folder / "data", flags, authorities=operator.authorities) as cluster:
+        cluster.start()
+        yield Closed(cluster, operator)
+    os.umask(mask)

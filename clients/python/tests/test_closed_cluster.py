@@ -1,48 +1,12 @@
 """A cluster with TLS that wants tokens."""
 
-import os
-from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from raftd import Client, Forbidden, RaftdError, Unauthorized, Unavailable, WrongAddress
 from raftd._nodes import Identity
-from testbed.cluster import Cluster
-from testbed.operator import Operator
-from testbed.programs import Programs
+from secured import Closed
 from virtual import hastened
-
-
-class Closed:
-    """Three nodes, and their administrator."""
-
-    def __init__(self, cluster: Cluster, operator: Operator):
-        self._operator = replace(operator, token=cluster.nodes[0].operator_token)
-        self._cluster = cluster
-        self._endpoint = f"--endpoints={cluster.nodes[0].cluster_address}"
-        self.urls = [node.url for node in cluster.nodes]
-        self.authority = operator.authorities
-
-    def token(self, *arguments: str) -> str:
-        """`raftctl token`, until all nodes know."""
-        printed = self._operator.run("token", *arguments, self._endpoint)
-        self._cluster.wait_caught_up()
-        return printed
-
-
-@pytest.fixture(scope="module")
-def closed(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Closed]:
-    folder = Path(tmp_path_factory.mktemp("closed"))
-    # Nodes refuse keys that others can read.
-    mask = os.umask(0o077)
-    operator = Operator(programs.raftctl, folder / "cluster.pem")
-    operator.run("cert", "new", operator.authorities)
-    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto"]
-    with Cluster.on_free_ports(programs, folder / "data", flags, authorities=operator.authorities) as cluster:
-        cluster.start()
-        yield Closed(cluster, operator)
-    os.umask(mask)
 
 
 def test_a_token_is_rotated_under_a_running_client(closed: Closed, tmp_path: Path) -> None:

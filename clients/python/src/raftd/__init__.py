@@ -5,6 +5,7 @@ from ._async.heaps import AsyncHeap, AsyncHeaps
 from ._async.session import AsyncSession
 from ._async.watch import AsyncWatch
 from ._contents import Contents, HeapInfo, ListedHeap
+from ._conversations.user import ConversationInfo, ConversationPage, UserData
 from ._errors import (
     Compacted,
     Conflict,
@@ -74,6 +75,8 @@ __all__ = [
     "Condition",
     "Conflict",
     "Contents",
+    "ConversationInfo",
+    "ConversationPage",
     "Delete",
     "Entry",
     "Event",
@@ -121,6 +124,7 @@ __all__ = [
     "Unauthorized",
     "Unavailable",
     "UNSET",
+    "UserData",
     "ValueIs",
     "Watch",
     "WriteResult",

@@ -41,12 +41,12 @@ _SECONDS = _Rule("a number of seconds (int or float)", (int, float, Real))
 _MAPPING = _Rule("a dict", (Mapping,))
 
 _RULES = {
-    **dict.fromkeys(["code", "output_heap", "to", "transaction_key", "session_prefix"], _TEXT),
+    **dict.fromkeys(["code", "output_heap", "to", "transaction_key", "session_prefix", "session_id", "title"], _TEXT),
     **dict.fromkeys(["input_heap", "output_fs", "expected_head", "owner", "idempotency_key", "id"], _TEXT.or_none),
     **dict.fromkeys(["key", "name"], _NAME),
     **dict.fromkeys(["content_type", "after"], _NAME.or_none),
     **dict.fromkeys(["keys", "sessions", "heaps", "contains"], _FILTER.or_none),
-    **dict.fromkeys(["start", "revision"], _INTEGER),
+    **dict.fromkeys(["start", "revision", "limit"], _INTEGER),
     **dict.fromkeys(["truncate", "if_revision", "last"], _INTEGER.or_none),
     **dict.fromkeys(["expected_index", "through"], _IN_JSON.or_none),
     **dict.fromkeys(["expected_revision", "from_revision", "start_after"], _IN_URL.or_none),

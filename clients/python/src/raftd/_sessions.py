@@ -85,10 +85,20 @@ def details(prefix: str, order: Order, state: bool, start_after: str | None = No
     return Call(_listing(prefix, order, start_after=start_after, detail="true", state="true" if state else None), read)
 
 
-def _listing(prefix: str, order: Order, **parameters: str | None) -> Request:
+def newest(prefix: str, limit: int, after: str | None) -> Call[tuple[list[SessionInfo], str | None]]:
+    """One page with the state, most recently changed first, and the `after` of the next page."""
+
+    def read(answer: Answer) -> tuple[list[SessionInfo], str | None]:
+        document = answer.json()
+        return [_info_of(members["name"], members) for members in document["sessions"]], document["next"]
+
+    return Call(_listing(prefix, "changed", limit, start_after=after, detail="true", state="true"), read)
+
+
+def _listing(prefix: str, order: Order, limit: int = 1000, **parameters: str | None) -> Request:
     if order not in get_args(Order):
         raise ValueError(f'order must be "name" or "changed", not {order!r}')
-    path = "/v1/sessions" + query(prefix=prefix, order=None if order == "name" else order, limit=1000, **parameters)
+    path = "/v1/sessions" + query(prefix=prefix, order=None if order == "name" else order, limit=limit, **parameters)
     return Request(f"list sessions {prefix}*", "GET", path)
 
 

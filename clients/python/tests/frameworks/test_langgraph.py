@@ -5,7 +5,7 @@ import raftd.langgraph
 from langgraph_saver.threads import config, put
 from raftd import Client
 from raftd.langgraph import RaftdSaver, RaftdStore
-from test_closed_cluster import Closed, closed  # noqa: F401
+from secured import Closed
 from test_names import check_docstrings, check_former_module
 
 
@@ -18,7 +18,7 @@ def test_former_modules_can_still_be_imported(name: str) -> None:
     check_former_module(name, raftd.langgraph)
 
 
-def test_langgraph_needs_only_its_own_keys(closed: Closed) -> None:  # noqa: F811
+def test_langgraph_needs_only_its_own_keys(closed: Closed) -> None:
     token = closed.token("create", "graphs", "--write=kv/langgraph/*")
     with Client(*closed.urls, token=token, authority=closed.authority) as client:
         saver, store = RaftdSaver(client, part_size=1000), RaftdStore(client)

@@ -16,7 +16,7 @@ from claude_agent_sdk import (
 )
 
 from .. import AsyncClient, Lease, SessionInfo
-from .._conversations import Conversations, LeaseSource, not_forwarded
+from .._conversations import Conversations, Layout, LeaseSource, UserData, not_forwarded
 from . import _batches as batches
 from . import _summaries as summaries
 
@@ -37,6 +37,11 @@ class RaftdSessionStore:
     def lease(self) -> Lease | None:
         """The lease of `exclusive`, in the store that it yields."""
         return self._conversations.held
+
+    def user(self, project_key: str) -> UserData:
+        """Lists and deletes the conversations with this project key. The SDK knows no users: give each its own key."""
+        logs = self._conversations
+        return UserData(logs.client, Layout(logs.name(project_key, ""), suffix="/", default_title=summaries.title))
 
     @not_forwarded
     @asynccontextmanager

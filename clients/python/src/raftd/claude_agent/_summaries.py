@@ -17,19 +17,26 @@ from .._session_writes import Write
 
 PYTHON = "summary"
 TYPESCRIPT = "summary_ts"
+TITLES = ("custom_title", "customTitle", "ai_title", "aiTitle", "first_prompt", "firstPrompt")
+"""The members of a summary that can serve as a title, best first."""
 MAX_BYTES = 64 * 1024
 """A larger summary is not stored, so it never makes a write fail."""
 LARGEST_STATE = {PYTHON: " " * MAX_BYTES, TYPESCRIPT: ""}
 """No smaller than the state in any write."""
 
 
-def stored(state: Mapping[str, Any] | None) -> dict[str, Any] | None:
+def stored(state: Mapping[str, Any] | None, name: str = PYTHON) -> dict[str, Any] | None:
     """None if it is absent, or if another program has put something else there."""
     try:
-        data = _json.loads((state or {})[PYTHON])
+        data = _json.loads((state or {})[name])
     except (KeyError, TypeError, ValueError):
         return None
     return data if isinstance(data, dict) else None
+
+
+def title(state: Mapping[str, Any]) -> str | None:
+    data = stored(state) or stored(state, TYPESCRIPT) or {}
+    return next((data[name] for name in TITLES if data.get(name) and isinstance(data[name], str)), None)
 
 
 async def with_summary(log: Conversation, key: SessionKey, known: KnownIds, write: Write) -> Write:

@@ -16,7 +16,7 @@ from google.adk.sessions import BaseSessionService, Session
 from google.adk.sessions.base_session_service import GetSessionConfig, ListSessionsResponse
 
 from .._async.client import AsyncClient
-from .._conversations import Conversation, Conversations, LeaseSource, not_forwarded
+from .._conversations import Conversation, Conversations, LeaseSource, UserData, not_forwarded
 from .._errors import SessionChanged
 from .._lease import Lease
 from . import _events, _state
@@ -40,6 +40,10 @@ class RaftdSessionService(BaseSessionService):
     def lease(self) -> Lease | None:
         """The lease that `exclusive` holds, in the service that it yields."""
         return self._conversations.held
+
+    def user(self, *, app_name: str, user_id: str) -> UserData:
+        """Lists the user's sessions, and deletes them together with the `user:` state."""
+        return UserData(self._conversations.client, _state.layout(self._conversations, app_name, user_id))
 
     @not_forwarded
     @asynccontextmanager

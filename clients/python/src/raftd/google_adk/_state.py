@@ -8,7 +8,7 @@ from google.adk.sessions import State
 from google.adk.sessions._session_util import extract_json_safe_state_delta
 
 from .. import _json
-from .._conversations import Conversations
+from .._conversations import Conversations, Layout
 from .._transactions import Put
 
 UPDATE_TIME = State.TEMP_PREFIX + "last_update_time"
@@ -29,6 +29,11 @@ def changes(
     keys |= {logs.name(app_name, "user", user_id, name): value for name, value in scopes["user"].items()}
     own = {name: _wrapped(value) for name, value in scopes["session"].items()}
     return own | {UPDATE_TIME: time}, [Put(key, _json.dumps(value)) for key, value in keys.items()]
+
+
+def layout(logs: Conversations, app_name: str, user_id: str) -> Layout:
+    own, shared = logs.name(app_name, "user", user_id, ""), logs.name(app_name, "app", "")
+    return Layout(logs.name(app_name, user_id, ""), own_keys=[own], shared_keys=[shared])
 
 
 def of_session(stored: Mapping[str, Any]) -> dict[str, Any]:

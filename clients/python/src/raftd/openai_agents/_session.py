@@ -17,7 +17,7 @@ from agents.memory import (
 )
 
 from .. import AsyncClient, Lease
-from .._conversations import Conversation, Conversations, LeaseSource, not_forwarded
+from .._conversations import Conversation, Conversations, Layout, LeaseSource, UserData, escaped, not_forwarded
 from .._session_writes import changed
 from .._sessions import data_of, is_message
 from . import _callers as callers
@@ -51,6 +51,12 @@ class RaftdSession(SessionABC):
 
     def __repr__(self) -> str:
         return f"RaftdSession({self.session_id!r})"
+
+    @staticmethod
+    def user(client: AsyncClient, user_id: str, *, prefix: str = "openai/") -> UserData:
+        """Lists and deletes the conversations whose session id begins with `user_id` and a slash."""
+        logs = Conversations(client, prefix, None, None)
+        return UserData(client, Layout(logs.name(user_id) + escaped("/"), id_prefix=f"{user_id}/"))
 
     @property
     def name(self) -> str:

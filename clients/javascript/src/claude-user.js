@@ -1,0 +1,77 @@
+// All that the store for the Claude Agent SDK holds for one user, who is a project key.
+
+import { check, checkOptions, TEXT } from "./arguments.js";
+import { titleOf } from "./claude-transcript.js";
+import { percentEncoded } from "./wire.js";
+
+/** @typedef {{ sessionId: string, title: string | null, changedAt: Date | null }} ConversationInfo */
+/** @typedef {import("./transport.js").CallOptions} CallOptions */
+
+/** The conversations of one user. `RaftdSessionStore.user` returns it. Its writes take no lease. */
+export class UserData {
+  #client;
+  #prefix;
+  #nameOf;
+
+  /**
+   * @param {import("./client.js").Client} client @param {string} prefix That of the user's logs and leases.
+   * @param {(sessionId: string) => string} nameOf The name of a conversation's main log.
+   */
+  constructor(client, prefix, nameOf) {
+    this.#client = client;
+    this.#prefix = prefix;
+    this.#nameOf = nameOf;
+  }
+
+  /** The `--write` rules of a token that can use every method of the store for this user, and no other user. */
+  get tokenRules() {
+    const path = percentEncoded(this.#prefix).replaceAll("%2F", "/").replaceAll("*", "%2A");
+    return [`sessions/${path}*`, `leases/${path}*`];
+  }
+
+  /**
+   * Up to `limit` conversations (50 by default), most recently changed first. `after` is the `next` of the previous
+   * page, which is null on the last one.
+   * @param {CallOptions & { limit?: number, after?: string | null }} options
+   * @returns {Promise<{ conversations: ConversationInfo[], next: string | null }>}
+   */
+  async conversations(options = {}) {
+    checkOptions(options, "limit", "after");
+    const { limit = 50, signal } = options;
+    /** @type {ConversationInfo[]} */
+    const conversations = [];
+    let next = options.after ?? null;
+    do {
+      const page = await this.#client._newestSessions(this.#prefix, limit - conversations.length, next, { signal });
+      for (const { name, state, changedAt } of page.sessions) {
+        const id = /^([^/]*)\/$/.exec(name.slice(this.#prefix.length))?.[1];
+        if (id !== undefined) {
+          conversations.push({ sessionId: decodeURIComponent(id), title: titleOf(state), changedAt });
+        }
+      }
+      next = page.next;
+    } while (next !== null && conversations.length < limit);
+    return { conversations, next };
+  }
+
+  /**
+   * Sets `title` in the log's state. Throws Conflict if the conversation does not exist.
+   * @param {string} sessionId @param {string} title @param {CallOptions} options
+   */
+  async setTitle(sessionId, title, options = {}) {
+    check("title", title, TEXT);
+    await this.#client.session(this.#nameOf(sessionId)).write({
+      set: { title },
+      ifExists: true,
+      signal: options.signal,
+    });
+  }
+
+  /**
+   * Deletes the user's conversations with their subagents. After a failure, some may remain: call it again.
+   * @param {CallOptions} options
+   */
+  async delete(options = {}) {
+    await this.#client.deleteSessions(this.#prefix, { signal: options.signal });
+  }
+}

@@ -1,0 +1,42 @@
+/** @typedef {{ sessionId: string, title: string | null, changedAt: Date | null }} ConversationInfo */
+/** @typedef {import("./transport.js").CallOptions} CallOptions */
+/** The conversations of one user. `RaftdSessionStore.user` returns it. Its writes take no lease. */
+export class UserData {
+    /**
+     * @param {import("./client.js").Client} client @param {string} prefix That of the user's logs and leases.
+     * @param {(sessionId: string) => string} nameOf The name of a conversation's main log.
+     */
+    constructor(client: import("./client.js").Client, prefix: string, nameOf: (sessionId: string) => string);
+    /** The `--write` rules of a token that can use every method of the store for this user, and no other user. */
+    get tokenRules(): string[];
+    /**
+     * Up to `limit` conversations (50 by default), most recently changed first. `after` is the `next` of the previous
+     * page, which is null on the last one.
+     * @param {CallOptions & { limit?: number, after?: string | null }} options
+     * @returns {Promise<{ conversations: ConversationInfo[], next: string | null }>}
+     */
+    conversations(options?: import("./transport.js").CallOptions & {
+        limit?: number | undefined;
+        after?: string | null | undefined;
+    }): Promise<{
+        conversations: ConversationInfo[];
+        next: string | null;
+    }>;
+    /**
+     * Sets `title` in the log's state. Throws Conflict if the conversation does not exist.
+     * @param {string} sessionId @param {string} title @param {CallOptions} options
+     */
+    setTitle(sessionId: string, title: string, options?: CallOptions): Promise<void>;
+    /**
+     * Deletes the user's conversations with their subagents. After a failure, some may remain: call it again.
+     * @param {CallOptions} options
+     */
+    delete(options?: CallOptions): Promise<void>;
+    #private;
+}
+export type ConversationInfo = {
+    sessionId: string;
+    title: string | null;
+    changedAt: Date | null;
+};
+export type CallOptions = import("./transport.js").CallOptions;

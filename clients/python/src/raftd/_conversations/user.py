@@ -1,0 +1,107 @@
+"""All that an adapter stores for one user."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+from urllib.parse import quote
+
+from .. import _sessions as sessions
+from .._arguments import check
+from .._async.client import AsyncClient
+from .conversations import escaped, unescaped
+
+TITLE = "title"
+"""In the state of a log."""
+MAX_PAGE = 1000
+
+
+@dataclass(frozen=True)
+class ConversationInfo:
+    """A conversation in a listing."""
+
+    session_id: str
+    """The id that the adapter takes."""
+    title: str | None
+    changed_at: datetime | None
+
+
+@dataclass(frozen=True)
+class ConversationPage:
+    """A part of a user's conversations, most recently changed first."""
+
+    conversations: list[ConversationInfo]
+    next: str | None
+    """Pass it as `after` to get the next page. None on the last page."""
+
+
+@dataclass(frozen=True)
+class Layout:
+    """The names under which an adapter stores a user's data."""
+
+    logs: str
+    """The prefix of the user's logs and leases."""
+    id_prefix: str = ""
+    """The start of each session id, which `logs` includes."""
+    suffix: str = ""
+    """What follows the session id in the name of a conversation's main log."""
+    own_keys: Sequence[str] = ()
+    shared_keys: Sequence[str] = ()
+    """Prefixes of keys that all users write."""
+    default_title: Callable[[Mapping[str, Any]], str | None] = lambda _: None
+    """From the state of a log."""
+
+
+class UserData:
+    """The conversations and the state of one user. An adapter's `user` returns it. Its writes take no lease."""
+
+    def __init__(self, client: AsyncClient, layout: Layout):
+        self._client = client
+        self._layout = layout
+
+    @property
+    def token_rules(self) -> list[str]:
+        """The `--write` rules of a token that can use every method of the adapter for this user, and no other user."""
+        layout = self._layout
+        keys = [f"kv/{prefix}" for prefix in (*layout.own_keys, *layout.shared_keys)]
+        return [quote(path) + "*" for path in (f"sessions/{layout.logs}", f"leases/{layout.logs}", *keys)]
+
+    async def conversations(self, *, limit: int = 50, after: str | None = None) -> ConversationPage:
+        """Up to `limit` conversations, most recently changed first. `after` is the `next` of the previous page."""
+        check(limit=limit, after=after)
+        if not 1 <= limit <= MAX_PAGE:
+            raise ValueError(f"limit must be from 1 to {MAX_PAGE}, not {limit}")
+        found: list[ConversationInfo] = []
+        while True:
+            call = sessions.newest(self._layout.logs, limit - len(found), after)
+            infos, after = await self._client._transport.call(call)
+            found += filter(None, map(self._conversation_of, infos))
+            if after is None or len(found) == limit:
+                return ConversationPage(found, after)
+
+    async def set_title(self, session_id: str, title: str) -> None:
+        """Sets `title` in the log's state. Raises SessionChanged if the conversation does not exist."""
+        check(session_id=session_id, title=title)
+        layout = self._layout
+        if not session_id.startswith(layout.id_prefix):
+            raise ValueError(f"session {session_id} is not this user's: its id must begin with {layout.id_prefix}")
+        name = layout.logs + escaped(session_id.removeprefix(layout.id_prefix)) + layout.suffix
+        await self._client.session(name).write(set={TITLE: title}, if_exists=True)
+
+    async def delete(self) -> None:
+        """Deletes the user's conversations, with their subagents, and the user's state. After a failure, some may
+        remain: call it again."""
+        # The logs come first: a run can write state only while its log exists.
+        await self._client.delete_sessions(self._layout.logs)
+        for prefix in self._layout.own_keys:
+            await self._client.delete_prefix(prefix)
+
+    def _conversation_of(self, info: sessions.SessionInfo) -> ConversationInfo | None:
+        """None for a log that is not the main one of a conversation."""
+        layout = self._layout
+        part, slash, rest = info.name.removeprefix(layout.logs).partition("/")
+        if slash + rest != layout.suffix:
+            return None
+        state = info.state or {}
+        title = state[TITLE] if isinstance(state.get(TITLE), str) else layout.default_title(state)
+        return ConversationInfo(layout.id_prefix + unescaped(part), title, info.changed_at)
