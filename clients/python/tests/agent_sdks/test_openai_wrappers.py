@@ -119,6 +119,9 @@ async def test_a_compaction_replaces_the_history_or_leaves_it_intact(client, com
         await compact(session)
         await session.add_items(HISTORY[:1])
         assert await session.get_items() == [SUMMARY, HISTORY[0]]
+        await manually(STACKS[stack](held, []))
+        assert await held.get_items() == []
+        await session.add_items(HISTORY)
         info = await log.info()
         assert (info.state, info.ttl) == ({"title": "Trip"}, 3600)
         assert ("SECRET" in str(await held.get_items())) != stack.startswith("encryption")

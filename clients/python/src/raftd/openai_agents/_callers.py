@@ -13,7 +13,7 @@ def replacing_compaction() -> FrameType | None:
     compaction = None
     entry = ""
     for frame in _stack():
-        if frame.f_globals.get("__name__") == OpenAIResponsesCompactionSession.__module__:
+        if _compacts(frame):
             # A callback of the application that runs during a compaction has another name.
             if entry != "clear_session" or frame.f_code.co_name == "clear_session":
                 return None
@@ -23,6 +23,11 @@ def replacing_compaction() -> FrameType | None:
     return compaction
 
 
+def is_result_empty() -> bool:
+    """Within the `clear_session` of a compaction: whether no `add_items` will follow."""
+    return any(frame.f_locals.get("output_items") == [] for frame in _stack() if _compacts(frame))
+
+
 def is_resumed_run() -> bool:
     """Within `add_items`: whether the runner continues a run that has paused, such as for an approval."""
     return any(_is_sdk(frame) and frame.f_code.co_name == "resume_pending_session_write" for frame in _stack())
@@ -30,6 +35,10 @@ def is_resumed_run() -> bool:
 
 def is_called_by(caller: FrameType) -> bool:
     return any(frame is caller for frame in _stack())
+
+
+def _compacts(frame: FrameType) -> bool:
+    return frame.f_globals.get("__name__") == OpenAIResponsesCompactionSession.__module__
 
 
 def _is_sdk(frame: FrameType) -> bool:

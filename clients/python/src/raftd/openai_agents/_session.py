@@ -121,11 +121,14 @@ class RaftdSession(SessionABC):
 
     async def clear_session(self) -> None:
         """Deletes the log."""
-        # A compaction that cannot use the hooks below clears and then adds. That becomes one write.
-        if compaction := callers.replacing_compaction():
-            self._compaction = compaction
-        else:
+        compaction = callers.replacing_compaction()
+        if compaction is None:
             await await_session_mutation(self._in_turn(Conversation.delete))
+        elif callers.is_result_empty():
+            await await_session_mutation(self._in_turn(lambda log: log.compact([])))
+        else:
+            # A compaction that cannot use the hooks below clears and then adds. That becomes one write.
+            self._compaction = compaction
 
     # The SDK's private hooks
 
