@@ -2,16 +2,16 @@
 
 from .conversation import Conversation
 from .conversations import Conversations, LeaseSource, escaped, unescaped
-from .forwarding import not_forwarded
+from .forwarding import GuardedAdapter
 from .user import Layout, UserData
 
 __all__ = [
     "Conversation",
     "Conversations",
+    "GuardedAdapter",
     "Layout",
     "LeaseSource",
     "UserData",
     "escaped",
-    "not_forwarded",
     "unescaped",
 ]

@@ -1,28 +1,24 @@
 """Keeps a wrapper that forwards unknown attributes from handing out a way around itself."""
 
 import sys
-from collections.abc import Callable
-from typing import Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any
 
-Method = TypeVar("Method", bound=Callable[..., Any])
-
-
-def not_forwarded(method: Method) -> Method:
-    """For a method that reads or writes an adapter's data, or returns an object that does. Looking it up from the
-    `__getattr__` of a wrapper, such as one that encrypts, raises AttributeError."""
-    return cast(Method, _NotForwarded(method))
+BYPASSING = frozenset({"exclusive", "replace_items", "_get_compaction_snapshot"})
+"""The methods outside a framework's protocol that read or write entries, or return an object that does."""
 
 
-class _NotForwarded:
-    def __init__(self, method: Callable[..., Any]):
-        self._method = method
+class GuardedAdapter:
+    """Raises AttributeError if the `__getattr__` of a wrapper, such as one that encrypts, looks up such a method."""
 
-    def __get__(self, adapter: object, owner: type | None = None) -> Any:
-        caller = sys._getframe(1).f_code
-        if adapter is not None and caller.co_name == "__getattr__":
-            wrapper = caller.co_qualname.split(".")[-2] if "." in caller.co_qualname else "a wrapper"
-            raise AttributeError(
-                f"{self._method.__name__}() of {type(adapter).__name__} would bypass {wrapper}, which wraps it. "
-                "Call exclusive() on the unwrapped adapter, wrap what it yields, and use the wrapper's own methods."
-            )
-        return self._method.__get__(adapter, owner)
+    # A type checker would take this to mean that every attribute exists.
+    if not TYPE_CHECKING:
+
+        def __getattribute__(self, name: str) -> Any:
+            value = super().__getattribute__(name)
+            if name in BYPASSING and (caller := sys._getframe(1).f_code).co_name == "__getattr__":
+                wrapper = caller.co_qualname.split(".")[-2] if "." in caller.co_qualname else "a wrapper"
+                raise AttributeError(
+                    f"{name}() of {type(self).__name__} would bypass {wrapper}, which wraps it. Call exclusive() on "
+                    "the unwrapped adapter, wrap what it yields, and use the wrapper's own methods."
+                )
+            return value

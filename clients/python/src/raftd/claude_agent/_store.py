@@ -16,12 +16,12 @@ from claude_agent_sdk import (
 )
 
 from .. import AsyncClient, Lease, SessionInfo
-from .._conversations import Conversations, Layout, LeaseSource, UserData, not_forwarded
+from .._conversations import Conversations, GuardedAdapter, Layout, LeaseSource, UserData
 from . import _batches as batches
 from . import _summaries as summaries
 
 
-class RaftdSessionStore:
+class RaftdSessionStore(GuardedAdapter):
     """A `claude_agent_sdk.SessionStore`. Each transcript expires `ttl` seconds after its last write.
 
     With `lease` every write depends on a lease: give a Lease, its claim, or a function of the session id. The SDK does
@@ -43,7 +43,6 @@ class RaftdSessionStore:
         logs = self._conversations
         return UserData(logs.client, Layout(logs.name(project_key, ""), suffix="/", default_title=summaries.title))
 
-    @not_forwarded
     @asynccontextmanager
     async def exclusive(
         self,

@@ -16,7 +16,7 @@ from google.adk.sessions import BaseSessionService, Session
 from google.adk.sessions.base_session_service import GetSessionConfig, ListSessionsResponse
 
 from .._async.client import AsyncClient
-from .._conversations import Conversation, Conversations, LeaseSource, UserData, not_forwarded
+from .._conversations import Conversation, Conversations, GuardedAdapter, LeaseSource, UserData
 from .._errors import SessionChanged
 from .._lease import Lease
 from . import _events, _state
@@ -24,7 +24,7 @@ from ._appender import Appender, not_found
 from ._limits import with_advice
 
 
-class RaftdSessionService(BaseSessionService):
+class RaftdSessionService(GuardedAdapter, BaseSessionService):
     """Each session is the log `PREFIX` + `APP/USER/SESSION`, which expires `ttl` seconds after its last write. Each
     `app:` and `user:` name is a key, which is written together with its event and never expires.
 
@@ -45,7 +45,6 @@ class RaftdSessionService(BaseSessionService):
         """Lists the user's sessions, and deletes them together with the `user:` state."""
         return UserData(self._conversations.client, _state.layout(self._conversations, app_name, user_id))
 
-    @not_forwarded
     @asynccontextmanager
     async def exclusive(
         self,

@@ -17,7 +17,7 @@ from agents.memory import (
 )
 
 from .. import AsyncClient, Lease
-from .._conversations import Conversation, Conversations, Layout, LeaseSource, UserData, escaped, not_forwarded
+from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
 from .._session_writes import changed
 from .._sessions import data_of, is_message
 from . import _callers as callers
@@ -27,7 +27,7 @@ from . import _resuming as resuming
 T = TypeVar("T")
 
 
-class RaftdSession(SessionABC):
+class RaftdSession(GuardedAdapter, SessionABC):
     """An `agents.memory.Session` in one session log, which expires `ttl` seconds after its last write.
 
     With `lease` every write depends on a lease: give a Lease, its claim, or a function of the session id. A write that
@@ -68,7 +68,6 @@ class RaftdSession(SessionABC):
         """The lease of `exclusive`, in the session that it yields."""
         return self._conversations.held
 
-    @not_forwarded
     @asynccontextmanager
     async def exclusive(
         self,
@@ -109,7 +108,6 @@ class RaftdSession(SessionABC):
         elif items:
             await await_session_mutation(self._in_turn(lambda log: log.write(append=items)))
 
-    @not_forwarded
     async def replace_items(self, items: list[TResponseInputItem]) -> None:
         """Replaces the history in one write, and keeps the log's state and TTL. A failure leaves it intact."""
         await await_session_mutation(self._in_turn(lambda log: log.replace(items)))
@@ -141,7 +139,6 @@ class RaftdSession(SessionABC):
         await await_session_mutation(self._in_turn(lambda log: log.compact(items)))
         return True
 
-    @not_forwarded
     async def _get_compaction_snapshot(
         self, limit: int, *, prune_prefix: Callable[[TResponseInputItem], bool] | None = None, **unknown: object
     ) -> Any:
