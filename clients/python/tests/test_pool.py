@@ -174,14 +174,22 @@ def test_close_fails_the_queued_calls(gate: Gate) -> None:
     assert gate.count("held") == CALLS
 
 
-def test_a_dead_cluster_fails_the_whole_queue() -> None:
+def test_a_dead_cluster_fails_the_whole_queue(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Time stands still while the calls arrive, and the first failed attempt takes the whole timeout."""
+    clock = Clock()
+    start = clock.now
+    monkeypatch.setattr("raftd._pool.now", clock)
+
     async def put_all() -> list[int | BaseException]:
-        async with AsyncClient(f"http://127.0.0.1:{free_ports(1)[0]}", timeout=0.3) as client:
+        async with AsyncClient(f"http://127.0.0.1:{free_ports(1)[0]}", timeout=50) as client:
+            cluster = client._transport.cluster
+            monkeypatch.setattr(cluster, "clock", clock)
+            monkeypatch.setattr(cluster._nodes, "failed", lambda *_: setattr(clock, "now", start + 51))
             return await asyncio.gather(*(client.put("key", "v") for _ in range(1000)), return_exceptions=True)
 
     errors = asyncio.run(put_all())
     assert all(isinstance(error, Unavailable) and not error.outcome_unknown for error in errors)
-    assert "it was not sent" in str(errors[-1])
+    assert ["it was not sent" in str(error) for error in errors] == [False] * CALLS + [True] * (1000 - CALLS)
 
 
 @pytest.mark.parametrize(
