@@ -4,8 +4,12 @@ import Raft
 
 extension Replica {
     func handlePeerRequest(_ request: PeerRequest, token: UInt64, now: Instant) {
-        if isForeign(request.header) {
-            reportForeign(request.header, now: now)
+        if case .invite(let invitation) = request.body {
+            return handle(invitation, header: request.header, token: token)
+        }
+        if isForeign(request.header) || takeover.isDiscarding {
+            // An invitation follows.
+            if !takeover.isDiscarding, objection(toJoining: request.header.clusterID) != nil { reportForeign(request.header, now: now) }
             return refuse(.otherCluster, request, token: token)
         }
         guard isFromAnother(request) else { return refuse(.otherInstance, request, token: token) }
@@ -13,6 +17,7 @@ extension Replica {
             reachability.heard(address(of: member), now: now)
         }
         switch request.body {
+        case .invite: break
         case .hello(let hello):
             if raft.isFormed { noteAddresses(in: hello, from: request.header.sender) }
             reply(.hello(answer(hello, request.header)), to: request.header, token: token)
@@ -78,7 +83,8 @@ extension Replica {
     }
 
     private func isForeign(_ header: PeerHeader) -> Bool {
-        header.clusterID != .none && raft.clusterID != .none && header.clusterID != raft.clusterID
+        let own: ClusterID = raft.isFormed ? raft.clusterID : takeover.inviter
+        return header.clusterID != .none && header.clusterID != own && (own != .none || formsAlone)
     }
 
     /// Reports messages of another cluster: once for each cluster, and for several in turn at intervals.
@@ -90,7 +96,7 @@ extension Replica {
             .warning,
             """
             rejected a message from \(header.sender), which belongs to cluster \(header.clusterID); this node is in \
-            \(raft.clusterID). Check its --peers and this node's address
+            \(raft.isFormed ? raft.clusterID : takeover.inviter). Check its --peers and this node's address
             """)
     }
 
@@ -125,6 +131,11 @@ extension Replica {
     func handlePeerResponse(_ response: PeerResponse, context: SendContext, now: Instant) {
         // A node that is to join may belong to another cluster, and then the operator must know.
         if case .dial(let number) = context { return dialAnswered(number, response, now: now) }
+        if case .invite(let number) = context { return invitationAnswered(number, response, now: now) }
+        if case .reminder = context { return }
+        if case .refused(.otherCluster) = response.body, case .consensus(let member) = context {
+            remindIfMember(member, response.header, now: now)
+        }
         if case .greeting(let address) = context { return greetingAnswered(response.header, at: address) }
         if case .refused(.wiped) = response.body { reportWiped(to: response.header.sender) }
         guard !isForeign(response.header) else {
@@ -185,6 +196,8 @@ extension Replica {
             answer(.failed(.unavailable(reason: "the leader did not respond: \(failure.reason)")), to: request)
         case .chunks(let number): chunksAnswered(number, nil, now: now)
         case .dial(let id): dialFailed(id, failure, now: now)
+        case .invite(let number): invitationFailed(number, failure, now: now)
+        case .reminder: break
         }
     }
 
@@ -213,7 +226,7 @@ extension Replica {
         case .consensus(let number), .append(let number), .snapshot(let number, _):
             member(number).map { address(of: $0) }
         case .hello(let address), .search(let address), .greeting(let address), .namesake(let address): address
-        case .forward, .readIndex, .administer, .dial, .knock, .chunks, .leaseTime: nil
+        case .forward, .readIndex, .administer, .dial, .knock, .chunks, .leaseTime, .invite, .reminder: nil
         }
     }
 }

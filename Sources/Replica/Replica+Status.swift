@@ -68,6 +68,7 @@ extension Replica {
     /// The reason why clients should use another node; `nil` if this one is ready.
     private func unreadiness(now: Instant) -> String? {
         if isStopping { return "shutting down" }
+        if let suspension { return suspension }
         if raft.isRemoved || raft.leader == nil || stateMachine.lastApplied == 0 { return unavailability(now: now) }
         if raft.isMissingEntries { return "its disk has lost entries, which the leader is sending again" }
         if let obstruction = obstruction(now: now) { return obstruction }
@@ -128,7 +129,7 @@ extension Replica {
         var standing = ReplicaStanding()
         (standing.clusterID, standing.term, standing.hasLeader) = (raft.clusterID, raft.currentTerm, raft.leader != nil)
         standing.member = raft.configuration.member(of: identity.instance)?.number ?? 0
-        standing.mayRecover = !isStopping && !admission.isRemoved && !isCorrupt
+        standing.mayRecover = !isStopping && !admission.isRemoved && !isCorrupt && suspension == nil
         standing.revision = stateMachine.etcdRevision
         return standing
     }

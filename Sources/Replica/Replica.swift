@@ -29,6 +29,7 @@ public final class Replica {
     /// The forming of a cluster, and the joining of an existing one. A node may try both; both are `nil` once it belongs to a cluster.
     var formation: FormationDriver?
     var clusterJoin: ClusterJoin?
+    var takeover: Takeover
     public internal(set) var statistics = ReplicaStatistics()
 
     var writes = PendingWrites()
@@ -113,18 +114,23 @@ public final class Replica {
         recordedConfiguration = .none
         recordedCluster = start.recordedCluster
         formerCluster = start.formerCluster
+        takeover = Takeover(
+            state: start.isSuspended ? .suspended : start.inviter == nil ? .none : .invited(start.formerCluster),
+            hasData: start.hasData, formationStart: now.advanced(byMilliseconds: settings.loneStartMilliseconds))
         reported.term = start.hardState.currentTerm
         let mayForm = start.formerCluster == .none
         if settings.join != nil && start.mayJoin || !mayForm && !raft.isFormed {
             clusterJoin = ClusterJoin(
                 settings.join, peers: start.formation.peers.map(\.address), seed: seed ^ 0x6A6F_696E)
             clusterJoin?.hasMetCluster = !mayForm
+            if let inviter = start.inviter { clusterJoin?.prefer(inviter) }
             if mayForm, !start.formation.peers.isEmpty { formation = FormationDriver(start.formation) }
         } else if !raft.isFormed {
             formation = FormationDriver(start.formation.listing(raft.configuration))
         }
         updateAdmission()
         reportExceededMaxFormat()
+        if let suspension { report(.error, suspension) }
         if settings.join != nil, raft.configuration.members.count == 1 {
             report(
                 .warning,
@@ -224,7 +230,7 @@ public final class Replica {
 
     private func nextDeadline(of ready: Ready, now: Instant) -> Instant {
         let own = min(
-            requestDeadline(now: now), sealDeadline, formationDeadline, snapshots.deadline(now: now),
+            requestDeadline(now: now), sealDeadline, formationDeadline(now: now), snapshots.deadline(now: now),
             snapshotTransferDeadline)
         let retried = min(
             storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,

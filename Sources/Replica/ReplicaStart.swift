@@ -13,6 +13,12 @@ public struct ReplicaStart: Sendable {
     public let recordedCluster: ClusterID
     /// The cluster in which this node was a member with another disk, which is lost.
     public let formerCluster: ClusterID
+    /// The address of the node that has invited this one to `formerCluster`.
+    let inviter: String?
+    /// See ``Takeover/hasData``.
+    let hasData: Bool
+    /// See ``SuspensionFile``.
+    let isSuspended: Bool
     /// The contents that the log may have, as `FORMAT` tells it once the repairs are done.
     let logContents: FormatFile.LogContents
     /// Operations to be performed before the replica starts: they cut a torn tail and remove leftovers of a crash.
@@ -31,11 +37,12 @@ public struct ReplicaStart: Sendable {
     /// - Parameters:
     ///   - cluster: as `FORMAT` tells it
     ///   - formerCluster: the same
+    ///   - inviter: the same
     ///   - logContents: the same
     ///   - maxFormat: `--max-format`
     /// - Throws: `RecoveryFailure` when something is damaged or cannot be read.
     public static func recover(
-        identity: Identity, formation: Formation, cluster: ClusterID, formerCluster: ClusterID = .none,
+        identity: Identity, formation: Formation, cluster: ClusterID, formerCluster: ClusterID = .none, inviter: String? = nil,
         logContents: FormatFile.LogContents = .first, maxFormat: FormatFile.LogContents = .newest,
         image: some DirectoryImage, settings: SegmentedLog.Settings
     ) throws(RecoveryFailure) -> ReplicaStart {
@@ -63,10 +70,12 @@ public struct ReplicaStart: Sendable {
         let (chunks, chunkRepairs) = try Result { [state = replay.stateMachine] () throws(DiskReadFailure) in
             try ChunkLedger.recover(from: image, state)
         }.mapError(RecoveryFailure.disk).get()
+        let isSuspended = try Result { () throws(DiskReadFailure) in try SuspensionFile.exists(in: image) }
+            .mapError(RecoveryFailure.disk).get()
         return ReplicaStart(
             identity: identity, formation: formation, hardState: hardState, log: recovery.log,
             stateMachine: replay.stateMachine, commitIndex: commitIndex, recordedCluster: cluster,
-            formerCluster: formerCluster, logContents: raised,
+            formerCluster: formerCluster, inviter: inviter, hasData: replay.hasData, isSuspended: isSuspended, logContents: raised,
             repairs: found.repairs + recovery.repairs + (try MetaFile.repairs(in: image)) + chunkRepairs + closing,
             tornTail: recovery.tornTail,
             snapshot: found.newest?.stored, chunks: chunks,
@@ -122,10 +131,13 @@ private struct Replay {
     var configurations: [(index: LogIndex, configuration: Configuration)] = []
     /// The first one.
     private(set) var unreadable: Unreadable?
+    /// True unless the log is complete and has only housekeeping entries.
+    private(set) var hasData: Bool
     /// The entries that were read and are not known to be committed.
     private var tail = FIFO<LogEntry>()
 
     init(_ snapshot: FoundSnapshot.Newest?) {
+        hasData = snapshot != nil
         stateMachine = snapshot?.stateMachine ?? StateMachine()
         engineLog = RaftLog(base: snapshot?.stored.position ?? .zero)
         if snapshot != nil { configurations = [(stateMachine.configurationIndex, stateMachine.configuration)] }
@@ -134,6 +146,7 @@ private struct Replay {
     mutating func add(_ entries: [LogEntry], commitIndex: LogIndex) {
         for entry in entries {
             tail.append(entry)
+            hasData = hasData || !entry.isHousekeeping
             if entry.kind == .configuration { note(entry) }
         }
         apply(through: commitIndex)

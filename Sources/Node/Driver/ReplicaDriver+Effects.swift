@@ -38,6 +38,8 @@ extension ReplicaDriver {
         case .administered(let response, let id): answer(response, to: id)
         case .report(let report): note(report.level, report.message)
         case .stop(let message): stopAtOnce(message)
+        case .restart:
+            if !isStopping { stopAtOnce("the node cannot restart itself (\(ProcessRestart.perform())): start it again") }
         }
     }
 

@@ -17,6 +17,7 @@ import Bytes
 ///    12 Heartbeat of a leader whose entries are not confirmed: as 10, then the reason (text)
 ///    13 Chunks, see `PeerCodec+Chunks.swift`
 ///    14 LeaseTime      token (8)
+///    15 Invite, see `PeerCodec+Invitations.swift`
 ///
 /// A position is index (8) and term (8). Peers are a count (varint), then each: named (1), node id (text) if named,
 /// address (text).
@@ -36,6 +37,7 @@ extension PeerCodec {
         case heartbeatWithObstacle = 12
         case chunks = 13
         case leaseTime = 14
+        case invite = 15
     }
 
     private enum VoteFlags {
@@ -69,6 +71,7 @@ extension PeerCodec {
         case .administer: .administer
         case .chunks: .chunks
         case .leaseTime: .leaseTime
+        case .invite: .invite
         }
     }
 
@@ -81,7 +84,7 @@ extension PeerCodec {
         case .installSnapshot(let piece): 64 + piece.bytes.count
         case .renewLeases(let leases): 256 + leases.count * 8
         case .chunks(.hold(let hold)): 64 + hold.bytes.count
-        case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks, .leaseTime: 256
+        case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks, .leaseTime, .invite: 256
         }
     }
 
@@ -103,6 +106,7 @@ extension PeerCodec {
         case .propose(let propose): append(propose.commands, to: &writer)
         case .installSnapshot(let piece): append(piece, to: &writer)
         case .timeoutNow: break
+        case .invite(let invitation): append(invitation, to: &writer)
         case .chunks(let request): append(request, to: &writer)
         case .administer(let request): append(request, to: &writer)
         }
@@ -136,6 +140,7 @@ extension PeerCodec {
         case .propose: return .propose(Propose(commands: try readCommands(from: &reader)))
         case .installSnapshot: return .installSnapshot(try readInstallSnapshot(header, from: &reader))
         case .timeoutNow: return .timeoutNow
+        case .invite: return .invite(try readInvitation(from: &reader))
         case .leaseTime: return .leaseTime(try reader.uint64("lease"))
         case .chunks: return .chunks(try readChunkRequest(from: &reader))
         case .administer: return .administer(try readAdminRequest(from: &reader))

@@ -17,6 +17,7 @@ import Bytes
 ///     0x89 Administer, see `PeerCodec+Administration.swift`
 ///     0x8D Chunks, see `PeerCodec+Chunks.swift`
 ///     0x8E LeaseTime      milliseconds (8)
+///     0x8F Invite, see `PeerCodec+Invitations.swift`
 ///     0xFF refused        reason (1)
 extension PeerCodec {
     enum ResponseKind: UInt8 {
@@ -32,6 +33,7 @@ extension PeerCodec {
         case heartbeatWithLoss = 0x8A
         case chunks = 0x8D
         case leaseTime = 0x8E
+        case invite = 0x8F
         case refused = 0xFF
     }
 
@@ -78,6 +80,7 @@ extension PeerCodec {
         case .administer: .administer
         case .chunks: .chunks
         case .leaseTime: .leaseTime
+        case .invite: .invite
         case .refused: .refused
         }
     }
@@ -111,6 +114,7 @@ extension PeerCodec {
         case .propose(let response): append(response, to: &writer)
         case .installSnapshot(let response): append(response, to: &writer)
         case .timeoutNow: break
+        case .invite(let response): append(response, to: &writer)
         case .leaseTime(let milliseconds): writer.append(milliseconds)
         case .chunks(let response): append(response, to: &writer)
         case .administer(let response): append(response, to: &writer)
@@ -140,6 +144,7 @@ extension PeerCodec {
         case .propose: return .propose(try readProposeResponse(from: &reader))
         case .installSnapshot: return .installSnapshot(try readInstallSnapshotResponse(from: &reader))
         case .timeoutNow: return .timeoutNow
+        case .invite: return .invite(try readInvitationResponse(from: &reader))
         case .leaseTime: return .leaseTime(try reader.uint64("milliseconds"))
         case .chunks: return .chunks(try readChunkResponse(from: &reader))
         case .administer: return .administer(try readAdminResponse(from: &reader))

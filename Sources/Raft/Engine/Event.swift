@@ -21,6 +21,7 @@ public enum Event: Sendable {
     /// Entries that a `Ready.LogRead` asked for, read from disk; empty when the disk or the log no longer had them.
     case entriesRead([LogEntry], for: Member.Number)
     /// A majority of the listed members has answered: this configuration is in force until the first leader's entry replaces it.
+    /// An empty configuration withdraws it.
     case bootstrap(Configuration)
     /// A formed cluster knows this instance as a member, although its log is still empty. It may vote, and starts no election.
     case admitted

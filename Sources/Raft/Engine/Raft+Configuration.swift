@@ -59,6 +59,7 @@ extension Raft {
         guard log.lastIndex == 0 else { return }
         configurations = [(0, configuration)]
         if isOnlyVoter { electionDeadline = now }
+        if configuration.isEmpty { becomeFollower(term: currentTerm, leader: nil, now: now) }
     }
 
     /// The first entry of a cluster: the members that its first leader knows, and a new cluster id.

@@ -206,7 +206,7 @@ public struct Raft: Sendable {
         case .appendEntries(let append): handleAppendEntries(append, header: request.header, token: token, now: now)
         case .heartbeat(let heartbeat): handleHeartbeat(heartbeat, header: request.header, token: token, now: now)
         case .timeoutNow: handleTimeoutNow(header: request.header, token: token, now: now)
-        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime:
+        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite:
             preconditionFailure("not a message of the engine: \(request.body)")
         }
     }
@@ -227,7 +227,7 @@ public struct Raft: Sendable {
         case .appendEntries(let append): handleAppendEntriesResponse(append, header: response.header, now: now)
         case .heartbeat(let heartbeat): handleHeartbeatResponse(heartbeat, header: response.header, now: now)
         case .refused, .timeoutNow: break
-        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime:
+        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite:
             preconditionFailure("not a message of the engine: \(response.body)")
         }
     }

@@ -50,8 +50,8 @@ extension Formation {
         /// True if the start has failed, whatever other nodes do.
         public var isFatal: Bool {
             switch self {
-            case .differentMembers, .wiped: false
-            case .stranger, .listsItself, .nameTaken: true
+            case .differentMembers, .wiped, .stranger: false
+            case .listsItself, .nameTaken: true
             }
         }
 
@@ -71,8 +71,7 @@ extension Formation {
             case .stranger(let nodeID, let cluster):
                 """
                 \(cluster) already exists, and \(nodeID) is not one of its members. If it was a member under another \
-                name, remove that member (raftctl leave, against any other node); then start this node with --join \
-                \(cluster.peer.address) instead of --peers
+                name, remove that member first (raftctl leave, against any other node)
                 """
             case .listsItself(let address):
                 "\(address) in --peers is this node itself: give the address of the intended member, or remove the entry"

@@ -21,7 +21,7 @@ public struct Formation: Sendable {
     /// The entry of `peers` that is this node itself, as soon as that is known.
     var ownEntry: Int?
     /// The address under which peers list this node, as soon as one has told.
-    var listedAddress: String?
+    public internal(set) var listedAddress: String?
     var mistake: Reason?
 
     /// - Parameters:

@@ -4,7 +4,8 @@ import Bytes
 /// `{"format_version":2,"node_id":"n1","instance_id":"<32 hex>","cluster_id":"<32 hex>","crc32c":"<8 hex>"}`; the cluster is
 /// `null` until the first configuration entry is durable.
 ///
-/// Format 3 is an empty directory that also has `"former_cluster_id"`, after `cluster_id`. Formats from 4 on tell what the log may hold
+/// Format 3 is an empty directory that also has `"former_cluster_id"`, after `cluster_id`; an invited node adds `"invited_by"` and
+/// `"discards_log"` (``AcceptedInvitation``). Formats from 4 on tell what the log may hold
 /// (``LogContents``). The format of a member's directory never decreases.
 public struct FormatFile: Sendable, Equatable {
     public static let path = "FORMAT"
@@ -23,6 +24,8 @@ public struct FormatFile: Sendable, Equatable {
     /// - Invariant: `.none` if `clusterID` is known
     public var formerClusterID: ClusterID
     public var logContents: LogContents
+    /// - Invariant: `nil` without `formerClusterID`
+    public var invitation: AcceptedInvitation?
 
     /// The newest kind of command that the log may hold. A program that does not know it would take it for invalid and make another state of
     /// the log, so it must not start with it. The number is the format version.
@@ -80,6 +83,13 @@ public struct FormatFile: Sendable, Equatable {
         let isWaiting = formerClusterID != .none
         let version = isWaiting ? Self.waitingVersion : logContents.rawValue
         let former = JSONObject.Member(key: "former_cluster_id", value: .string(formerClusterID.description))
+        let invited: [JSONObject.Member] =
+            invitation.map {
+                [
+                    JSONObject.Member(key: "invited_by", value: .string($0.address)),
+                    JSONObject.Member(key: "discards_log", value: .bool($0.discardsLog)),
+                ]
+            } ?? []
         return ChecksummedDocument.encode(
             [
                 JSONObject.Member(key: "format_version", value: JSONValue(version)),
@@ -87,7 +97,7 @@ public struct FormatFile: Sendable, Equatable {
                 JSONObject.Member(key: "instance_id", value: .string(instance.description)),
                 JSONObject.Member(
                     key: "cluster_id", value: clusterID == .none ? .null : .string(clusterID.description)),
-            ] + (isWaiting ? [former] : []))
+            ] + (isWaiting ? [former] + invited : []))
     }
 
     /// - Throws: `.newer` for a later version, whatever else the file holds; `.corruption` if `encode` has not written it.
@@ -105,8 +115,11 @@ public struct FormatFile: Sendable, Equatable {
 
     private static func decodeKnown(_ bytes: [UInt8]) throws(CorruptionError) -> FormatFile {
         let object = try ChecksummedDocument.decode(bytes, path: path)
+        let invitation: AcceptedInvitation? = object["invited_by"]?.string.flatMap { address in
+            object["discards_log"]?.bool.map { AcceptedInvitation(address: address, discardsLog: $0) }
+        }
         guard let version = object["format_version"]?.uint64, version >= LogContents.first.rawValue,
-            object.members.count == (version == waitingVersion ? 5 : 4),
+            object.members.count == (version == waitingVersion ? (invitation == nil ? 5 : 7) : 4),
             let nodeID = object["node_id"]?.string,
             let instance = object["instance_id"]?.string.flatMap(RandomID.init(hex:)),
             let cluster = object["cluster_id"]
@@ -115,7 +128,9 @@ public struct FormatFile: Sendable, Equatable {
             guard cluster.isNull, let former = object["former_cluster_id"]?.string.flatMap(RandomID.init(hex:)),
                 former != .none
             else { throw corruption("former_cluster_id is not a valid ID, or appears together with cluster_id") }
-            return FormatFile(nodeID: nodeID, instance: instance, clusterID: .none, formerClusterID: former)
+            var format = FormatFile(nodeID: nodeID, instance: instance, clusterID: .none, formerClusterID: former)
+            format.invitation = invitation
+            return format
         }
         guard let clusterID = cluster.isNull ? ClusterID.none : cluster.string.flatMap(RandomID.init(hex:)) else {
             throw corruption("cluster_id is not a valid ID")

@@ -24,6 +24,7 @@ public struct PeerRequest: Sendable, Equatable {
         case timeoutNow
         case administer(AdminRequest)
         indirect case chunks(ChunkRequest)
+        case invite(Invitation)
     }
 }
 
@@ -51,6 +52,7 @@ public struct PeerResponse: Sendable, Equatable {
         case timeoutNow
         case administer(AdminResponse)
         case chunks(ChunkResponse)
+        case invite(InvitationResponse)
         /// The recipient refused the message because of its header, and changed nothing.
         case refused(Refusal)
     }

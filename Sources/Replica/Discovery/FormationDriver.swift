@@ -86,7 +86,8 @@ struct FormationDriver {
 extension Replica {
     /// Asks the peers, and acts on their answers.
     func driveFormation(now: Instant) {
-        guard formation != nil, !isStopping else { return }
+        guard formation != nil, !isStopping, !takeover.isDiscarding else { return }
+        if formsAlone, now < takeover.formationStart { return }
         if isAsking { askPeers(now: now) }
         guard let state = formation?.takeNews(now: now) else { return }
         switch state {
@@ -101,6 +102,9 @@ extension Replica {
             if !mayVote, isAddressExplicit, let cluster = formation?.formation.cluster { join(cluster) }
         case .refused(.wiped(_, let cluster)): join(cluster)
         case .refused(.stranger(_, let cluster)) where clusterJoin != nil || settings.join != nil: join(cluster)
+        case .refused(.stranger(_, let cluster)):
+            if reported.hasMetMajority { raft.step(.bootstrap(.none), now: now) }
+            report(.warning, joinInstructions(for: cluster))
         case .refused(let reason):
             if reason.isFatal { stop(reason.description) } else { report(.warning, reason.description) }
         }
@@ -110,7 +114,10 @@ extension Replica {
     private var isAsking: Bool { raft.log.lastIndex == 0 && !isStopping }
 
     /// The time of the next questions to peers.
-    var formationDeadline: Instant { isAsking ? formation?.deadline ?? .never : .never }
+    func formationDeadline(now: Instant) -> Instant {
+        guard isAsking, !takeover.isDiscarding, let formation else { return .never }
+        return formsAlone && now < takeover.formationStart ? takeover.formationStart : formation.deadline
+    }
 
     private func askPeers(now: Instant) {
         let due = formation?.due(now: now, intervalMilliseconds: settings.helloIntervalMilliseconds) ?? []

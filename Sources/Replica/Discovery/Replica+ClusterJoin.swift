@@ -10,6 +10,8 @@ struct ClusterJoin {
     /// The pauses between two attempts grow from the first to the longest, in milliseconds.
     private static let firstWait: UInt64 = 100
     private static let longestWait: UInt64 = 5000
+    /// The attempts, about a second, for which an invited node expects to be added without an operator.
+    static let quietAttempts: UInt64 = 4
 
     let asLearner: Bool
     /// True if the operator gave `--join`. Otherwise the node takes the place that is kept for its id, and no other.
@@ -17,7 +19,7 @@ struct ClusterJoin {
     /// The address in `--join` and the listed peers: each is asked when the one before it was silent or unavailable.
     private var targets: [String]
     private var random: SeededRandom
-    private var failures: UInt64 = 0
+    private(set) var failures: UInt64 = 0
     private(set) var isAsking = false
     private(set) var nextTry = Instant.zero
     /// The result of the last attempt, for people.
@@ -124,8 +126,11 @@ extension Replica {
             guard let namesake else { return namesakeAnswered(nil, at: target, now: now) }
             return send(hello(to: namesake), .namesake(address: namesake))
         case .stranger where !clusterJoin.isNewcomer:
-            return note(
-                Formation.Reason.stranger(nodeID: identity.nodeID, cluster).description, .error, isSlow: true, now: now)
+            // The inviting leader is about to add this node.
+            if takeover.inviter != .none, clusterJoin.failures < ClusterJoin.quietAttempts {
+                return note("invited by \(cluster); waiting to be added", .info, isSlow: false, now: now)
+            }
+            return note(joinInstructions(for: cluster), .warning, isSlow: true, now: now)
         case .bound: raft.step(.admitted, now: now)
         case .stranger, .unbound: break
         }

@@ -23,6 +23,9 @@ extension Replica {
 
     func dialAnswered(_ number: UInt64, _ response: PeerResponse, now: Instant) {
         guard let change = membership.current, change.step == .dialling(number) else { return }
+        if case .join(let nodeID, let address, let asLearner) = change.request, needsInvitation(response, nodeID: nodeID) {
+            return invite(response.header, at: address, asLearner: asLearner, now: now)
+        }
         let flaw: String? =
             switch change.request {
             case .join(let nodeID, let address, _): flaw(of: response, at: address, expecting: nodeID)
@@ -52,14 +55,8 @@ extension Replica {
                 empty node can join: stop it, move its data directory away, and start it with --join
                 """
         }
-        guard case .hello(let answer) = response.body else {
+        guard case .hello = response.body else {
             return "\(nodeID) at \(address) did not identify itself. Check that it runs this version"
-        }
-        if case .empty = answer.standing, !answer.peers.isEmpty, raft.configuration.member(named: nodeID) == nil {
-            return """
-                \(nodeID) at \(address) was started with --peers and may form a cluster of its own. \
-                Start it with --join instead
-                """
         }
         return nil
     }
@@ -70,6 +67,7 @@ extension Replica {
             membership.current?.step = .dialled(nil)
             return
         }
+        guard change.invitation == nil else { return dialLater(now: now) }
         // For a node that is a member at that address already there is nothing to change.
         if let member = raft.configuration.member(named: nodeID), member.address == address,
             let instance = member.instance
@@ -80,8 +78,8 @@ extension Replica {
         refuseChange(
             .unavailable,
             """
-            \(nodeID) does not respond at \(address): \(failure.reason). Start it with --join, or fix the address \
-            (--advertise-addr)
+            \(nodeID) does not respond at \(address): \(failure.reason). Start it, or fix the address: it \
+            needs the node's --cluster-port
             """, now: now)
     }
 

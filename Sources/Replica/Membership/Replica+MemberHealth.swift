@@ -94,7 +94,10 @@ extension Replica {
 
     /// The reason why nothing can be confirmed at present, for a person: the term, and the peers that answer.
     func unavailability(now: Instant) -> String {
-        if let removal { return removal }
+        if let reason = suspension ?? removal { return reason }
+        if raft.configuration.isEmpty, case .refused(.stranger(_, let cluster))? = formation?.formation.state {
+            return joinInstructions(for: cluster)
+        }
         if raft.isLeader, let corruptionReason { return corruptionReason }
         if clusterJoin != nil || formation != nil && raft.configuration.isEmpty {
             let states = [clusterJoin?.state, formation?.describe()].compactMap(\.self)

@@ -15,6 +15,8 @@ struct MembershipChange {
         case waiting
         /// The node at the address was asked for its identity.
         case dialling(UInt64)
+        /// It was invited, and is dialled again at this time.
+        case pausing(until: Instant)
         /// It has answered; `nil`: it did not.
         case dialled(Identity?)
         /// It was asked for its release.
@@ -33,6 +35,7 @@ struct MembershipChange {
     var step = Step.waiting
     /// While the voters that stay are asked for their contents.
     var copyCheck: CopyCheck?
+    var invitation: InvitationProgress?
 }
 
 /// The changes that a leader was asked for. They are carried out one at a time, in the order of their arrival.
@@ -41,6 +44,8 @@ struct Membership {
 
     var queue = FIFO<MembershipChange>()
     var current: MembershipChange?
+    /// The last node that was invited at each member's address, and when it may be invited again; looked up.
+    var reminders: [Member.Number: (instance: InstanceID, next: Instant)] = [:]
     private var nextDial: UInt64 = 1
 
     mutating func takeDial() -> UInt64 {
@@ -67,6 +72,7 @@ extension Replica {
         var due = administrationDeadline
         if let change = membership.current {
             due = min(due, isReadyToAdvance(change) ? change.copyCheck?.nextQuestion ?? .zero : change.deadline)
+            if case .pausing(let until) = change.step { due = min(due, until) }
         } else if !membership.queue.isEmpty {
             due = .zero
         }
@@ -138,7 +144,7 @@ extension Replica {
         switch change.step {
         case .waiting: if case .transfer = change.request { raft.transferTarget == nil } else { raft.canReconfigure }
         case .dialled: raft.canReconfigure
-        case .dialling, .checking, .proving, .committing, .transferring: false
+        case .dialling, .pausing, .checking, .proving, .committing, .transferring: false
         }
     }
 
@@ -146,6 +152,7 @@ extension Replica {
         guard let change = membership.current else { return }
         switch (change.step, change.request) {
         case (.waiting, .join(let nodeID, let address, _)): dial(nodeID, at: address)
+        case (.pausing(let until), .join(_, let address, _)): if now >= until { dial(address) }
         case (.waiting, .leave(let name, _)): if raft.canReconfigure { remove(name, now: now) }
         case (.waiting, .replace(let name, let instance, _)): beginReplacement(of: name, instance, now: now)
         case (.dialled, .replace(let name, _, _)): if raft.canReconfigure { remove(name, keepsPlace: true, now: now) }
@@ -172,7 +179,7 @@ extension Replica {
             }
         case .transferring(let target, let term):
             settleTransfer(to: target, in: term, now: now)
-        case .waiting, .dialling, .dialled, .checking, .proving: break
+        case .waiting, .dialling, .pausing, .dialled, .checking, .proving: break
         }
         if membership.current != nil, now >= change.deadline { expireChange(change, now: now) }
     }
@@ -183,6 +190,9 @@ extension Replica {
             refuseChange(
                 .timeout, "the outcome is unknown: \(unavailability(now: now)). Retry later",
                 now: now)
+        case .dialling where change.invitation != nil, .pausing:
+            refuseChange(
+                .unavailable, "the node was invited, but has not restarted in time: check its log, and retry", now: now)
         case .waiting, .dialling, .dialled, .checking, .proving:
             refuseChange(.unavailable, "the members cannot be changed now: \(unavailability(now: now))", now: now)
         }
@@ -190,6 +200,7 @@ extension Replica {
 
     /// Hands the next configuration to the engine, which may demand a proof first.
     func reconfigure(to next: Configuration, now: Instant) {
+        if next.members.count > 1 { takeover.hasData = true }
         raft.step(.reconfigure(next), now: now)
         membership.current?.step = raft.isProvingQuorum ? .proving : .committing(raft.log.lastPosition)
     }

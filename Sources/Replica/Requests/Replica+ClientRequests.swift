@@ -10,6 +10,7 @@ extension Replica {
         guard !refusesClients else {
             return answer(.failed(.unavailable(reason: "node \(identity.nodeID) is shutting down")), to: request.id)
         }
+        if let suspension { return answer(.failed(.unavailable(reason: suspension)), to: request.id) }
         if let removal, !request.isStaleRead { return answer(.failed(.unavailable(reason: removal)), to: request.id) }
         switch request.body {
         case .write(let operation, let key): startWrite(operation, key: key, for: request.id, now: now)

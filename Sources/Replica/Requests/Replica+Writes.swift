@@ -94,6 +94,7 @@ extension Replica {
             if let client { answer(.failed(.overloaded(reason: reason)), to: client) }
             return nil
         }
+        if client != nil { takeover.hasData = true }
         upgradeIfAlone(before: operation, now: now)
         return writes.add(
             PendingWrites.Write(

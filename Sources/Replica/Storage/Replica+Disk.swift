@@ -62,6 +62,7 @@ extension Replica {
         }
         if let (sideJob, work) = storage.sideJob, id == sideJob {
             storage.logContents = work.logContents ?? storage.logContents
+            if work.restarts, !isStopping { effects.append(.restart) }
             return startNextSideJob()
         }
         guard disk.inFlight?.id == id else {
@@ -110,6 +111,7 @@ extension Replica {
 
     /// Writes `raft_peers` and `FORMAT` anew when the log has changed what they say.
     func recordConfiguration() {
+        guard !takeover.isDiscarding else { return }
         // Most turns end here without a look at the members.
         let place = raft.configurationPosition
         if place != recordedPlace, raft.log.lastIndex > 0 {

@@ -6,6 +6,8 @@ struct SideWork {
     let operations: [DiskOperation]
     /// The contents of the log that a new `FORMAT` permits; `nil` for another file.
     let logContents: FormatFile.LogContents?
+    /// True if the node restarts once the file is durable.
+    var restarts: Bool = false
 }
 
 /// The state of this node's disk, and the jobs that wait for space on it.

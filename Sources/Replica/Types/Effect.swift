@@ -35,6 +35,8 @@ public enum Effect: Sendable {
     case report(Report)
     /// The node cannot go on; the message tells the operator why and what to do.
     case stop(message: String)
+    /// End the process at once, and start it again with the same settings.
+    case restart
 }
 
 /// The connections to a peer. HTTP/1.1 answers in order, so messages that must not wait for each other have connections of their own.

@@ -75,6 +75,10 @@ public enum SendContext: Sendable, Equatable {
     case administer(UInt64)
     /// The hello to a node that shall join.
     case dial(UInt64)
+    /// An invitation to a node that is to become a member.
+    case invite(UInt64)
+    /// An invitation to the node at a member's address.
+    case reminder
     /// The question about chunks with this number.
     case chunks(UInt64)
     /// The question for the time of a lease, for this request.

@@ -55,6 +55,15 @@ public struct ReplicaSettings: Sendable {
     public var outgrownStateSize: UInt64?
     /// The limit of etcd's history that this node publishes; `nil` for a quarter of its limit of the state.
     public var maxHistorySize: UInt64?
+    /// The time for which an empty node without peers waits before it forms a cluster, so that a cluster that knows it as
+    /// a member can contact it first.
+    public var loneStartMilliseconds: UInt64 = 0
+    /// That time for a node with a cluster port: ten heartbeats at the default interval.
+    public static let loneStartMillisecondsOfCluster: UInt64 = 500
+    /// False if the process cannot restart itself.
+    public var acceptsInvitations: Bool = true
+    /// True if the cluster port requires TLS; only for messages.
+    public var hasClusterTLS: Bool = false
     /// `--max-format`: the node raises neither its own disk format nor the cluster's above it.
     public var maxFormat: FormatFile.LogContents = .newest
     /// The URLs of this node for etcd's clients, if the operator has given any.

@@ -37,6 +37,8 @@ public final class SimulatedNode {
     var isLeaving = false
     /// True if the process ends as soon as its replica is quiet.
     var endsWhenQuiet = false
+    /// True if the replica has asked for a restart in this turn.
+    var restartsAfterTurn: Bool = false
     /// True if the next sync of a file fails, which ends the process.
     public var failsNextSync = false
     /// True if its directory was lost, or is not to be used any more: nobody starts it before it is out of the cluster.

@@ -18,6 +18,9 @@ extension Simulation {
     func check(_ node: SimulatedNode, _ replica: Replica) throws(Violation) {
         if replica.hasSeenDivergedLog { throw Violation("a leader contradicts what \(node.nodeID) has committed") }
         let raft = replica.raft
+        guard !settings.hasSeveralClusters else {
+            return node.promises.notePersisted(raft, isInstalling: replica.isInstallingSnapshot)
+        }
         let lastLog = LogIndex(node.observedLog.terms.count)
         let news = node.observedLog.takeNews(of: raft.log)
         // What recovery applied is not kept in memory: it was seen when it was appended.

@@ -24,7 +24,7 @@ extension Simulation {
         case .installSnapshot: counters.add(.snapshotChunk)
         case .refused(.wiped): counters.add(.wipedNodeRefused)
         case .refused(.unbound), .refused(.otherInstance), .refused(.otherCluster): counters.add(.strangerRefused)
-        case .appendEntries, .heartbeat, .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime:
+        case .appendEntries, .heartbeat, .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime, .invite:
             break
         }
     }

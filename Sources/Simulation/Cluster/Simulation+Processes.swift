@@ -55,7 +55,7 @@ extension Simulation {
             peers: node.peers ?? founders,
             needsEverybody: node.joinSettings != nil)
         return try ReplicaStart.recover(
-            identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID,
+            identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID, inviter: format.invitation?.address,
             logContents: format.logContents, maxFormat: node.maxFormat, image: node.disk, settings: settings.replica.log
         )
     }
@@ -67,6 +67,7 @@ extension Simulation {
         node.isFlushScheduled = false
         node.hasTruncated = false
         node.endsWhenQuiet = false
+        node.restartsAfterTurn = false
         var settings = settings.replica
         settings.join = node.joinSettings
         settings.maxFormat = node.maxFormat
@@ -98,7 +99,11 @@ extension Simulation {
         do {
             node.disk.perform(try ReplacedFile.repairs(in: node.disk))
             if let size = try node.disk.size(of: FormatFile.path) {
-                return try FormatFile.decode(try node.disk.read(FormatFile.path, offset: 0, count: Int(size)))
+                let format = try FormatFile.decode(try node.disk.read(FormatFile.path, offset: 0, count: Int(size)))
+                guard let reset = try format.discardingLog(in: node.disk, instance: random.nextID()) else { return format }
+                forgetInstance(of: node)
+                node.disk.perform(reset.operations)
+                return reset.format
             }
         } catch {
             throw Violation("\(node.nodeID) cannot read its FORMAT after a crash: \(error)")
@@ -141,14 +146,19 @@ extension Simulation {
     /// Replaces the disk of a machine by an empty one.
     public func wipe(_ place: Int) {
         precondition(!nodes[place].isRunning, "a running node is not wiped")
-        if let instance = nodes[place].instance { lostDisks[instance] = nodes[place].durableLog }
-        nodes[place].instance = nil
+        forgetInstance(of: nodes[place])
         nodes[place].disk = SimulatedDisk()
         nodes[place].disk.ignoresSync = settings.ignoresSync
-        nodes[place].promises = Promises()
         nodes[place].observedChunks = ObservedChunks()
-        nodes[place].observedLog = ObservedLog()
-        nodes[place].invariants = NodeInvariants()
+    }
+
+    /// Drops what the checks know about the node's log: it returns as another instance.
+    private func forgetInstance(of node: SimulatedNode) {
+        if let instance = node.instance { lostDisks[instance] = node.durableLog }
+        node.instance = nil
+        node.promises = Promises()
+        node.observedLog = ObservedLog()
+        node.invariants = NodeInvariants()
     }
 
     // MARK: Processes that end while their machine lives on

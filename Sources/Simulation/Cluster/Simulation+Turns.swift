@@ -39,6 +39,10 @@ extension Simulation {
         if node.stopMessage != nil { return end(node) }
         if node.endsWhenQuiet, replica.isQuiet { return kill(node.place) }
         if node.crashesAfterTurn { return crash(node.place) }
+        if node.restartsAfterTurn {
+            kill(node.place)
+            return start(node.place)
+        }
         scheduleWake(node, at: replica.deadline)
         if replica.needsFlush { scheduleFlush(node) }
         trace(UInt64(node.place) ^ replica.raft.currentTerm << 8 ^ replica.raft.commitIndex << 24)
@@ -91,6 +95,7 @@ extension Simulation {
         case .report(let report):
             if node.hasLostDisk, report.level == .error { counters.add(.wipedNodeRefused) }
             self.report("\(node.nodeID): \(report.message)")
+        case .restart: node.restartsAfterTurn = true
         case .stop(let message):
             node.stopMessage = message
             report("\(node.nodeID) stops: \(message)")

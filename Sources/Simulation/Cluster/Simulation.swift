@@ -179,7 +179,7 @@ public final class Simulation {
     }
 
     func answered(_ answer: Answer, to id: ClientRequest.ID) {
-        if let revision = answer.acknowledgedRevision {
+        if let revision = answer.acknowledgedRevision, !settings.hasSeveralClusters {
             acknowledgedIndex = max(acknowledgedIndex, revision)
             do throws(Violation) {
                 try clusterLog.checkAcknowledged(revision)
@@ -208,6 +208,8 @@ public struct SimulationSettings: Sendable {
     public var nodes = 3
     /// The number of nodes that form the cluster, the first ones; `nil` for all. The others are there to join it.
     public var founders: Int?
+    /// True if nodes may form clusters of their own. That turns off the checks that assume a single log.
+    public var hasSeveralClusters: Bool = false
     /// True if nodes announce where their clients find them.
     public var publishesAttributes = false
     /// True if machines that start again together have other addresses then, and lost disks are replaced.

@@ -54,14 +54,18 @@ public struct DirectoryStart {
         on disk: inout SimulatedDisk, newcomer: FormatFile
     ) throws -> FormatFile {
         if let contents = try ReplacedFile.contents(of: FormatFile.path, in: disk) {
+            let format: FormatFile
             do throws(FormatFile.Failure) {
-                return try FormatFile.decode(contents)
+                format = try FormatFile.decode(contents)
             } catch {
                 guard case .corruption(let corruption) = error else {
                     throw Refusal(message: error.description, corruption: nil)
                 }
                 throw Refusal(message: error.description, corruption: corruption)
             }
+            guard let reset = try format.discardingLog(in: disk, instance: newcomer.instance) else { return format }
+            try perform(reset.operations, on: &disk)
+            return reset.format
         }
         guard let data = disk.paths.first(where: { $0 != FormatFile.path }) else {
             try perform(newcomer.operations(), on: &disk)

@@ -27,6 +27,9 @@ extension Options {
         settings.clientURLs = clientURLs.map(\.description)
         if let maxContentsSize { settings.contents.maxSize = maxContentsSize }
         if let sweepMilliseconds { settings.contents.sweepMilliseconds = sweepMilliseconds }
+        settings.loneStartMilliseconds = cluster == nil ? 0 : ReplicaSettings.loneStartMillisecondsOfCluster
+        settings.acceptsInvitations = !servesStdio
+        settings.hasClusterTLS = security.clusterAuthority != nil
         settings.join = cluster?.join.map { JoinSettings(target: $0.target.description, asLearner: $0.asLearner) }
         return settings
     }

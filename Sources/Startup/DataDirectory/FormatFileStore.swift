@@ -11,12 +11,16 @@ struct FormatFileStore {
     }
 
     /// Reads `FORMAT`. In an empty directory it creates one, with a new instance id and the format `initial`.
+    /// It completes an accepted invitation.
     /// - Throws: exit 65 if it is damaged, or missing beside data; exit 1 if it is unreadable, of a newer version or another node's.
     func format(nodeID: String, initial: FormatFile.LogContents) throws(StartFailure) -> FormatFile {
         let leftovers = try reading { image throws(DiskReadFailure) in try ReplacedFile.repairs(in: image) }
         if let format = try existing(nodeID: nodeID) {
-            try perform(leftovers)
-            return format
+            let reset = try reading { image throws(DiskReadFailure) in
+                try format.discardingLog(in: image, instance: .random())
+            }
+            try perform(leftovers + (reset?.operations ?? []))
+            return reset?.format ?? format
         }
         let data = try reading(Self.namesOfData)
         guard data.isEmpty else {

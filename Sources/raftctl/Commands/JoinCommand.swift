@@ -7,8 +7,8 @@ struct JoinCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "join", abstract: "Adds a running node to the cluster.",
         discussion: """
-            The node must be running with an empty data directory, and be reachable at the address. It joins as a \
-            learner, and is promoted to voter once it has caught up. Usually you start the node with --join instead.
+            The node must be running, reachable at the address, and without data of its own. It joins as a learner, \
+            and is promoted to voter once it has caught up. This is the same as POST /raft/join.
             """)
 
     @Argument(help: "The node's ID.")

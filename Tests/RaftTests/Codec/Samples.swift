@@ -40,6 +40,7 @@ enum Samples {
         request(header, .propose(Propose(commands: [[1, 2, 3], []]))),
         request(header, .installSnapshot(piece)),
         request(header, .timeoutNow),
+        request(header, .invite(Invitation(address: "n1:7000", recipientTerm: 3, isMember: true))),
         request(header, .administer(.join(nodeID: "n4", address: "d:4", asLearner: true))),
         request(header, .administer(.leave(nodeID: "n3"))),
         request(header, .administer(.leave(nodeID: "n3", losesCopies: true))),
@@ -98,6 +99,8 @@ enum Samples {
         response(header, .chunks(.bytes([1, 2]))),
         response(header, .chunks(.inventory(applied: 7, missingBytes: 9))),
         response(header, .leaseTime(9)),
+        response(header, .invite(.accepted)),
+        response(header, .invite(.rejected(reason: "has data"))),
         response(header, .refused(.wiped)),
         response(
             header,

@@ -67,7 +67,7 @@ enum EngineText {
             "append after \(append.previous) \(describe(append.entries)) commit \(append.leaderCommit)"
         case .heartbeat(let heartbeat): "heartbeat round \(heartbeat.round) commit \(heartbeat.leaderCommit)"
         case .timeoutNow: "TimeoutNow"
-        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime:
+        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite:
             "not of the engine"
         }
     }
@@ -84,7 +84,7 @@ enum EngineText {
                 + (heartbeat.hasSpace ? "" : ", no space")
         case .timeoutNow: "TimeoutNow received"
         case .refused(let refusal): "refused \(refusal)"
-        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime: "not of the engine"
+        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite: "not of the engine"
         }
     }
 

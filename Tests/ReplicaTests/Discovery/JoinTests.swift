@@ -108,25 +108,14 @@ import Testing
     }
 
     @Test func aNodeOfAnotherClusterIsNotTaken() throws {
-        let simulation = try Simulation.formed()
-        let replica = try #require(simulation.leader?.replica)
-        let request = AdminRequest.join(nodeID: "n4", address: "n4:7000", asLearner: false)
-        replica.receive(.administer(request, id: 7), now: simulation.now)
-        let dials = replica.flush(now: simulation.now, wallClock: 0).compactMap { effect -> SendContext? in
-            if case .send(_, to: "n4:7000", .control, let context) = effect { context } else { nil }
+        let simulation = try Simulation.loneNodes(3)
+        try simulation.change(.join(simulation.nodes[2]), at: 1)
+        try simulation.awaitMembers(["n2", "n3"], at: 2)
+        for place in 1...2 {
+            let refusal = try simulation.refusal(of: .join(simulation.nodes[place]), at: 0)
+            #expect(refusal.code == .conflict)
+            #expect(refusal.message.contains("belongs to another cluster"), "\(refusal)")
         }
-        var random = SeededRandom(seed: 1)
-        let header = PeerHeader(
-            clusterID: random.nextID(), sender: Identity(nodeID: "n4", instance: random.nextID()),
-            recipient: replica.identity.instance, term: 1)
-        let foreign = PeerResponse(header: header, body: .refused(.otherCluster))
-        replica.receive(.peerResponse(foreign, try #require(dials.first)), now: simulation.now)
-        let answers = replica.flush(now: simulation.now, wallClock: 0).compactMap { effect -> AdminRefusal? in
-            if case .administered(.refused(let refusal), to: 7) = effect { refusal } else { nil }
-        }
-        #expect(answers.map(\.code) == [.conflict])
-        #expect(answers[0].message.contains("belongs to another cluster"), "\(answers)")
-        #expect(dials.count == 1)
     }
 
     @Test func aMemberThatJoinsAgainChangesNothing() throws {

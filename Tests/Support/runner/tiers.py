@@ -7,7 +7,7 @@ from .builds import SWIFT_OPTIONS, WITH_TESTS
 LAST_RELEASE = "0.5"
 SLOW_SWIFT_TESTS = (
     "CrashPointTests/everyCrash|CrashTests/crashes(UnderLoad|OfAGroupOfOne)?LoseNothing|partitionsAndLossBreakNoPromise"
-    "|disksThatFillAndEmptyLoseNothing|TrialTests/(promisesHold|aSeedGoesOneWay)"
+    "|disksThatFillAndEmptyLoseNothing|TrialTests/(promisesHold|aSeedGoesOneWay)|manyRacesLoseNothing"
 )
 """The Swift tests of the extended tier: whole simulations and crash points, of 2 to 25 s of CPU time each."""
 IO_SWIFT_TESTS = "^(Reactor|Transport|Node|Raftctl)Tests"

@@ -1,0 +1,29 @@
+import Bytes
+
+/// The bodies of an invitation and its response:
+///
+///       15 Invite  address (text), recipient's term (8), is member (1)
+///     0x8F Invite  accepted (1), then the reason (text) if it was not
+extension PeerCodec {
+    static func append(_ invitation: Invitation, to writer: inout ByteWriter) {
+        writer.append(text: invitation.address, maximum: maximumAddressSize)
+        writer.append(invitation.recipientTerm)
+        writer.append(invitation.isMember)
+    }
+
+    static func readInvitation(from reader: inout FieldReader) throws(Failure) -> Invitation {
+        let address = try reader.text("address", maximum: maximumAddressSize)
+        let term = try reader.uint64("recipient's term")
+        return Invitation(address: address, recipientTerm: term, isMember: try reader.boolean("member"))
+    }
+
+    static func append(_ response: InvitationResponse, to writer: inout ByteWriter) {
+        writer.append(response == .accepted)
+        if case .rejected(let reason) = response { writer.append(text: reason, maximum: maximumReasonSize) }
+    }
+
+    static func readInvitationResponse(from reader: inout FieldReader) throws(Failure) -> InvitationResponse {
+        if try reader.boolean("accepted") { return .accepted }
+        return .rejected(reason: try reader.text("reason", maximum: maximumReasonSize))
+    }
+}

@@ -1,0 +1,23 @@
+/// A leader's request that a node gives up its own empty cluster, or stops waiting for one, and joins the sender's.
+public struct Invitation: Sendable, Equatable {
+    /// The sender's cluster address.
+    public let address: String
+    /// The recipient's term in its last response. A lone node's term rises at each start, so an invitation does not
+    /// outlast the process that it was meant for.
+    public let recipientTerm: Term
+    /// True if the sender's cluster has a member with the recipient's ID and address, whose disk was lost.
+    public let isMember: Bool
+
+    public init(address: String, recipientTerm: Term, isMember: Bool) {
+        self.address = address
+        self.recipientTerm = recipientTerm
+        self.isMember = isMember
+    }
+}
+
+public enum InvitationResponse: Sendable, Equatable {
+    /// The recipient serves no more requests, and restarts as an empty node with a new instance ID.
+    case accepted
+    /// The reason continues a sentence that begins with the recipient's name.
+    case rejected(reason: String)
+}

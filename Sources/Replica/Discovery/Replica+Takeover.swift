@@ -1,0 +1,92 @@
+import Raft
+
+// The invited node's side of an invitation (decision 0040).
+
+extension Replica {
+    func handle(_ invitation: Invitation, header: PeerHeader, token: UInt64) {
+        let isCurrent = invitation.isMember || invitation.recipientTerm == raft.currentTerm
+        guard header.recipient == identity.instance, header.clusterID != .none, isCurrent, !isStopping else {
+            return reply(.refused(.otherInstance), to: header, token: token)
+        }
+        if takeover.inviter == header.clusterID { return reply(.invite(.accepted), to: header, token: token) }
+        guard let reason = objection(toJoining: header.clusterID) else {
+            accept(invitation, from: header)
+            return reply(.invite(.accepted), to: header, token: token)
+        }
+        // A restored or recovered cluster, or one that has had other members, exists by an operator's decision.
+        let isSelfFounded = isOnlyMember && raft.configurationIndex == 1 && raft.clusterID != header.clusterID
+        if invitation.isMember, isSelfFounded, takeover.state == .none { suspend(for: header) }
+        reply(.invite(.rejected(reason: reason)), to: header, token: token)
+    }
+
+    /// The reason why this node does not join the cluster, as the rest of a sentence; `nil` if it does.
+    func objection(toJoining cluster: ClusterID) -> String? {
+        let reset = "stop it, move its data directory away, start it again, and retry"
+        if !raft.isFormed, takeover.inviter != .none || takeover.isDiscarding {
+            return "is waiting to join another cluster, \(takeover.inviter). To cancel that, \(reset)"
+        }
+        guard settings.acceptsInvitations else { return "serves MCP on stdin and stdout. Start it with --join instead" }
+        if case .refused(.stranger(_, let met))? = formation?.formation.state, raft.log.lastIndex == 0 {
+            return met.id == cluster ? nil : "has --peers that lead to another cluster, \(met.id). Correct its --peers"
+        }
+        guard raft.isFormed || formsAlone else {
+            return "is still forming a cluster with its --peers. Start it without --peers, and retry"
+        }
+        guard takeover.state == .none, !takeover.hasData, isOnlyMember || formsAlone else {
+            let other = takeover.isDiscarding ? takeover.inviter : raft.clusterID
+            return "belongs to another cluster, \(other), with data or members. Only an empty node can join: \(reset)"
+        }
+        guard takeover.openInvitations == 0, administration.requests.isEmpty else {
+            return "is adding a member to its own cluster. Retry, and restart it if this persists"
+        }
+        return nil
+    }
+
+    /// True for a node without `--peers` and `--join` that has not formed its cluster yet.
+    var formsAlone: Bool { !raft.isFormed && clusterJoin == nil && formation?.formation.peers.isEmpty == true }
+
+    private var isOnlyMember: Bool { raft.configuration.members.map(\.instance) == [identity.instance] }
+
+    private func accept(_ invitation: Invitation, from header: PeerHeader) {
+        takeover.state = .accepted(header.clusterID)
+        report(.info, "invited by \(header.sender) to cluster \(header.clusterID): restarting to join it")
+        var format = FormatFile(
+            nodeID: identity.nodeID, instance: identity.instance, clusterID: .none, formerClusterID: header.clusterID)
+        format.invitation = FormatFile.AcceptedInvitation(address: invitation.address, discardsLog: true)
+        emitSideJob(SideWork(operations: format.operations(), logContents: nil, restarts: true))
+    }
+
+    /// The restart closes all client connections.
+    private func suspend(for header: PeerHeader) {
+        takeover.state = .suspended
+        report(.error, "\(header.sender) knows this node as a member of cluster \(header.clusterID): restarting")
+        emitSideJob(SideWork(operations: SuspensionFile.operations, logContents: nil, restarts: true))
+    }
+
+    /// The reason why this node serves no request, not even a stale read; `nil` if it serves them.
+    var suspension: String? {
+        switch takeover.state {
+        case .none, .invited: nil
+        case .accepted(let cluster): "node \(identity.nodeID) is restarting to join cluster \(cluster); retry later"
+        case .suspended:
+            """
+            node \(identity.nodeID) is a member of another cluster, and has started a cluster of its own after its \
+            data directory was lost. It serves nothing, and keeps the writes that it has acknowledged since. To \
+            rejoin, stop it, move its data directory away, start it with --join, and run raftctl replace \
+            \(identity.nodeID) against another member. To read those writes, delete the file \(SuspensionFile.path) \
+            in that directory, and start it at another --cluster-port
+            """
+        }
+    }
+
+    /// The message of a node that waits for an operator to add it to a cluster that does not know it.
+    func joinInstructions(for cluster: Formation.Cluster) -> String {
+        let own = isAddressExplicit ? address : formation?.formation.listedAddress ?? address
+        let (options, scheme) =
+            settings.hasClusterTLS ? (#"--cacert CA -H "Authorization: Bearer TOKEN" "#, "https") : ("", "http")
+        return """
+            \(Formation.Reason.stranger(nodeID: identity.nodeID, cluster)). It waits until you add it: curl \(options)\
+            --json '{"node_id": "\(identity.nodeID)", "addr": "\(own)"}' \(scheme)://\(cluster.peer.address)/raft/join
+            """
+    }
+}
