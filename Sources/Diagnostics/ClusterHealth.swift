@@ -59,13 +59,14 @@ public struct ClusterHealth {
         let surplus = configuration.voters.count - configuration.quorum
         let isOneMissed =
             leader.map { leader in
-                Int(clamping: leader.number("fault_tolerance")) < surplus
+                leader.redundancy == nil && Int(clamping: leader.number("fault_tolerance")) < surplus
                     && all.allSatisfy { name, _, report, _ in
                         leader.hears(name, report) != false && leader.lagBytes(of: name) == nil
                     }
             } ?? false
         members = all.map { name, address, report, hasAnswered in
-            let isHeard = isOneMissed && !hasAnswered ? false : leader?.hears(name, report)
+            let isMissed = isOneMissed || leader?.redundancy?.shortfalls[name] == .unresponsive
+            let isHeard = isMissed && !hasAnswered ? false : leader?.hears(name, report)
             let silence =
                 (isHeard == false ? leader : nil)?.silence(of: name)
                 ?? reports.compactMap { $0.silence(of: name) }.min()
@@ -88,17 +89,17 @@ public struct ClusterHealth {
     /// The worst first.
     var troubles: [Trouble] {
         var found = strangers + [membersTrouble].compactMap(\.self)
-        let leader = reports.first { $0.role == "leader" }
+        let leader = leaderReport
         for member in members where member.isVoter && !member.isSilent {
             let (lag, bytes) = (member.report.flatMap(lag) ?? 0, leader?.lagBytes(of: member.name))
             guard bytes != nil || lag >= ClusterHealth.tolerableLag else { continue }
-            let tolerance = isCritical ? nil : faultTolerance(leaderID)
-            found.append(.behind(member.name, entries: lag, bytes: bytes, faultTolerance: tolerance))
+            found.append(.behind(member.name, entries: lag, bytes: bytes, outlook: outlook))
         }
         if isMember, leaderID == nil, !node.status.reason.isEmpty {
             found.append(.unready(node.status.nodeID, reason: node.status.reason))
         }
         for trouble in reports.flatMap(\.troubles) where !found.contains(trouble) { found.append(trouble) }
+        if found.isEmpty { return redundancyTroubles }
         return found.filter { $0.severity == .critical } + found.filter { $0.severity != .critical }
     }
 
@@ -112,22 +113,51 @@ public struct ClusterHealth {
             return .noLeader(heardBy: node.status.nodeID, silent: silent.filter(\.isVoter).map(\.name))
         }
         guard !silent.isEmpty else { return nil }
+        guard members.count(where: { $0.isVoter && !$0.isSilent }) >= node.status.configuration.quorum else {
+            return .noMajority(for: leaderID, silent: silent.filter(\.isVoter).map(\.name))
+        }
         let vacant = silent.filter { node.status.configuration.member(named: $0.name)?.instance == nil }
-        if vacant.count == silent.count { return .vacant(vacant.map(\.name), faultTolerance: faultTolerance(leaderID)) }
-        return .silent(silent.map(\.name), faultTolerance: isCritical ? nil : faultTolerance(leaderID))
+        if vacant.count == silent.count { return .vacant(vacant.map(\.name), outlook: outlook) }
+        return .silent(silent.map(\.name), outlook: outlook)
     }
 
-    /// True if a member says that writes or fresh reads fail.
-    private var isCritical: Bool { reports.contains { $0.troubles.contains { $0.severity == .critical } } }
-
-    /// The number of voters that may still be lost.
-    private func faultTolerance(_ leaderID: String?) -> Int {
-        guard let leaderID else { return 0 }
-        if let leader = reports.first(where: { $0.role == "leader" && $0.document["node_id"]?.string == leaderID }) {
-            return Int(clamping: leader.number("fault_tolerance"))
+    /// The reasons why a cluster without other problems lacks the fault tolerance that its size allows.
+    private var redundancyTroubles: [Trouble] {
+        let configuration: Configuration = node.status.configuration
+        let joining: [Trouble] = configuration.members.filter(\.isToBePromoted).map { .joining($0.name) }
+        let redundancy: Redundancy = redundancy
+        let reasons: [String] = members.compactMap { member in
+            redundancy.shortfalls[member.name].map { "\(member.name) \($0.phrase)" }
         }
-        let answering = members.count { $0.isVoter && !$0.isSilent }
-        return max(0, answering - node.status.configuration.quorum)
+        let isReduced: Bool = redundancy.faultTolerance < configuration.voters.count - configuration.quorum
+        return joining + (isReduced || !reasons.isEmpty ? [.notRedundant(reasons)] : [])
+    }
+
+    // MARK: Fault tolerance
+
+    private var leaderReport: MemberReport? {
+        reports.first { $0.role == "leader" && $0.document["node_id"]?.string == leaderID }
+    }
+
+    /// The leader's assessment, limited by what this survey found: the two are from different moments.
+    private var redundancy: Redundancy {
+        var redundancy: Redundancy = leaderReport?.redundancy ?? Redundancy()
+        if leaderReport?.redundancy == nil {
+            // The leader is older than 0.6, or its report is late.
+            let reported: Int? = leaderReport.map { Int(clamping: $0.number("fault_tolerance")) }
+            redundancy.faultTolerance = reported ?? node.status.faultTolerance
+            redundancy.spareVoters = redundancy.faultTolerance
+        }
+        let serving: Int = members.count { $0.isVoter && !$0.isSilent && $0.report?.role != "starting" }
+        let spare: Int = leaderID == nil ? -1 : serving - node.status.configuration.quorum
+        redundancy.spareVoters = min(redundancy.spareVoters, spare)
+        redundancy.faultTolerance = max(0, min(redundancy.faultTolerance, spare))
+        return redundancy
+    }
+
+    /// `nil` if writes may be failing.
+    private var outlook: WriteOutlook? {
+        reports.contains { $0.troubles.contains { $0.severity == .critical } } ? nil : redundancy.outlook
     }
 
     /// Nil for a member that still reads its log.
@@ -146,7 +176,7 @@ public struct ClusterHealth {
 
     private var tolerated: String {
         guard members.count(where: \.isVoter) > 1 else { return "Single voter: no fault tolerance." }
-        let count: Int = faultTolerance(leaderID)
+        let count: Int = redundancy.faultTolerance
         guard count > 0 else { return "Cannot tolerate the loss of a voter." }
         return "Tolerates the loss of \(count) node\(count == 1 ? "" : "s")."
     }
@@ -171,7 +201,7 @@ public struct ClusterHealth {
         document["cluster_id"] = node.status.clusterID == .none ? .null : .string(node.status.clusterID.description)
         document["leader_id"] = leaderID.map { .string($0) } ?? .null
         document["term"] = JSONValue(reports.map { $0.number("term") }.max() ?? 0)
-        document["fault_tolerance"] = JSONValue(UInt64(faultTolerance(leaderID)))
+        document["fault_tolerance"] = JSONValue(UInt64(redundancy.faultTolerance))
         document["members"] = .array(members.map(row))
         let informed: [MemberReport] = reports.filter { $0.document["backups"] != nil }
         document["backups"] =

@@ -44,6 +44,7 @@ public struct MemberReport {
             for peer in status.peers { if let bytes = peer.lagBytes { lagging[peer.name] = JSONValue(bytes) } }
             document["lagging"] = .object(lagging)
         }
+        if let redundancy = status.redundancy { document["redundancy"] = redundancy.document }
         document["troubles"] = .array(figures.troubles.map(\.document))
         document["events"] = .array(figures.events.map { $0.document(of: status.nodeID) })
         self.document = document
@@ -84,6 +85,19 @@ public struct MemberReport {
     var troubles: [Trouble] { document["troubles"]?.array?.compactMap(Trouble.init) ?? [] }
     func number(_ name: String) -> UInt64 { document[name]?.uint64 ?? 0 }
 
+    /// `nil` unless this member leads and runs 0.6 or later.
+    var redundancy: Redundancy? {
+        guard let object = document["redundancy"]?.object else { return nil }
+        var redundancy: Redundancy = Redundancy()
+        redundancy.faultTolerance = Int(clamping: number("fault_tolerance"))
+        redundancy.spareVoters = object["spare_voters"]?.uint64.map { Int(clamping: $0) } ?? -1
+        for entry in object["shortfalls"]?.array?.compactMap(\.object) ?? [] {
+            guard let name = entry["node_id"]?.string else { continue }
+            redundancy.shortfalls[name] = entry["reason"]?.string.flatMap(Redundancy.Shortfall.init)
+        }
+        return redundancy
+    }
+
     /// True if this member, which leads, hears another one; nil if it does not say.
     func hears(_ name: String, _ report: MemberReport?) -> Bool? {
         guard let silent = document["silent"]?.array else { return nil }
@@ -113,6 +127,17 @@ extension Trouble {
 
     var document: JSONValue {
         ["status": .string(severity.rawValue), "message": .string(message), "cure": .string(cure)]
+    }
+}
+
+extension Redundancy {
+    fileprivate var document: JSONValue {
+        let entries: [JSONValue] = shortfalls.sorted { $0.key < $1.key }.map {
+            ["node_id": .string($0.key), "reason": .string($0.value.rawValue)]
+        }
+        return [
+            "spare_voters": spareVoters < 0 ? .null : JSONValue(UInt64(spareVoters)), "shortfalls": .array(entries),
+        ]
     }
 }
 

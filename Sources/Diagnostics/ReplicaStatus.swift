@@ -20,7 +20,7 @@ public struct ReplicaStatus: Sendable {
     public let isRemoved: Bool
     /// The client addresses of the members that have published one, by node id, in the order of the members.
     public let clientAddresses: [(nodeID: String, address: String)]
-    /// The number of voters that may be lost before no majority answers; 0 without a leader.
+    /// ``Redundancy/faultTolerance``, which a follower has from its leader; 0 without a leader.
     public let faultTolerance: Int
     /// True if this node can serve linearizable requests: it belongs to a cluster and knows a leader.
     public let isReady: Bool
@@ -29,6 +29,8 @@ public struct ReplicaStatus: Sendable {
     /// The time for which it has known no leader, in milliseconds; 0 while it knows one.
     public var leaderlessMilliseconds: UInt64 = 0
     public var peers: [PeerStatus] = []
+    /// `nil` on a node that does not lead.
+    public var redundancy: Redundancy?
     /// The size of the state as `--max-state-size` counts it, and the smallest limit of the members, in bytes.
     public var contentBytes = 0
     public var contentLimit = UInt64.max

@@ -38,9 +38,9 @@ extension Trouble {
 
     /// - Parameters:
     ///   - names: of the members that do not answer, at least one.
-    ///   - faultTolerance: how many voters may be lost beside them; `nil` if writes fail for another reason.
-    public static func silent(_ names: [String], faultTolerance: Int?) -> Trouble {
-        let rest = faultTolerance.map { " Writes continue; \(prospect($0))." } ?? ""
+    ///   - outlook: `nil` if writes may be failing.
+    public static func silent(_ names: [String], outlook: WriteOutlook?) -> Trouble {
+        let rest = suffix(outlook)
         let (it, its) = names.count == 1 ? ("it", "its disk") : ("them", "a disk")
         return Trouble(
             .degraded, "\(list(names)) \(names.count == 1 ? "is" : "are") unreachable.\(rest)",
@@ -49,19 +49,40 @@ extension Trouble {
 
     /// - Parameters:
     ///   - names: of the members whose places wait for an empty node, at least one.
-    ///   - faultTolerance: how many voters may be lost beside them.
-    public static func vacant(_ names: [String], faultTolerance: Int) -> Trouble {
+    ///   - outlook: `nil` if writes may be failing.
+    public static func vacant(_ names: [String], outlook: WriteOutlook?) -> Trouble {
         let places = names.count == 1 ? "the slot of \(names[0]) is waiting" : "the slots of \(list(names)) are waiting"
         return Trouble(
-            .degraded, "\(places) for an empty node. Writes continue; \(prospect(faultTolerance)).",
+            .degraded, "\(places) for an empty node.\(suffix(outlook))",
             cure:
                 "Start the node with an empty data directory; if it is running on its old one, stop it and move that away first"
         )
     }
 
-    private static func prospect(_ faultTolerance: Int) -> String {
-        let more = "the cluster tolerates the loss of \(faultTolerance) more voter\(faultTolerance == 1 ? "" : "s")"
-        return faultTolerance == 0 ? "one more failure will stop them" : more
+    private static func suffix(_ outlook: WriteOutlook?) -> String { outlook.map { " \($0.sentence)" } ?? "" }
+
+    /// A leader that is about to step down.
+    /// - Parameter silent: the voters that it does not reach, so many that no majority is left.
+    public static func noMajority(for leader: String, silent: [String]) -> Trouble {
+        let unreachable: String = "\(list(silent)) \(silent.count == 1 ? "is" : "are") unreachable"
+        return Trouble(
+            .critical, "\(unreachable), so the leader \(leader) has no majority. Writes and linearizable reads fail.",
+            cure: noLeader(heardBy: leader, silent: silent).cure)
+    }
+
+    /// - Parameter name: a learner that is to be promoted.
+    static func joining(_ name: String) -> Trouble {
+        Trouble(
+            .degraded, "\(name) is joining and does not vote yet.",
+            cure: "Wait: it is promoted when it has caught up with the leader")
+    }
+
+    /// - Parameter reasons: one clause for each voter that the leader does not rely on.
+    static func notRedundant(_ reasons: [String]) -> Trouble {
+        let reason: String = reasons.isEmpty ? "the leader has not confirmed all voters yet" : list(reasons)
+        return Trouble(
+            .degraded, "\(reason).",
+            cure: "Wait, and do not stop or remove another member; if this persists, check the members' logs")
     }
 
     /// - Parameters:
@@ -152,10 +173,10 @@ extension Trouble {
 
     /// - Parameters:
     ///   - bytes: about the size of the log that it lacks; `nil` if that is not much.
-    ///   - faultTolerance: how many voters may be lost meanwhile; `nil` if writes fail for another reason.
-    public static func behind(_ name: String, entries: UInt64, bytes: UInt64?, faultTolerance: Int?) -> Trouble {
+    ///   - outlook: `nil` if writes may be failing.
+    public static func behind(_ name: String, entries: UInt64, bytes: UInt64?, outlook: WriteOutlook?) -> Trouble {
         let size = bytes.map { " (\($0 >> 20) MiB)" } ?? ""
-        let rest = faultTolerance.map { " Writes continue; \(prospect($0))." } ?? ""
+        let rest = suffix(outlook)
         return Trouble(
             .degraded, "\(name) is \(entries) entries\(size) behind.\(rest)",
             cure:

@@ -50,9 +50,10 @@ extension Replica {
             configuration: configuration, snapshotIndex: snapshots.newestIndex,
             isLearner: configuration.member(of: identity.instance)?.isLearner ?? false, isRemoved: raft.isRemoved,
             clientAddresses: clientAddresses(of: configuration),
-            faultTolerance: raft.faultTolerance(now: now), isReady: reason == nil, reason: reason ?? "")
+            faultTolerance: faultTolerance(now: now), isReady: reason == nil, reason: reason ?? "")
         status.leaderlessMilliseconds = raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0
         status.peers = peerStatuses(configuration, now: now)
+        status.redundancy = redundancy(now: now)
         status.contentBytes = admission.contentBytes
         status.contentLimit = admission.stateLimit
         status.heapContents = contentsStatus

@@ -71,6 +71,7 @@ public final class Replica {
     var formerCluster: ClusterID
     var reported = Reported()
     var confirmation = Confirmation()
+    var audit: VoterAudit = VoterAudit()
     var listedNodes: ListedNodes
     var releaseChecks = ReleaseChecks()
     var upgrade = Upgrade()
@@ -218,6 +219,7 @@ public final class Replica {
         startSnapshotTransfers(to: ready.snapshotsNeeded, now: now)
         makeSnapshot(now: now)
         settleStateLimit()
+        auditVoters(now: now)
         updateAdmission()
         driveHistory(now: now)
         if raft.isLeader { scheduleSessionExpiry(now: now) }

@@ -23,6 +23,8 @@ import Testing
         var lagging: [String: UInt64] = [:]
         /// The member whose place has no disk.
         var vacant: String?
+        /// Nil for a leader of 0.5.
+        var redundancy: Redundancy?
     }
 
     private static let names = ["n1", "n2", "n3"]
@@ -44,6 +46,7 @@ import Testing
                 name: $0, address: "\($0):1", silentMilliseconds: (seen.silent[$0] ?? 0) * 1000,
                 isSilent: seen.role == .leader ? seen.silent[$0] != nil : nil, lag: nil, lagBytes: seen.lagging[$0])
         }
+        status.redundancy = seen.redundancy
         var figures = NodeFigures()
         figures.troubles = seen.troubles
         return NodeState(status: status, clientAddress: nil, figures: figures)
@@ -192,6 +195,46 @@ import Testing
         #expect(
             document["verdict"]
                 == "DEGRADED for 30 s: n3 is unreachable. Writes continue; one more failure will stop them.")
+    }
+
+    @Test func aLeaderWithoutAMajorityIsCritical() throws {
+        let own = Seen(role: .leader, silent: ["n2": 1, "n3": 1], faultTolerance: 0)
+        #expect(
+            try document(own, [nil, nil])["verdict"]
+                == "CRITICAL for 1 s: n2 and n3 are unreachable, so the leader n1 has no majority. Writes and linearizable reads fail."
+        )
+    }
+
+    @Test func aVoterThatTheLeaderDoesNotRelyOnIsNamed() throws {
+        var redundancy = Redundancy()
+        redundancy.spareVoters = 1
+        redundancy.shortfalls = ["n2": .contents]
+        // The report of n3 is only late.
+        let document = try document(Seen(role: .leader, faultTolerance: 0, redundancy: redundancy), [Seen(), nil])
+        #expect(document["verdict"] == "DEGRADED: n2 has not confirmed that it has all heap contents.")
+        #expect(document["fault_tolerance"] == 0)
+    }
+
+    @Test func writesAreNotPromisedWhenTheRemainingVoterHasNoSpace() throws {
+        var redundancy = Redundancy()
+        redundancy.spareVoters = -1
+        redundancy.shortfalls = ["n2": .diskFull, "n3": .unresponsive]
+        let own = Seen(role: .leader, silent: ["n3": 30], faultTolerance: 0, redundancy: redundancy)
+        #expect(try document(own, [Seen(), nil])["verdict"] == "DEGRADED for 30 s: n3 is unreachable.")
+    }
+
+    @Test func aFollowerPromisesNoMoreThanItsLeaderDid() throws {
+        let own = Seen(leader: "n2", faultTolerance: 0)
+        let document = try document(own, [nil, own])
+        #expect(document["status"] == "degraded" && document["fault_tolerance"] == 0)
+    }
+
+    @Test func aVoterThatHasJustRestartedDoesNotCount() throws {
+        let answers = [
+            MemberReport.starting("n2", "reading the log").body, MemberReport.response(node("n3", Seen())).body,
+        ]
+        let document = try ClusterHealth(node("n1", Self.leader), answers: answers).response.json().object
+        #expect(document?["fault_tolerance"] == 0)
     }
 
     @Test func whoIsNoMemberLeavesTheJudgementToOthers() throws {

@@ -11,8 +11,8 @@ import Testing
             separator: " ")
         let (peer, instance) = ("{{ $labels.peer }}", "{{ $labels.instance }}")
         let troubles: [Trouble] = [
-            .silent([peer], faultTolerance: 0), .noLeader(heardBy: instance, silent: [peer]),
-            .behind(peer, entries: 20_000, bytes: 70 << 20, faultTolerance: 0),
+            .silent([peer], outlook: nil), .noLeader(heardBy: instance, silent: [peer]),
+            .behind(peer, entries: 20_000, bytes: 70 << 20, outlook: nil),
             .corrupt(instance), .statesDiffer, .stateFills(percent: 85), .stateFills(percent: 100),
             .diskFull(instance), .diskFills(instance, mebibytes: 90), .diskHangs(instance),
             .diskSlow(instance, milliseconds: 120),
@@ -23,9 +23,9 @@ import Testing
 
     @Test func whoeverIsSilentIsCalledByName() {
         #expect(
-            Trouble.silent(["a"], faultTolerance: 1).message
+            Trouble.silent(["a"], outlook: WriteOutlook(faultTolerance: 1, spareVoters: 1)).message
                 == "a is unreachable. Writes continue; the cluster tolerates the loss of 1 more voter.")
-        let three = Trouble.silent(["a", "b", "c"], faultTolerance: 0)
+        let three = Trouble.silent(["a", "b", "c"], outlook: WriteOutlook(faultTolerance: 0, spareVoters: 0))
         #expect(three.message == "a, b and c are unreachable. Writes continue; one more failure will stop them.")
         #expect(three.cure == "Restart them; if a disk is lost, run raftctl replace NODE")
     }

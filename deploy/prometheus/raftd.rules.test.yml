@@ -105,8 +105,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd}
             exp_annotations:
-              summary: 'A member of raftd is unreachable. Writes continue; one more failure stops them'
-              cure: 'Restart it; if its disk is lost, run raftctl replace NODE'
+              summary: 'raftd cannot tolerate the loss of another member'
+              cure: 'Run raftctl status for the cause and its remedy'
       - eval_time: 15m
         alertname: RaftdNotScraped
         exp_alerts:

@@ -76,8 +76,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A member of {{ $labels.job }} is unreachable. Writes continue; one more failure stops them'
-          cure: 'Restart it; if its disk is lost, run raftctl replace NODE'
+          summary: '{{ $labels.job }} cannot tolerate the loss of another member'
+          cure: 'Run raftctl status for the cause and its remedy'
 
       - alert: RaftdMemberSilent
         expr: last_over_time(min by (job, peer) (raftd_peer_reachable)[2m:15s]) == 0

@@ -39,7 +39,7 @@ extension ReplicaDriver {
             [("voter", UInt64(status.configuration.members.count - learners)), ("learner", UInt64(learners))])
         document.add(
             "raftd_raft_fault_tolerance",
-            "Further voter failures that the cluster tolerates, as seen by the leader; 0 on other nodes.",
+            "Members that can be lost while writes continue and all data stay readable; 0 except on the leader.",
             status.role == .leader ? status.faultTolerance : 0)
         document.add("raftd_raft_leader_changes_total", "Leader changes seen since startup.", statistics.leaderChanges)
         document.add(

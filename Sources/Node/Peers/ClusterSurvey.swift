@@ -23,8 +23,8 @@ final class ClusterSurvey {
     private let loop: EventLoop
     private let links: PeerLinks
     private var waiting: [ResponseHandle] = []
-    /// The last answer, and until when it holds, if the leader stays.
-    private var last: (response: HTTPResponse, leaderID: String?, end: UInt64)?
+    /// The last response, the status that it is based on, and when it expires.
+    private var last: (response: HTTPResponse, status: ReplicaStatus, end: UInt64)?
 
     init(on loop: EventLoop, _ links: PeerLinks) {
         self.loop = loop
@@ -33,7 +33,10 @@ final class ClusterSurvey {
 
     /// - Parameter node: the state of this node, whose view of the members counts.
     func answer(_ node: NodeState, to handle: ResponseHandle) {
-        if let last, loop.nowNanoseconds < last.end, last.leaderID == node.status.leaderID {
+        if let last, loop.nowNanoseconds < last.end, last.status.leaderID == node.status.leaderID,
+            last.status.faultTolerance == node.status.faultTolerance,
+            last.status.configuration == node.status.configuration
+        {
             return handle.respond(last.response)
         }
         waiting.append(handle)
@@ -52,7 +55,7 @@ final class ClusterSurvey {
 
     private func finish(_ node: NodeState, _ answers: [[UInt8]?]) {
         let response = ClusterHealth(node, answers: answers).response
-        last = (response, node.status.leaderID, loop.nowNanoseconds + ClusterSurvey.interval)
+        last = (response, node.status, loop.nowNanoseconds + ClusterSurvey.interval)
         for handle in waiting { handle.respond(response) }
         waiting = []
     }

@@ -39,6 +39,8 @@ public struct Progress: Sendable, Equatable {
     public var hasSpace = true
     /// The highest heartbeat round answered.
     var ackedRound: UInt64 = 0
+    /// The highest index that the member had acknowledged before its disk lost entries; 0 if it never did.
+    private var lostIndex: LogIndex = 0
     /// The highest index that the member is known to have committed, and so applied: a heartbeat told it, and was answered.
     public private(set) var knownCommit: LogIndex = 0
     /// The heartbeat whose answer raises `knownCommit` next.
@@ -71,6 +73,12 @@ public struct Progress: Sendable, Equatable {
         lastContact = now
         lastAdvance = now
     }
+
+    /// True once the member has responded to a heartbeat of this leader.
+    public var hasResponded: Bool { instance != nil && ackedRound > 0 }
+
+    /// True until the member has again acknowledged the entries that its disk has lost.
+    public var isMissingEntries: Bool { matchIndex < lostIndex }
 
     /// The time from which on another append may be sent; `.never` while that takes an answer.
     func nextAppend(_ settings: RaftSettings) -> Instant {
@@ -134,6 +142,7 @@ public struct Progress: Sendable, Equatable {
     /// The member's disk holds entries up to `index` only, whatever it has acknowledged before.
     mutating func lost(through index: LogIndex, round: UInt64) {
         lossRound = round
+        lostIndex = max(lostIndex, matchIndex)
         matchIndex = 0
         if state != .snapshot { probe(from: index + 1) }
     }

@@ -25,6 +25,8 @@ extension Raft {
     mutating func handleHeartbeat(_ heartbeat: Heartbeat, header: PeerHeader, token: UInt64, now: Instant) {
         if let refusal = refusal(of: header) { return reply(.refused(refusal), to: header, token: token) }
         let isAccepted = follow(header, now: now)
+        // A leader that does not hear this node sends no view, so the last number would never be updated.
+        if isAccepted, heartbeat.view == nil { faultToleranceHeard = 0 }
         // The leader's commit index is at most what it counts as durable here, so it applies only to a log that holds that much.
         let isLevel = !isAccepted || heartbeat.view.map { check($0) } ?? true
         if isAccepted, isLevel { advanceCommit(to: heartbeat.leaderCommit) }
@@ -40,6 +42,7 @@ extension Raft {
     mutating func follow(_ header: PeerHeader, now: Instant) -> Bool {
         guard header.term >= currentTerm else { return false }
         if header.term == currentTerm, let leader, leader.instance != header.sender.instance { return false }
+        if header.term > currentTerm || leader == nil { faultToleranceHeard = 0 }
         becomeFollower(term: header.term, leader: header.sender, now: now)
         leaderContact = now
         fastElectionAttempts = 0

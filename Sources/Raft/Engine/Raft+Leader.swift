@@ -225,8 +225,8 @@ extension Raft {
         return place
     }
 
-    /// The number of voters that can still fail before the majority is lost; 0 without a leader. One that lacks much of the log confirms no new entry for a
-    /// while, and so does not count. A follower repeats its leader's number.
+    /// An upper bound for the voters that can still fail before the majority is lost; 0 without a leader. One that
+    /// lacks much of the log does not count. A follower repeats its leader's number.
     public func faultTolerance(now: Instant) -> Int {
         guard isLeader else { return leader == nil ? 0 : faultToleranceHeard }
         let answering = progress.count {

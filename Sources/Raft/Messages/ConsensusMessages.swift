@@ -73,8 +73,8 @@ public struct LeaderView: Sendable, Equatable {
     public let match: LogPosition
     /// The last entry that is known to be committed.
     public let committed: LogPosition
-    /// The number of voters that may still be lost before no majority answers.
-    public let faultTolerance: Int
+    /// The number of further member losses that the cluster tolerates.
+    public var faultTolerance: Int
     /// The reason why the leader's entries are not confirmed although a majority answers; `nil` while they are. Not empty.
     public var obstacle: String?
 

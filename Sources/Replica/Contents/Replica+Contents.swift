@@ -8,6 +8,7 @@ final class Contents {
         case hold(Upload.Ticket)
         case fetch(Fetch, from: Member)
         case inventory(InstanceID)
+        case audit(InstanceID, epoch: LogPosition)
     }
 
     /// The purpose of a ``ChunkJob``.
@@ -130,6 +131,7 @@ extension Replica {
         case .hold(let ticket): holdAnswered(ticket, response, now: now)
         case .fetch(let fetch, let member): fetchAnswered(fetch, by: member, response, now: now)
         case .inventory(let instance): inventoryTold(by: instance, response)
+        case .audit(let instance, let epoch): noteInventory(response, of: instance, epoch: epoch, now: now)
         case nil: break
         }
     }

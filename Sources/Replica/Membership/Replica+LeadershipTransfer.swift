@@ -97,7 +97,9 @@ extension Replica {
         raft.step(.transfer(to: member.number), now: now)
         guard raft.transferTarget == member.number else {
             let state = reachability.describe(address(of: member), now: now, settings: settings.raft)
-            return refuseChange(.unavailable, "\(name) cannot lead now: it is \(state), or its disk is full", now: now)
+            let isReachable = reachability.isReachable(address(of: member), now: now, settings: settings.raft)
+            let reason = isReachable ? "it does not acknowledge heartbeats" : "it is \(state)"
+            return refuseChange(.unavailable, "\(name) cannot lead now: \(reason), or its disk is full", now: now)
         }
         report(.info, "transferring leadership to \(name)")
         membership.current?.step = .transferring(member, raft.currentTerm)

@@ -152,10 +152,13 @@ extension Replica {
 
     /// The request in the form that the member's release understands.
     func adapted(_ request: PeerRequest, to member: Member) -> PeerRequest {
-        guard case .heartbeat(var heartbeat) = request.body, heartbeat.view != nil else { return request }
+        guard case .heartbeat(var heartbeat) = request.body, let view = heartbeat.view else { return request }
         let knows = { [self] release in member.instance.map { runs(release, $0) } ?? false }
         let obstacle = confirmation.obstacle
-        guard obstacle != nil || !knows(.withPositions) else { return request }
+        // The engine counts only responses to heartbeats.
+        let isOverstated = view.faultTolerance > audit.faultTolerance
+        guard obstacle != nil || isOverstated || !knows(.withPositions) else { return request }
+        if isOverstated { heartbeat.view?.faultTolerance = audit.faultTolerance }
         if knows(.withObstacles) { heartbeat.view?.obstacle = obstacle }
         if !knows(.withPositions) { heartbeat.view = nil }
         return PeerRequest(header: request.header, body: .heartbeat(heartbeat))

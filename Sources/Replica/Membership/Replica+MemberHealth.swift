@@ -10,18 +10,31 @@ extension Replica {
         // Between two heartbeats nobody falls silent, and there are many turns.
         guard now >= reported.nextSilence else { return }
         reported.nextSilence = now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds / 2)
-        let silent = raft.configuration.members.filter { raft.isSilent($0.number, now: now) }
+        let silent = raft.configuration.members.filter { member in
+            // Replacing a member restarts its timer, but only a response shows that it is back.
+            raft.isSilent(member.number, now: now)
+                || reported.silent.contains(member.number)
+                    && raft.progress.contains { $0.number == member.number && !$0.hasResponded }
+        }
         guard silent.map(\.number) != reported.silent else { return }
         let new = silent.filter { !reported.silent.contains($0.number) }
         if !new.isEmpty {
-            let trouble = Trouble.silent(new.map(\.name), faultTolerance: raft.faultTolerance(now: now))
-            report(.warning, "\(trouble) (\(states(of: new, now: now)))")
+            let trouble = Trouble.silent(new.map(\.name), outlook: redundancy(now: now)?.outlook)
+            let causes = new.map { "\($0.name) \(cause(ofSilent: $0, now: now))" }
+            report(.warning, "\(trouble) (\(causes.joined(separator: ", ")))")
         }
         for number in reported.silent where !silent.contains(where: { $0.number == number }) {
             // One that has left is not back.
             if let member = raft.configuration[number] { report(.info, "\(member.name) is reachable again") }
         }
         reported.silent = silent.map(\.number)
+    }
+
+    /// The reason why this leader does not hear a member. Other messages from its address do not count.
+    private func cause(ofSilent member: Member, now: Instant) -> String {
+        reachability.isReachable(address(of: member), now: now, settings: settings.raft)
+            ? "has acknowledged no heartbeat for \(settings.raft.electionTimeoutMaxMilliseconds) ms"
+            : reachability.describe(address(of: member), now: now, settings: settings.raft)
     }
 
     /// Reports that nobody leads, once it lasts longer than an election.

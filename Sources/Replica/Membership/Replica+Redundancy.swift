@@ -1,0 +1,156 @@
+public import Raft
+import StateMachine
+
+/// A leader's record of which voters keep up with the log and have all heap contents:
+/// docs/decisions/0040-fault-tolerance.md.
+struct VoterAudit {
+    /// The time for which a voter may acknowledge nothing, or lack the contents of recent uploads, in milliseconds.
+    static let graceMilliseconds: UInt64 = 2_000
+    /// The time between two inventory requests to a voter that has confirmed its contents, in milliseconds.
+    static let intervalMilliseconds: UInt64 = 500
+
+    struct Record {
+        /// The index that the voter must have applied before its inventory counts.
+        var requiredIndex: LogIndex
+        /// True once it had all contents at that index or later. Later uploads are on a majority of these voters.
+        var isConfirmed: Bool = false
+        var lackingSince: Instant?
+        /// `.never` while a request is in flight.
+        var nextRequest: Instant = .zero
+        /// Its match index while that is below the commit index, and since when it has not changed.
+        var standstill: (index: LogIndex, since: Instant)?
+    }
+
+    /// The term and the configuration index to which the records apply.
+    var epoch: LogPosition = .zero
+    var records: [InstanceID: Record] = [:]
+    var nextCheck: Instant = .zero
+    /// The result of the last check, which heartbeats carry.
+    var faultTolerance: Int = 0
+}
+
+extension Replica {
+    /// `nil` on a node that does not lead.
+    func redundancy(now: Instant) -> Redundancy? {
+        guard raft.isLeader else { return nil }
+        var result: Redundancy = Redundancy()
+        var usable: Int = 0
+        var complete: Int = 0
+        var lacking: [String] = []
+        for voter in raft.configuration.voters {
+            let record: VoterAudit.Record? = auditRecord(of: voter)
+            if let shortfall = logShortfall(of: voter, record, now: now) {
+                result.shortfalls[voter.name] = shortfall
+                continue
+            }
+            usable += 1
+            if record?.isConfirmed != true {
+                if stateMachine.contents.heaps.count > 0 { result.shortfalls[voter.name] = .contents }
+            } else if isGraceOver(since: record?.lackingSince, now: now) {
+                lacking.append(voter.name)
+            } else {
+                complete += 1
+            }
+        }
+        let isBlocked: Bool = confirmation.obstacle != nil
+        result.spareVoters = isBlocked ? -1 : usable - raft.configuration.quorum
+        // Heaps stay readable while one complete voter is left.
+        result.faultTolerance = max(0, min(result.spareVoters, complete - 1))
+        if result.faultTolerance < result.spareVoters { for name in lacking { result.shortfalls[name] = .contents } }
+        return result
+    }
+
+    /// The number of members that can be lost while writes continue and all acknowledged data stay readable.
+    public func faultTolerance(now: Instant) -> Int {
+        redundancy(now: now)?.faultTolerance ?? raft.faultTolerance(now: now)
+    }
+
+    /// The reason why writes cannot rely on a voter; `nil` if they can.
+    private func logShortfall(of voter: Member, _ record: VoterAudit.Record?, now: Instant) -> Redundancy.Shortfall? {
+        if let instance = voter.instance, isCorrupt(instance) { return .corrupt }
+        if voter.instance == identity.instance {
+            return storageState == .healthy ? nil : isDiskFull ? .diskFull : .stalled
+        }
+        guard let progress = raft.progress.first(where: { $0.number == voter.number }), progress.hasResponded,
+            !raft.isSilent(voter.number, now: now)
+        else { return .unresponsive }
+        if !progress.hasSpace { return .diskFull }
+        if progress.isMissingEntries || raft.lagging.contains(voter.number) { return .lagging }
+        guard isGraceOver(since: record?.standstill?.since, now: now) else { return nil }
+        return progress.state == .snapshot ? .lagging : .stalled
+    }
+
+    private func isGraceOver(since start: Instant?, now: Instant) -> Bool {
+        start.map { now.milliseconds(since: $0) >= VoterAudit.graceMilliseconds } ?? false
+    }
+
+    private var auditEpoch: LogPosition { LogPosition(index: raft.configurationIndex, term: raft.currentTerm) }
+
+    private func auditRecord(of voter: Member) -> VoterAudit.Record? {
+        audit.epoch == auditEpoch ? voter.instance.flatMap { audit.records[$0] } : nil
+    }
+
+    // MARK: The audit
+
+    /// Updates the records: twice per heartbeat interval, and in every turn while the members change.
+    func auditVoters(now: Instant) {
+        guard raft.isLeader, now >= audit.nextCheck || audit.epoch != auditEpoch else { return }
+        // Until the configuration is applied, the members may disagree on who votes, and the heaps are not known.
+        guard stateMachine.lastApplied >= raft.configurationIndex else { return audit.faultTolerance = 0 }
+        if audit.epoch != auditEpoch {
+            audit = VoterAudit()
+            audit.epoch = auditEpoch
+        }
+        audit.nextCheck = now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds / 2)
+        for voter in raft.configuration.voters {
+            guard let instance = voter.instance else { continue }
+            var record = audit.records[instance] ?? VoterAudit.Record(requiredIndex: raft.commitIndex)
+            if let progress = raft.progress.first(where: { $0.number == voter.number }) {
+                record.note(matchIndex: progress.matchIndex, commitIndex: raft.commitIndex, now: now)
+            }
+            if stateMachine.contents.heaps.count == 0 {
+                record.note(.inventory(applied: stateMachine.lastApplied, missingBytes: 0), now: now)
+            } else if instance == identity.instance {
+                record.note(inventory, now: now)
+            } else if now >= record.nextRequest, !raft.isSilent(voter.number, now: now) {
+                record.nextRequest = .never
+                ask(voter, .inventory, .audit(instance, epoch: audit.epoch))
+            } else if raft.isSilent(voter.number, now: now) {
+                record.reset(requiredIndex: raft.commitIndex)
+            }
+            audit.records[instance] = record
+        }
+        audit.faultTolerance = faultTolerance(now: now)
+    }
+
+    /// - Parameter response: `nil` if there was none.
+    func noteInventory(_ response: ChunkResponse?, of instance: InstanceID, epoch: LogPosition, now: Instant) {
+        guard epoch == audit.epoch, var record = audit.records[instance] else { return }
+        if let response { record.note(response, now: now) } else { record.reset(requiredIndex: raft.commitIndex) }
+        let isSettled: Bool = record.isConfirmed && record.lackingSince == nil
+        let pause: UInt64 = isSettled ? VoterAudit.intervalMilliseconds : settings.raft.heartbeatIntervalMilliseconds
+        record.nextRequest = now.advanced(byMilliseconds: pause)
+        audit.records[instance] = record
+    }
+}
+
+extension VoterAudit.Record {
+    fileprivate mutating func note(matchIndex: LogIndex, commitIndex: LogIndex, now: Instant) {
+        guard matchIndex < commitIndex else { return standstill = nil }
+        if standstill?.index != matchIndex { standstill = (matchIndex, now) }
+    }
+
+    fileprivate mutating func note(_ inventory: ChunkResponse, now: Instant) {
+        guard case .inventory(let applied, missingBytes: 0) = inventory, applied >= requiredIndex else {
+            return lackingSince = lackingSince ?? now
+        }
+        isConfirmed = true
+        lackingSince = nil
+    }
+
+    /// The voter may have restarted or missed uploads, so it must confirm its contents again.
+    fileprivate mutating func reset(requiredIndex index: LogIndex) {
+        requiredIndex = index
+        isConfirmed = false
+    }
+}

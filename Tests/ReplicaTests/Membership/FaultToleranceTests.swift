@@ -1,0 +1,121 @@
+import Raft
+import Simulation
+import StateMachine
+import Testing
+
+@testable import Replica
+
+/// The fault tolerance that nodes report. The simulator's invariants check every promise meanwhile.
+@Suite struct FaultToleranceTests {
+    private func tolerances(_ simulation: Simulation) -> [Int] {
+        simulation.nodes.compactMap { $0.replica?.status(now: simulation.now).faultTolerance }
+    }
+
+    /// Lets the status settle, and expects the same number on all running nodes.
+    private func expectTolerance(
+        _ expected: Int, _ simulation: Simulation, _ location: SourceLocation = #_sourceLocation
+    ) throws {
+        simulation.run(forMilliseconds: 5000)
+        try #require(simulation.violation == nil, "\(simulation.troubles)", sourceLocation: location)
+        #expect(Set(tolerances(simulation)) == [expected], sourceLocation: location)
+    }
+
+    private func storeHeap(_ name: UInt8, in simulation: Simulation) throws {
+        let put = Operation.contents(.put(heap: [name], Manifest(), .none))
+        let answer = try simulation.ask(.contents(.store([name, 2, 3], put, key: nil)), at: simulation.roles().leader)
+        try #require("\(answer)".contains("written"), "\(answer)")
+    }
+
+    private func blockFetches(in simulation: Simulation) {
+        simulation.network.losesRequest = { request, _, _ in
+            if case .chunks(.fetch) = request.body { true } else { false }
+        }
+    }
+
+    @Test func newVotersCountOnceTheyHaveAllContents() throws {
+        let simulation = try Simulation.founded(by: 1, of: 3)
+        simulation.run(forMilliseconds: 1000)
+        try storeHeap(97, in: simulation)
+        blockFetches(in: simulation)
+        simulation.start(1)
+        simulation.start(2)
+        try simulation.awaitVoters(["n1", "n2", "n3"])
+        try expectTolerance(0, simulation)
+        #expect(
+            try simulation.replica(0).redundancy(now: simulation.now)?.shortfalls == ["n2": .contents, "n3": .contents])
+        simulation.network.losesRequest = nil
+        try simulation.awaitEqualContents()
+        try expectTolerance(1, simulation)
+    }
+
+    @Test func uploadsDoNotLowerIt() throws {
+        let simulation = try Simulation.founded(by: 3, of: 3)
+        try expectTolerance(1, simulation)
+        for name in UInt8(97)...110 {
+            try storeHeap(name, in: simulation)
+            #expect(!simulation.run(withinMilliseconds: 200) { tolerances(simulation) != [1, 1, 1] })
+        }
+    }
+
+    @Test func votersThatLoseContentsDoNotCount() throws {
+        let simulation = try Simulation.founded(by: 3, of: 3)
+        simulation.run(forMilliseconds: 2000)
+        try storeHeap(97, in: simulation)
+        try expectTolerance(1, simulation)
+        blockFetches(in: simulation)
+        let id = Chunk.ID.simulated([97, 2, 3])
+        for follower in try simulation.roles().followers {
+            simulation.spoil([id], at: follower, byRot: true)
+            simulation.submit(.contents(.read(id)), to: follower)
+        }
+        try expectTolerance(0, simulation)
+    }
+
+    @Test func aVoterWithAFullDiskDoesNotCount() throws {
+        let simulation = try Simulation.founded(by: 3, of: 3)
+        let (leader, followers) = try simulation.roles()
+        simulation.nodes[followers[0]].hasNoSpace = true
+        let full = try simulation.replica(followers[0])
+        for _ in 0..<200 where full.storageState != .full {
+            try simulation.put("key", String(repeating: "v", count: 1000), at: leader)
+        }
+        simulation.run(forMilliseconds: 300)
+        #expect(tolerances(simulation) == [0, 0, 0])
+        try expectTolerance(0, simulation)
+    }
+
+    @Test func aVoterThatReceivesNoEntriesDoesNotCount() throws {
+        let simulation = try Simulation.founded(by: 3, of: 3)
+        let (leader, followers) = try simulation.roles()
+        simulation.network.losesRequest = { request, _, recipient in
+            if case .appendEntries = request.body { recipient == followers[0] } else { false }
+        }
+        try simulation.put("key", "value", at: leader)
+        try expectTolerance(0, simulation)
+        simulation.network.losesRequest = nil
+        try expectTolerance(1, simulation)
+    }
+
+    @Test func aFollowerThatItsLeaderDoesNotHearForgetsTheNumber() throws {
+        let simulation = try Simulation.founded(by: 3, of: 3)
+        try expectTolerance(1, simulation)
+        let (leader, followers) = try simulation.roles()
+        simulation.network.cut(from: followers[0], to: leader)
+        try expectTolerance(0, simulation)
+    }
+
+    /// The followers stop at different moments of the heartbeat interval.
+    @Test(arguments: [0, 20, 40, 60, 80] as [UInt64])
+    func aLeaderThatLosesBothFollowersPromisesNoWrites(delay: UInt64) throws {
+        let simulation = try Simulation.founded(by: 3, of: 3)
+        simulation.run(forMilliseconds: 1000 + delay)
+        let (leader, followers) = try simulation.roles()
+        for follower in followers { simulation.kill(follower) }
+        // Requests give the leader turns between its heartbeats.
+        for _ in 0..<200 {
+            simulation.submit(.get("key"), to: leader)
+            simulation.run(forMilliseconds: 5)
+        }
+        try expectTolerance(0, simulation)
+    }
+}
