@@ -61,6 +61,7 @@ public final class SimulatedNode {
     var promises = Promises()
     var observedLog = ObservedLog()
     var observedChunks = ObservedChunks()
+    var observedTolerance: ObservedTolerance = ObservedTolerance()
     var invariants = NodeInvariants()
     /// The time at which its status is next rendered, and its last report to the other members.
     var nextDiagnostics = Instant.zero

@@ -11,6 +11,7 @@ extension Simulation {
 
     /// Renders the node's log lines, status, readiness, report and view of the cluster's health.
     func checkDiagnostics(of node: SimulatedNode, _ replica: Replica, after effects: [Effect]) {
+        checkCopies(promisedBy: node, replica)
         var events: [NodeEvent] = []
         for case .report(let report) in effects {
             events.append(NodeEvent(time: node.clock.wall(now), level: report.level, message: report.message))
@@ -27,15 +28,29 @@ extension Simulation {
         let documents = NodeDocuments(state, reportsOfPeers: answers)
         node.lastReport = documents.report
         do {
-            for document in [documents.status, documents.report, documents.cluster] {
-                _ = try JSONParser.parse(document)
-            }
+            for document in [documents.status, documents.report] { _ = try JSONParser.parse(document) }
+            checkHealth(try JSONParser.parse(documents.cluster).object ?? JSONObject(), state, of: node, replica)
         } catch {
             fail(Violation("\(node.nodeID) renders invalid JSON: \(error)"))
         }
         let readiness = String(decoding: documents.readiness, as: UTF8.self).split(separator: "\n").map(String.init)
         for text in readiness + events.map(\.message) + state.figures.troubles.map(\.message) where text.hasGap {
             fail(Violation("\(node.nodeID) gives an empty reason: \(Printable.text(text))"))
+        }
+    }
+
+    /// Checks what the node's log lines, its status and its `/v1/cluster` promise.
+    private func checkHealth(_ cluster: JSONObject, _ state: NodeState, of node: SimulatedNode, _ replica: Replica) {
+        let status: ReplicaStatus = state.status
+        let promised: Int = max(status.faultTolerance, Int(cluster["fault_tolerance"]?.uint64 ?? 0))
+        checkSettledPromise(promised, of: node, replica)
+        let problems: [String] = cluster["troubles"]?.array?.compactMap { $0.object?["message"]?.string } ?? []
+        do throws(Violation) {
+            try HealthMessages(problems, about: status.configuration).check()
+            try HealthMessages(state.figures.events.map(\.message), about: status.configuration)
+                .check(unreachable: status.peers.filter { $0.isSilent == true }.map(\.name))
+        } catch {
+            fail(error)
         }
     }
 
