@@ -2,10 +2,11 @@
 
 import json
 import time
+from contextlib import closing
 from signal import SIGTERM
 
 from support.callers import api
-from support.commands import run
+from support.commands import Command, run
 from support.nodes import roles, start
 from support.waiting import eventually, wait_logged
 
@@ -23,6 +24,7 @@ def test_every_loss_is_named_at_once_and_mended(cluster):
     assert raftctl(cluster, "health").status == 0
     healthy = raftctl(cluster, "status")
     assert healthy.status == 0 and healthy.output.startswith("Healthy. Tolerates the loss of 1 node.\n")
+    assert raftctl(cluster, "members").output.endswith(" tolerates the loss of 1 node\n")
 
     leader, (lost, survivor) = roles(cluster)
     lost.kill()
@@ -32,6 +34,7 @@ def test_every_loss_is_named_at_once_and_mended(cluster):
     assert degraded.status == 1
     assert f"Restart it; if its disk is lost, run raftctl replace {lost.node_id}\n" in degraded.output
     assert f'raftd_peer_reachable{{peer="{lost.node_id}"}} 0' in api(leader).ask("GET", "/metrics").text
+    assert raftctl(cluster, "members").output.endswith(" is degraded: run raftctl status\n")
     wait_logged(leader, f"{news}; one more failure will stop them.")
 
     def is_critical():
@@ -45,13 +48,42 @@ def test_every_loss_is_named_at_once_and_mended(cluster):
     wait_logged(survivor, " has no leader")
 
     start(leader, lost)
-    eventually("the cluster to be well again", lambda: raftctl(cluster, "health").status == 0)
+    assert raftctl(cluster, "health --wait 50s").status == 0
     assert "has no leader" in raftctl(cluster, "events").output
 
 
 def test_nobody_answers_is_unknown(new_cluster):
     status, output = raftctl(new_cluster(), "health --timeout 1")
     assert status == 3 and output.startswith("UNKNOWN: ")
+
+
+def test_wait_fails_with_the_reason(cluster):
+    _, (lost, _) = roles(cluster)
+    assert raftctl(cluster, "health --wait 50s").status == 0
+    # The nodes still have the healthy status in their caches.
+    lost.kill()
+    status, output = raftctl(cluster, "health --wait 1s")
+    assert status in (1, 2) and "did not become healthy within 1s" in output and lost.node_id in output
+
+    for node in cluster.nodes:
+        if node is not lost:
+            node.kill()
+    status, output = raftctl(cluster, "health --wait 1s")
+    assert status == 3 and "UNKNOWN: " in output
+    assert raftctl(cluster, "health --wait 0").status == 64
+
+
+def test_wait_retries_until_the_node_has_started_and_written_its_token(new_cluster, tmp_path):
+    cluster = new_cluster(count=1)
+    (node,) = cluster.nodes
+    token = tmp_path / "token"
+    token.symlink_to(node.operator_token)
+    words = ["health", "--wait", "50s", "--token-file", token, "--endpoints", cluster.endpoints]
+    with closing(Command(cluster.programs.raftctl, *words)) as waiting:
+        # This takes a second, in which the first command finds neither the node nor the token.
+        assert raftctl(cluster, "health --wait 1s").status == 3
+        start(node)
+        assert waiting.wait() == 0 and waiting.output.startswith("Healthy. ")
 
 
 def test_a_node_that_stops_lets_balancers_notice(started_cluster):

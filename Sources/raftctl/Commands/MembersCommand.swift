@@ -16,13 +16,20 @@ struct MembersCommand: ClusterCommand {
         switch cluster.output {
         case .table:
             Console.say(MemberTable(status).text)
-            let tolerated = status.number("fault_tolerance")
-            let losses = tolerated == 0 ? "no node" : tolerated == 1 ? "1 node" : "\(tolerated) nodes"
-            let prospect =
-                status.leaderID == nil ? "has no leader: run raftctl status" : "tolerates the loss of \(losses)"
-            Console.say("cluster \(status.clusterID) \(prospect)")
+            Console.say("cluster \(status.clusterID) \(summary(of: status, client))")
         case .json: Console.say(MemberTable(status).json)
         }
+    }
+
+    /// States the fault tolerance only of a healthy cluster.
+    private func summary(of status: NodeStatus, _ client: ClusterClient) -> String {
+        guard status.leaderID != nil else { return "has no leader: run raftctl status" }
+        guard case .success(let health) = client.pollHealth() else {
+            return "did not report its health: run raftctl status"
+        }
+        guard health.status == .healthy else { return "is \(health.status.rawValue): run raftctl status" }
+        let count: UInt64 = min(status.number("fault_tolerance"), health.number("fault_tolerance"))
+        return "tolerates the loss of \(count == 0 ? "no node" : count == 1 ? "1 node" : "\(count) nodes")"
     }
 }
 

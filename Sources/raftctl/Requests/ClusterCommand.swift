@@ -14,13 +14,16 @@ protocol ClusterCommand: ParsableCommand {
 extension ClusterCommand {
     func run() throws {
         let addresses = try cluster.addresses()
-        try ToolFailure.reported {
-            let access = try cluster.security.access()
-            for address in addresses { try access.check(address) }
-            let nodes = try NodeClients(access)
-            defer { nodes.close() }
-            try run(on: ClusterClient(nodes, endpoints: addresses, timeoutSeconds: Int(cluster.timeout.seconds)))
-        }
+        try ToolFailure.reported { try withClient(of: addresses, run(on:)) }
+    }
+
+    /// Reads the token and the CA, and calls `body` with a client that uses them.
+    func withClient<Value>(of addresses: [Endpoint], _ body: (ClusterClient) throws -> Value) throws -> Value {
+        let access = try cluster.security.access()
+        for address in addresses { try access.check(address) }
+        let nodes = try NodeClients(access)
+        defer { nodes.close() }
+        return try body(ClusterClient(nodes, endpoints: addresses, timeoutSeconds: Int(cluster.timeout.seconds)))
     }
 
     /// Prints the success of a command that has no other result.

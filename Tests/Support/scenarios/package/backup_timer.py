@@ -11,7 +11,7 @@ backup() { local n=$(log | wc -l) e=0; systemctl start raftd-backup || e=$?; log
 settings() { printf "$1" >/etc/raftd/backup.env; }
 admin() { raftctl "$@" --token-file /var/lib/raftd/cluster-*/operator-token --insecure; }
 due() { admin backup --unschedule; }
-healthy() { for _ in {1..120}; do admin health && return; sleep 0.5; done; false; }
+healthy() { admin health --wait 60s; }
 edit() { jq ". + $1" /etc/raftd/raftd.json >~/new.json && cat ~/new.json >/etc/raftd/raftd.json; }
 configure() { edit "$1" && systemctl restart raftd && healthy; }
 count() { raftctl backups --repo "$1" --output json | jq '.backups | length'; }
