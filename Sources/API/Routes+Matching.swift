@@ -148,10 +148,15 @@ public struct Routes: Sendable {
     ).response
 
     public func notFound(_ request: HTTPRequest) -> APIError {
-        if isOpenToPages, Routes.all.contains(where: { $0.body == .administration && $0.ports == .cluster && $0.path.matches(request) }) {
+        if isOpenToPages,
+            Routes.all.contains(where: {
+                $0.body == .administration && $0.ports == .cluster && $0.path.matches(request)
+            })
+        {
             return APIError(
                 .notFound, "not_found",
-                "this is the client port: send membership requests to a member's cluster port (--cluster-port; see /raft/status)")
+                "this is the client port: send membership requests to a member's cluster port (--cluster-port; see /raft/status)"
+            )
         }
         let hint = routes.contains { $0.path.hasSlashInName(request) } ? "; a / in a name is written %2F" : ""
         return APIError(

@@ -9,7 +9,9 @@ extension Replica {
         }
         if isForeign(request.header) || takeover.isDiscarding {
             // An invitation follows.
-            if !takeover.isDiscarding, objection(toJoining: request.header.clusterID) != nil { reportForeign(request.header, now: now) }
+            if !takeover.isDiscarding, objection(toJoining: request.header.clusterID) != nil {
+                reportForeign(request.header, now: now)
+            }
             return refuse(.otherCluster, request, token: token)
         }
         guard isFromAnother(request) else { return refuse(.otherInstance, request, token: token) }

@@ -42,7 +42,8 @@ public struct ReplicaStart: Sendable {
     ///   - maxFormat: `--max-format`
     /// - Throws: `RecoveryFailure` when something is damaged or cannot be read.
     public static func recover(
-        identity: Identity, formation: Formation, cluster: ClusterID, formerCluster: ClusterID = .none, inviter: String? = nil,
+        identity: Identity, formation: Formation, cluster: ClusterID, formerCluster: ClusterID = .none,
+        inviter: String? = nil,
         logContents: FormatFile.LogContents = .first, maxFormat: FormatFile.LogContents = .newest,
         image: some DirectoryImage, settings: SegmentedLog.Settings
     ) throws(RecoveryFailure) -> ReplicaStart {
@@ -75,7 +76,8 @@ public struct ReplicaStart: Sendable {
         return ReplicaStart(
             identity: identity, formation: formation, hardState: hardState, log: recovery.log,
             stateMachine: replay.stateMachine, commitIndex: commitIndex, recordedCluster: cluster,
-            formerCluster: formerCluster, inviter: inviter, hasData: replay.hasData, isSuspended: isSuspended, logContents: raised,
+            formerCluster: formerCluster, inviter: inviter, hasData: replay.hasData, isSuspended: isSuspended,
+            logContents: raised,
             repairs: found.repairs + recovery.repairs + (try MetaFile.repairs(in: image)) + chunkRepairs + closing,
             tornTail: recovery.tornTail,
             snapshot: found.newest?.stored, chunks: chunks,

@@ -46,7 +46,8 @@ struct LogReading {
             Result { () throws(RecoveryFailure) in
                 try ReplicaStart.recover(
                     identity: identity, formation: formation, cluster: format.clusterID,
-                    formerCluster: format.formerClusterID, inviter: format.invitation?.address, logContents: format.logContents, maxFormat: maxFormat,
+                    formerCluster: format.formerClusterID, inviter: format.invitation?.address,
+                    logContents: format.logContents, maxFormat: maxFormat,
                     image: image, settings: settings)
             }
         } completion: { [loop] in

@@ -39,7 +39,9 @@ extension ReplicaDriver {
         case .report(let report): note(report.level, report.message)
         case .stop(let message): stopAtOnce(message)
         case .restart:
-            if !isStopping { stopAtOnce("the node cannot restart itself (\(ProcessRestart.perform())): start it again") }
+            if !isStopping {
+                stopAtOnce("the node cannot restart itself (\(ProcessRestart.perform())): start it again")
+            }
         }
     }
 

@@ -23,7 +23,9 @@ extension Replica {
 
     func dialAnswered(_ number: UInt64, _ response: PeerResponse, now: Instant) {
         guard let change = membership.current, change.step == .dialling(number) else { return }
-        if case .join(let nodeID, let address, let asLearner) = change.request, needsInvitation(response, nodeID: nodeID) {
+        if case .join(let nodeID, let address, let asLearner) = change.request,
+            needsInvitation(response, nodeID: nodeID)
+        {
             return invite(response.header, at: address, asLearner: asLearner, now: now)
         }
         let flaw: String? =

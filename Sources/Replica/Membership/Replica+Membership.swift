@@ -151,7 +151,8 @@ extension Replica {
     private func advanceChange(now: Instant) {
         guard let change = membership.current else { return }
         switch (change.step, change.request) {
-        case (.waiting, .join(let nodeID, let address, _)): dial(nodeID, at: address)
+        // Without a cluster ID in the question, a node with a cluster of its own would pass for an empty one.
+        case (.waiting, .join(let nodeID, let address, _)): if raft.isFormed { dial(nodeID, at: address) }
         case (.pausing(let until), .join(_, let address, _)): if now >= until { dial(address) }
         case (.waiting, .leave(let name, _)): if raft.canReconfigure { remove(name, now: now) }
         case (.waiting, .replace(let name, let instance, _)): beginReplacement(of: name, instance, now: now)

@@ -39,7 +39,8 @@ struct Promises {
         case .installSnapshot: break
         case .heartbeat(let answer): if answer.isAccepted { promise(response.header.term) }
         // A bare term promises nothing.
-        case .appendEntries(.staleTerm), .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime, .invite,
+        case .appendEntries(.staleTerm), .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime,
+            .invite,
             .refused:
             break
         }

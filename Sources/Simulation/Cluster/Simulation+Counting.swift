@@ -24,7 +24,8 @@ extension Simulation {
         case .installSnapshot: counters.add(.snapshotChunk)
         case .refused(.wiped): counters.add(.wipedNodeRefused)
         case .refused(.unbound), .refused(.otherInstance), .refused(.otherCluster): counters.add(.strangerRefused)
-        case .appendEntries, .heartbeat, .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime, .invite:
+        case .appendEntries, .heartbeat, .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime,
+            .invite:
             break
         }
     }

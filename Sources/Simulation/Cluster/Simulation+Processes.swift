@@ -55,7 +55,8 @@ extension Simulation {
             peers: node.peers ?? founders,
             needsEverybody: node.joinSettings != nil)
         return try ReplicaStart.recover(
-            identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID, inviter: format.invitation?.address,
+            identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID,
+            inviter: format.invitation?.address,
             logContents: format.logContents, maxFormat: node.maxFormat, image: node.disk, settings: settings.replica.log
         )
     }
@@ -100,7 +101,9 @@ extension Simulation {
             node.disk.perform(try ReplacedFile.repairs(in: node.disk))
             if let size = try node.disk.size(of: FormatFile.path) {
                 let format = try FormatFile.decode(try node.disk.read(FormatFile.path, offset: 0, count: Int(size)))
-                guard let reset = try format.discardingLog(in: node.disk, instance: random.nextID()) else { return format }
+                guard let reset = try format.discardingLog(in: node.disk, instance: random.nextID()) else {
+                    return format
+                }
                 forgetInstance(of: node)
                 node.disk.perform(reset.operations)
                 return reset.format

@@ -40,7 +40,6 @@ enum Samples {
         request(header, .propose(Propose(commands: [[1, 2, 3], []]))),
         request(header, .installSnapshot(piece)),
         request(header, .timeoutNow),
-        request(header, .invite(Invitation(address: "n1:7000", recipientTerm: 3, isMember: true))),
         request(header, .administer(.join(nodeID: "n4", address: "d:4", asLearner: true))),
         request(header, .administer(.leave(nodeID: "n3"))),
         request(header, .administer(.leave(nodeID: "n3", losesCopies: true))),
@@ -59,6 +58,7 @@ enum Samples {
                     view: LeaderView(
                         match: LogPosition(index: 5, term: 4), committed: LogPosition(index: 9, term: 6),
                         faultTolerance: 1)))),
+        request(header, .invite(Invitation(address: "n1:7000", recipientTerm: 3, isMember: true))),
     ]
 
     static let responses: [PeerResponse] = [
@@ -99,13 +99,13 @@ enum Samples {
         response(header, .chunks(.bytes([1, 2]))),
         response(header, .chunks(.inventory(applied: 7, missingBytes: 9))),
         response(header, .leaseTime(9)),
-        response(header, .invite(.accepted)),
-        response(header, .invite(.rejected(reason: "has data"))),
         response(header, .refused(.wiped)),
         response(
             header,
             .heartbeat(HeartbeatResponse(round: 12, isAccepted: true, lastLog: LogPosition(index: 3, term: 2)))),
         response(header, .propose(ProposeResponse(results: [.unavailable(reason: "n2")]))),
+        response(header, .invite(.accepted)),
+        response(header, .invite(.rejected(reason: "has data"))),
     ]
 
     static func request(_ header: PeerHeader, _ body: PeerRequest.Body) -> PeerRequest {

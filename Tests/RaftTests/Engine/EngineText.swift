@@ -84,7 +84,8 @@ enum EngineText {
                 + (heartbeat.hasSpace ? "" : ", no space")
         case .timeoutNow: "TimeoutNow received"
         case .refused(let refusal): "refused \(refusal)"
-        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite: "not of the engine"
+        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite:
+            "not of the engine"
         }
     }
 

@@ -159,14 +159,14 @@ import Testing
         for part in ["wiped", "raftctl replace a"] { #expect(reason.description.contains(part), "\(reason)") }
     }
 
-    @Test func aStrangerIsToldToJoin() {
+    @Test func aStrangerWaits() {
         var world = Self.three
         world.formedAnswer(.stranger, to: .init(asker: 0, index: 1))
         guard case .refused(let reason) = world.nodes[0].state else {
             Issue.record("\(world.nodes[0].state)")
             return
         }
-        #expect(reason.isFatal)
-        #expect(reason.description.contains("--join c:7"), "\(reason)")
+        #expect(!reason.isFatal)
+        #expect(reason.description.contains("c:7 already exists"), "\(reason)")
     }
 }

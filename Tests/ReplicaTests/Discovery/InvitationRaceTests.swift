@@ -9,7 +9,9 @@ import Testing
 @Suite struct InvitationRaceTests {
     @Test(arguments: 1...60 as ClosedRange<UInt64>) func someSeedsLoseNothing(seed: UInt64) throws { try race(seed) }
 
-    @Test(arguments: 61...1_000 as ClosedRange<UInt64>) func manyRacesLoseNothing(seed: UInt64) throws { try race(seed) }
+    @Test(arguments: 61...1_000 as ClosedRange<UInt64>) func manyRacesLoseNothing(seed: UInt64) throws {
+        try race(seed)
+    }
 
     private func race(_ seed: UInt64) throws {
         var random = SeededRandom(seed: seed)

@@ -59,7 +59,6 @@ import Testing
     /// The two form a majority of their list before they hear from the cluster.
     @Test(arguments: [0, 20] as [UInt64]) func nodesWithUnknownPeersWaitToBeAdded(cutMilliseconds: UInt64) throws {
         let simulation = try Simulation.loneNodes(3)
-        simulation.network.isolate(0)
         for node in simulation.nodes.dropFirst() {
             simulation.crash(node.place)
             simulation.wipe(node.place)
@@ -67,7 +66,6 @@ import Testing
                 PeerSpecification(nodeID: $0.nodeID, address: $0.address)
             }
         }
-        simulation.network.heal()
         simulation.pause(0)
         simulation.startAll()
         simulation.run(forMilliseconds: cutMilliseconds)
