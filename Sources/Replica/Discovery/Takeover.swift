@@ -1,7 +1,7 @@
 import Raft
 import StateMachine
 
-/// What decides whether another cluster may take this node over, and the outcome once one has tried.
+/// The facts that decide whether another cluster may take this node over, and the outcome once one has tried.
 struct Takeover {
     enum State: Equatable {
         case none
