@@ -8,7 +8,7 @@ from support.callers import api
 from support.commands import output_of
 from support.etcd import call, etcdctl
 from support.grpc import LOCK, OK, PUT, RANGE, WATCH, message, request
-from support.waiting import eventually, wait_logged, wait_status
+from support.waiting import eventually, wait_status
 
 
 def test_a_contender_leaves_the_line_at_its_deadline_or_when_it_cancels(node, connect):
@@ -59,8 +59,9 @@ def test_a_founder_that_is_lost_before_it_tells_its_release_is_named(new_cluster
     lost, node, other = cluster.nodes
     for each in cluster.nodes:
         each.start()
-    wait_logged(lost, " ready ")
-    wait_logged(other, "a majority is in contact")
+    # The cluster does not wait for the release of a founder that its first leader has never met.
+    for each in (node, other):
+        wait_status(each, "to meet it", lambda status: f"{lost.node_id} reachable" in (status["not_ready"] or ""))
     lost.kill()
     cluster.wait_ready([node, other])
     channel, put = connect(node), request(b"key", b"value")
