@@ -10,7 +10,7 @@ struct HeapPutCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
         commandName: "put", abstract: "Uploads a file as the contents of a heap.",
         discussion: """
-            If a node fails, the upload is retried on the next one, unless the input is a pipe. A file that changes \
+            If a node fails, the upload is retried on the next one, unless the input is a pipe. A file rewritten \
             during the upload is not stored. Exit status 3 if the condition of --if-revision or --create fails, 75 if \
             the outcome is unknown.
             """)

@@ -1,8 +1,8 @@
 import Bytes
 import Glibc
 
-/// A file or a pipe that is read piece by piece. The last piece of a file is withheld if the file has changed meanwhile, so
-/// that the server discards the upload.
+/// A file or a pipe that is read piece by piece. The last piece of a file is withheld if the bytes that were sent have
+/// changed meanwhile, so that the server discards the upload. Growth alone is no change.
 final class UploadSource {
     private static let pieceBytes: Int = 256 << 10
     /// File systems have coarse timestamps, and one long write sets them only once. So the times of a file that is
@@ -67,12 +67,13 @@ final class UploadSource {
         guard opened.st_mode & S_IFMT == S_IFREG else { return false }
         var now = stat()
         guard fstat(descriptor, &now) == 0 else { throw readFailure }
-        guard now.st_size == opened.st_size, offset == size ?? offset else { return true }
+        guard now.st_size >= opened.st_size, offset == size ?? offset else { return true }
         // Files in /proc have no size, and other contents at each read.
         guard let size else { return false }
-        guard now.st_mtim.isEqual(to: opened.st_mtim) else { return true }
+        let hasGrown: Bool = now.st_size > opened.st_size
+        guard hasGrown || now.st_mtim.isEqual(to: opened.st_mtim) else { return true }
         // The change time also moves when another file is renamed over this one, which is harmless.
-        guard isRecent || !now.st_ctim.isEqual(to: opened.st_ctim) else { return false }
+        guard hasGrown || isRecent || !now.st_ctim.isEqual(to: opened.st_ctim) else { return false }
         guard lseek(descriptor, start, SEEK_SET) == start else { throw readFailure }
         var (again, left): (CRC32C, Int) = (CRC32C(), size)
         while left > 0 {

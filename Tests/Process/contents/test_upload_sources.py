@@ -72,11 +72,16 @@ def grow(path):
     os.truncate(path, 32 * MIB)
 
 
+def rewrite_and_grow(path):
+    rewrite(path)
+    grow(path)
+
+
 def shrink(path):
     os.truncate(path, 20 * MIB)
 
 
-@pytest.mark.parametrize("change", [rewrite, rewrite_keeping_the_time, grow, shrink])
+@pytest.mark.parametrize("change", [rewrite, rewrite_keeping_the_time, rewrite_and_grow, shrink])
 def test_a_file_that_changes_is_not_stored(upload, member, tmp_path, change):
     """The file is larger than the socket buffers, so raftctl has not read its end when it changes."""
     before, path = store(member, "h", b"before"), tmp_path / "in"
@@ -85,6 +90,12 @@ def test_a_file_that_changes_is_not_stored(upload, member, tmp_path, change):
     status, output = upload(lambda: (MIB, lambda: change(path)))("file", "h")
     assert status == 1 and "changed during the upload" in output, output
     expect(member, "h", before)
+
+
+def test_a_file_that_only_grows_is_stored_as_it_was(upload, member, tmp_path):
+    (tmp_path / "in").write_bytes(bytes(24 * MIB))
+    assert upload(lambda: (MIB, lambda: grow(tmp_path / "in")))("file", "h").status == 0
+    expect(member, "h", bytes(24 * MIB))
 
 
 def test_a_file_that_is_replaced_by_a_rename_is_stored_as_it_was(upload, member, tmp_path):
