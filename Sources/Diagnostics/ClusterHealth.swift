@@ -88,7 +88,7 @@ public struct ClusterHealth {
 
     /// The worst first.
     var troubles: [Trouble] {
-        var found = strangers + [membersTrouble].compactMap(\.self)
+        var found = (isMember ? strangers : []) + [membersTrouble].compactMap(\.self)
         let leader = leaderReport
         for member in members where member.isVoter && !member.isSilent {
             let (lag, bytes) = (member.report.flatMap(lag) ?? 0, leader?.lagBytes(of: member.name))

@@ -16,6 +16,7 @@ extension Replica {
     /// The troubles of this node, and, if it leads, of the cluster.
     public var troubles: [Trouble] {
         var troubles = comparisonStatus.troubles
+        if takeover.state == .suspended { troubles.append(.suspended(identity.nodeID, file: SuspensionFile.path)) }
         switch storageState {
         case .healthy: break
         case .full: troubles.append(.diskFull(identity.nodeID))

@@ -135,7 +135,7 @@ public final class Replica {
         if settings.join != nil, raft.configuration.members.count == 1 {
             report(
                 .warning,
-                "--join has no effect: this directory belongs to cluster \(raft.clusterID), which has no other member. Move it away to join"
+                "--join has no effect: this directory belongs to cluster \(raft.clusterID), which has no other member"
             )
         }
     }

@@ -22,7 +22,7 @@ extension Replica {
     /// The reason why this node does not join the cluster, as the rest of a sentence; `nil` if it does.
     func objection(toJoining cluster: ClusterID) -> String? {
         let reset = "stop it, move its data directory away, start it again, and retry"
-        if !raft.isFormed, takeover.inviter != .none || takeover.isDiscarding {
+        if takeover.isDiscarding || !raft.isFormed && takeover.inviter != .none {
             return "is waiting to join another cluster, \(takeover.inviter). To cancel that, \(reset)"
         }
         guard settings.acceptsInvitations else { return "serves MCP on stdin and stdout. Start it with --join instead" }
@@ -33,8 +33,10 @@ extension Replica {
             return "is still forming a cluster with its --peers. Start it without --peers, and retry"
         }
         guard takeover.state == .none, !takeover.hasData, isOnlyMember || formsAlone else {
-            let other = takeover.isDiscarding ? takeover.inviter : raft.clusterID
-            return "belongs to another cluster, \(other), with data or members. Only an empty node can join: \(reset)"
+            return """
+                belongs to another cluster, \(raft.clusterID), with data or members, and only an empty node can join. \
+                To grow that cluster, send the request to it instead. To discard this node's data, \(reset)
+                """
         }
         guard takeover.openInvitations == 0, administration.requests.isEmpty else {
             return "is adding a member to its own cluster. Retry, and restart it if this persists"
@@ -68,16 +70,12 @@ extension Replica {
         switch takeover.state {
         case .none, .invited: nil
         case .accepted(let cluster): "node \(identity.nodeID) is restarting to join cluster \(cluster); retry later"
-        case .suspended:
-            """
-            node \(identity.nodeID) is a member of another cluster, and has started a cluster of its own after its \
-            data directory was lost. It serves nothing, and keeps the writes that it has acknowledged since. To \
-            rejoin, stop it, move its data directory away, start it with --join, and run raftctl replace \
-            \(identity.nodeID) against another member. To read those writes, delete the file \(SuspensionFile.path) \
-            in that directory, and start it at another --cluster-port
-            """
+        case .suspended: "\(Trouble.suspended(identity.nodeID, file: SuspensionFile.path))"
         }
     }
+
+    /// True for an invited node that has applied nothing yet. Its stale reads would report every key as missing.
+    var awaitsFirstEntry: Bool { takeover.inviter != .none && stateMachine.lastApplied == 0 }
 
     /// The message of a node that waits for an operator to add it to a cluster that does not know it.
     func joinInstructions(for cluster: Formation.Cluster) -> String {

@@ -40,13 +40,20 @@ extension LogEntry {
         case .noop: return true
         // discarded: what cannot be read counts as data
         case .configuration: return (try? ConfigurationCodec.decode(payload))?.members.count == 1
-        case .command:
-            // discarded: as above
-            switch (try? Command.decode(payload: payload))?.operation {
-            case .announce?, .publishSettings?, .compareHashes?, .reportHash?, .upgrade?, .contents(.sweep)?:
-                return true
-            default: return false
-            }
+        // discarded: as above
+        case .command: return (try? Command.decode(payload: payload))?.operation.isHousekeeping ?? false
+        }
+    }
+}
+
+extension Operation {
+    /// True for an operation that stores nothing for a client or an operator. A read by etcd's API may cause one.
+    var isHousekeeping: Bool {
+        switch self {
+        case .announce, .publishSettings, .compareHashes, .reportHash, .upgrade, .contents(.sweep),
+            .etcd(.beginCounting):
+            true
+        default: false
         }
     }
 }

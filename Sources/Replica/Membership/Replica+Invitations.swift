@@ -1,6 +1,6 @@
 import Raft
 
-// The leader's side of an invitation (decision 0040).
+// The sender's side of an invitation (decision 0040).
 
 /// The progress of a join whose node has to be invited first.
 struct InvitationProgress {
@@ -75,7 +75,8 @@ extension Replica {
 
     /// Notifies a node that has a member's ID and address, but a cluster of its own.
     func remindIfMember(_ number: Member.Number, _ node: PeerHeader, now: Instant) {
-        guard raft.hasCommittedInTerm, let member = raft.configuration[number], member.nodeID == node.sender.nodeID
+        guard raft.isFormed, !admission.isRemoved, let member = raft.configuration[number],
+            member.nodeID == node.sender.nodeID
         else { return }
         if let last = membership.reminders[number], last.instance == node.sender.instance, now < last.next { return }
         membership.reminders[number] = (

@@ -11,6 +11,9 @@ extension Replica {
             return answer(.failed(.unavailable(reason: "node \(identity.nodeID) is shutting down")), to: request.id)
         }
         if let suspension { return answer(.failed(.unavailable(reason: suspension)), to: request.id) }
+        if request.isStaleRead, awaitsFirstEntry {
+            return answer(.failed(.unavailable(reason: unavailability(now: now))), to: request.id)
+        }
         if let removal, !request.isStaleRead { return answer(.failed(.unavailable(reason: removal)), to: request.id) }
         switch request.body {
         case .write(let operation, let key): startWrite(operation, key: key, for: request.id, now: now)

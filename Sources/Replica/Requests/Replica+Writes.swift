@@ -94,7 +94,7 @@ extension Replica {
             if let client { answer(.failed(.overloaded(reason: reason)), to: client) }
             return nil
         }
-        if client != nil { takeover.hasData = true }
+        if client != nil, !takeover.hasData { takeover.hasData = !operation.isHousekeeping }
         upgradeIfAlone(before: operation, now: now)
         return writes.add(
             PendingWrites.Write(

@@ -35,6 +35,21 @@ import Testing
         #expect(try simulation.get("key", at: 0) == "mine")
     }
 
+    @Test func aNodeThatHasAcceptedRejectsWrites() throws {
+        let simulation = try Simulation.loneNodes(2)
+        simulation.nodes[1].diskMicroseconds = 50_000...50_000
+        simulation.administer(.join(simulation.nodes[1]), at: 0)
+        try simulation.wait { simulation.reports.contains { $0.contains("n2: invited by") } }
+        #expect(try simulation.ask(.put("key", "value"), at: 1).isUnavailable)
+        #expect(simulation.nodes[1].boot == 1)
+    }
+
+    @Test func aReadByEtcdsAPIIsNoData() throws {
+        let simulation = try Simulation.loneNodes(2)
+        _ = try simulation.ask(.write(.etcd(.beginCounting)), at: 1)
+        try simulation.change(.join(simulation.nodes[1]), at: 0)
+    }
+
     @Test func aNodeThatCannotBeAddedKeepsItsCluster() throws {
         let simulation = try Simulation.loneNodes(2)
         let request = AdminRequest.join(nodeID: "n9", address: simulation.nodes[1].address, asLearner: false)
@@ -101,10 +116,22 @@ import Testing
         if !isReplacedFirst {
             #expect(!simulation.run(withinMilliseconds: 5_000) { simulation.isReady(0) })
             #expect(simulation.reason(0).contains("raftctl replace n1"))
+            #expect(try simulation.ask(.get("key", .stale), at: 0).isUnavailable)
             try simulation.change(replace, at: 1)
         }
         try simulation.wait { simulation.isReady(0) }
         #expect(try simulation.get("key", at: 0) == "value")
+    }
+
+    @Test func aClusterWithoutAMajorityStopsItsWipedMember() throws {
+        let simulation = try Simulation.loneNodes(2)
+        try simulation.change(.join(simulation.nodes[1]), at: 0)
+        try simulation.awaitMembers(["n1", "n2"], at: 1)
+        simulation.crash(1)
+        simulation.wipe(1)
+        try simulation.wait { simulation.leader == nil }
+        simulation.start(1)
+        try simulation.wait { simulation.reason(1).contains("raftctl replace n2") }
     }
 
     @Test func aWipedMemberWithNewDataIsSuspendedAndKeepsIt() throws {
@@ -121,6 +148,7 @@ import Testing
             #expect(try simulation.ask(request, at: 0).isUnavailable)
         }
         #expect(!simulation.isReady(0) && simulation.reason(0).contains("raftctl replace n1"))
+        #expect(try simulation.replica(0).troubles.contains { $0.severity == .critical })
         simulation.kill(0)
         simulation.nodes[0].disk.perform(.remove(path: SuspensionFile.path))
         simulation.start(0)
