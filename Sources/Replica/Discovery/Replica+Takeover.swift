@@ -1,4 +1,5 @@
 import Raft
+import StateMachine
 
 // The invited node's side of an invitation (decision 0040).
 

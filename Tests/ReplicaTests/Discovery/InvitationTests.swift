@@ -1,3 +1,4 @@
+import Etcd
 import Raft
 import Replica
 import Simulation
