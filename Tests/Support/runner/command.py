@@ -66,7 +66,7 @@ def run_tier(tier: str, parts: list[Part], is_short: bool) -> list[Result]:
         if tier == "default" and any(part.name == "swift" for part in parts):
             # The test targets fill the core that the longest chain of targets leaves idle.
             build += f" {builds.WITH_TESTS}"
-        preparations.append(Part("build", f"scripts/setup && {build}", rerun=command))
+        preparations.append(Part("build", f"scripts/setup && env -u REPORT {build}", rerun=command))
     elif os.environ.get("RAFTD_BIN_DIR"):
         os.environ["RAFTD_BIN_DIR"] = os.path.abspath(os.environ["RAFTD_BIN_DIR"])
     suites = [name for name in SUITES if any(f"scripts/prove/{name} " in part.command for part in parts)]

@@ -61,14 +61,15 @@ class Running:
             return None
         cpu_seconds = _children_cpu_seconds() - cpu_before
         lines = self._log.read_text(errors="replace").strip().split("\n")
-        if self.child.returncode == 0 and not hangs and not any("No matching test cases" in line for line in lines):
+        if self.child.returncode == 0 and not hangs:
             return Result(self.part.name, "passed", seconds, cpu_seconds, lines[-1].strip("= ")[:80], [])
         # Swift Testing prints a line for each test that starts or passes.
         print(*[line for line in lines if not line.startswith(("◇", "✔"))][-SHOWN_LINES:], sep="\n")
         reruns = [line.removeprefix("rerun: ") for line in lines if line.startswith("rerun: ")]
         reruns = reruns or self._swift_reruns() or [self.part.rerun or f"{self._command} {self.part.name}"]
         verdict = "HANGS" if hangs else "FAILED"
-        return Result(self.part.name, verdict, seconds, cpu_seconds, f"see {self._log}", reruns)
+        summary = "no test matches" if "Test run with 0 tests" in lines[-1] else f"see {self._log}"
+        return Result(self.part.name, verdict, seconds, cpu_seconds, summary, reruns)
 
     def _swift_reruns(self) -> list[str]:
         try:

@@ -35,9 +35,11 @@ def pytest(suite: str, tier: str | None, workers: int, more: str = "--dist loadf
 
 
 def swift(options: str) -> str:
-    """Builds the test targets first. HouseTests inspect the binaries of the same build."""
-    test = f'swift test {SWIFT_OPTIONS} --skip-build --ignore-lock --disable-xctest --xunit-output "$REPORT" {options}'
-    return f"scripts/setup && swift build {SWIFT_OPTIONS} {WITH_TESTS} && RAFTD_BIN_DIR=$PWD/.build/tests/debug {test}"
+    """Builds and runs the test binary. `swift test` would race with another part's build for SwiftPM's files."""
+    # SwiftPM plans the build again whenever the environment differs.
+    build = f"scripts/setup && env -u REPORT swift build {SWIFT_OPTIONS} {WITH_TESTS}"
+    test = '.build/tests/debug/raftdPackageTests.xctest --testing-library swift-testing --xunit-output "$REPORT"'
+    return f"{build} && NO_COLOR=1 RAFTD_BIN_DIR=$PWD/.build/tests/debug {test} {options}"
 
 
 DEFAULT = [
