@@ -73,6 +73,7 @@ extension QueryParameter {
     static let detail = QueryParameter("detail", flag, "Return an object for each session log instead of its name.")
     static let contains = QueryParameter("contains", "string", "Only entries whose code or data contains this text.")
     static let before = QueryParameter("before", "index", "The index of the first entry to keep.", isRequired: true)
+    static let stageID = QueryParameter("id", "Name", "The id of the stage.", isRequired: true)
     static let fields = QueryParameter(
         "fields", #"{"type": "string", "pattern": "^(\#(fieldNames))(,(\#(fieldNames)))*$"}"#,
         "The fields of each entry to return, separated by commas.")

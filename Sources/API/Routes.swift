@@ -57,6 +57,10 @@ extension Routes {
                 read, "/v1/sessions/{name}/entries/latest", .permitted, .ask(Sessions.latest),
                 parameters: [.fields, .consistency]),
             Route([.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork)),
+            Route([.post], "/v1/sessions/{name}/stage", .permitted, .ask(SessionWrites.stage), body: .conversation),
+            Route(
+                [.delete], "/v1/sessions/{name}/stage", .permitted, .ask(SessionWrites.discardStage),
+                parameters: [.stageID]),
 
             // Contents of heaps
             Route(read, "/v1/heaps/{name}", .permitted, .handler(.download), parameters: [.consistency]),

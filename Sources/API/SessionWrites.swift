@@ -18,7 +18,7 @@ public enum SessionWrites {
             "invalid_body", maxDepth: maximumDepth, maxValues: maximumValues
         ) { object in
             let arguments: Arguments = try Arguments(
-                object, allowed: ["truncate", "append", "set", "unset", "ttl", "keys"])
+                object, allowed: ["truncate", "staged", "append", "set", "unset", "ttl", "keys"])
             return (try SessionWrite(arguments), try arguments.list("keys", maximum: SessionWrite.maximumKeyOperations))
         }
         var write: SessionWrite = parsed
@@ -28,12 +28,36 @@ public enum SessionWrites {
             throw .badRequest("invalid_body", "`keys` may have only put and delete")
         }
         try Transactions.check(write.keys, request)
-        guard write.byteCount <= request.maxAppendSize else {
+        try checkAppendSize(write.byteCount, request)
+        return try Self.write(.write(write), request, "")
+    }
+
+    static func stage(_ request: APIRequest) throws(APIError) -> APICall {
+        let batch = try request.readObject("invalid_body", maxDepth: maximumDepth, maxValues: maximumValues) {
+            try StageBatch($0)
+        }
+        guard try request.putCondition() == .none else {
+            throw .badRequest("invalid_precondition", "send the condition with the write that uses the stage")
+        }
+        for staged in batch.entries where staged.entry.message == nil {
+            try request.checkSize(staged.entry.byteCount, of: "a step")
+        }
+        try checkAppendSize(batch.byteCount, request)
+        return try write(.stage(batch), request, "/stage")
+    }
+
+    static func discardStage(_ request: APIRequest) throws(APIError) -> APICall {
+        let id = request.parameters.first("id") ?? []
+        try APIError.unlessRead("invalid_query", "the id of the stage ") { try Name.validate(id) }
+        return try write(.discardStage(id: id), request, "/stage")
+    }
+
+    private static func checkAppendSize(_ byteCount: Int, _ request: APIRequest) throws(APIError) {
+        guard byteCount <= request.maxAppendSize else {
             throw APIError(
                 .contentTooLarge, "value_too_large",
-                "the write has \(write.byteCount) bytes; --max-append-size allows \(request.maxAppendSize)")
+                "the write has \(byteCount) bytes; --max-append-size allows \(request.maxAppendSize)")
         }
-        return try Self.write(.write(write), request, "")
     }
 
     /// `DELETE /v1/sessions?prefix=`. With `name`, the route of one log matches first.
@@ -132,6 +156,12 @@ public enum SessionWrites {
                 json.pair("revision", current) { $1.value($0) }
             }
             return .json(.preconditionFailed, body, headers: current.map { [.entityTag($0)] } ?? [])
+        case .staged(let count): return .object { $0.pair("count", count) }
+        case .stageMismatch(let count):
+            let body: [UInt8] = .error(outcome.rejection ?? "", code: "stage_mismatch") { json in
+                json.pair("count", count) { $1.value($0) }
+            }
+            return .json(.conflict, body)
         case .stateTooLarge: return APIError(.contentTooLarge, "state_too_large", outcome.rejection ?? "").response
         case .logTruncated: return APIError(.conflict, "log_truncated", outcome.rejection ?? "").response
         }

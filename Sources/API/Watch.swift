@@ -132,6 +132,7 @@ public final class Watch: EventSource {
         case .key(_, .delete), .key(_, .expire): "delete"
         case .entry: "session_append"
         case .fork: "session_fork"
+        case .entries: "session_extend"
         case .trim: "session_trim"
         case .truncation: "session_truncate"
         case .sessionUpdated: "session_update"
@@ -154,6 +155,10 @@ public final class Watch: EventSource {
                 return json.pair("dropped", true)
             }
             SessionFields.all.write(entry, to: &json)
+        case .entries(let session, let indexes):
+            json.pair("session", utf8: session)
+            json.pair("first_index", indexes.lowerBound)
+            json.pair("next_index", indexes.upperBound)
         case .fork(let session, let origin):
             json.pair("session", utf8: session)
             json.pair("forked_from") { write(origin, to: &$0) }

@@ -6,6 +6,8 @@ public struct FeedEvent: Sendable, Equatable {
         case key([UInt8], Event.Kind)
         /// An entry was added to a session log; `nil` if it was dropped since.
         case entry(session: [UInt8], index: UInt64, LoggedSessionEntry?)
+        /// The entries of a stage were added to a session log.
+        case entries(session: [UInt8], Range<UInt64>)
         case fork(session: [UInt8], SessionOrigin)
         /// The entries of a session log before `first` were dropped.
         case trim(session: [UInt8], first: UInt64)
@@ -34,7 +36,8 @@ public struct FeedEvent: Sendable, Equatable {
         switch content {
         case .key(let key, .put(let value)): key.count + value.count
         case .key(let name, .delete), .key(let name, .expire), .sessionDeleted(let name), .trim(let name, _),
-            .contents(let name, _), .truncation(let name, _), .sessionUpdated(let name), .sessionExpired(let name):
+            .contents(let name, _), .truncation(let name, _), .sessionUpdated(let name), .sessionExpired(let name),
+            .entries(let name, _):
             name.count
         case .entry(let session, _, let entry): session.count + (entry?.entry.byteCount ?? 0)
         case .fork(let session, let origin): session.count + origin.session.count
@@ -125,6 +128,7 @@ extension StateMachine {
         switch change.detail {
         case .entry(let index, let hash):
             return .entry(session: name, index: index, sessionLogs.get(name)?.entry(at: index, hash: hash))
+        case .entries(let indexes): return .entries(session: name, indexes)
         case .fork(let origin): return .fork(session: name, origin)
         case .trim(let first): return .trim(session: name, first: first)
         case .truncation(let next): return .truncation(session: name, next: next)

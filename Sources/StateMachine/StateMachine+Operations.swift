@@ -21,10 +21,8 @@ extension StateMachine {
             let (count, next) = keys.remove(prefix: prefix, revision: index, history: &history)
             return .deletedAll(revision: index, count: count, next: next)
         case .session(let command): return perform(command, index: index)
-        case .deleteSessions(let prefix):
-            let (count, next) = sessionLogs.delete(prefix: prefix, revision: index, history: &history)
-            return .deletedAll(revision: index, count: count, next: next)
-        case .expireSessions: sessionLogs.expire(at: sessionMoment(index), history: &history)
+        case .deleteSessions(let prefix): return deleteSessions(prefix: prefix, index: index)
+        case .expireSessions: expireSessions(at: sessionMoment(index))
         case .heap(let command): return .heap(heapTags.perform(command, revision: index, history: &history))
         case .contents(let command): return .contents(perform(command, index: index))
         case .etcd(let command): return .etcd(perform(command))

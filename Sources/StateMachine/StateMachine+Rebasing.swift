@@ -23,6 +23,7 @@ extension StateMachine {
         if history.revisions.isCounting {
             state.history.revisions = KeyRevisions(at: etcdRevision + Int64(position.index - lastApplied))
         }
+        state.sessionStages = SessionStages()
         state.alarms = EtcdAlarms()
         state.backups = BackupState()
         return state

@@ -25,10 +25,31 @@ extension StateMachine {
                 sessionLogs.fork(name, to: target, through: nil, knowsOrigin: false, moment, history: &history))
         case .trim(let first): return .session(sessionLogs.trim(name, before: first, moment, history: &history))
         case .deleteIf(let condition):
-            return refusal(of: condition, forSession: name)
-                ?? .session(sessionLogs.delete(name, revision: index, history: &history))
-        case .delete: return .session(sessionLogs.delete(name, revision: index, history: &history))
+            return refusal(of: condition, forSession: name) ?? deleteSession(name, index: index)
+        case .delete: return deleteSession(name, index: index)
+        case .stage(let batch): return .session(sessionStages.append(batch, to: name, moment))
+        case .discardStage(let id):
+            return .session(.deleted(revision: index, deleted: sessionStages.remove(id, of: name)))
         }
+    }
+
+    /// Stages are deleted first, so that none outlives its log.
+    mutating func deleteSessions(prefix: [UInt8], index: LogIndex) -> Outcome {
+        guard sessionStages.removeAll(prefix: prefix) else {
+            return .deletedAll(revision: index, count: 0, next: prefix)
+        }
+        let (count, next) = sessionLogs.delete(prefix: prefix, revision: index, history: &history)
+        return .deletedAll(revision: index, count: count, next: next)
+    }
+
+    mutating func expireSessions(at moment: SessionMoment) {
+        for name in sessionLogs.expire(at: moment, history: &history) { sessionStages.removeAll(of: name) }
+        sessionStages.expire(at: moment)
+    }
+
+    private mutating func deleteSession(_ name: [UInt8], index: LogIndex) -> Outcome {
+        sessionStages.removeAll(of: name)
+        return .session(sessionLogs.delete(name, revision: index, history: &history))
     }
 
     /// Checks everything before it changes anything. Keys come first, since their events are numbered from 0.
@@ -38,11 +59,21 @@ extension StateMachine {
         guard state.byteCount <= SessionState.maximumBytes else {
             return .session(.stateTooLarge(byteCount: UInt64(state.byteCount)))
         }
+        var stage: SessionLog?
+        if let staged = write.staged {
+            stage = sessionStages.get(staged.id, of: name)
+            guard let stage, stage.count == staged.count else { return .session(.stageMismatch(count: stage?.count)) }
+            let indexes = sessionLogs.get(name)?.indexes ?? 0..<0
+            let end = min(indexes.upperBound, write.truncation ?? .max)
+            guard end <= indexes.lowerBound || end == stage.first else { return .session(.indexMismatch(next: end)) }
+            sessionStages.remove(staged.id, of: name)
+        }
         if !write.keys.isEmpty {
             // discarded: puts and deletes without comparisons cannot fail
             _ = keys.perform(write.keyTransaction, revision: moment.revision, history: &history)
         }
-        return .session(.written(sessionLogs.write(write, state: state, to: name, moment, history: &history)))
+        return .session(
+            .written(sessionLogs.write(write, state: state, stage: stage, to: name, moment, history: &history)))
     }
 
     private func refusal(of condition: Condition, forSession name: [UInt8]) -> Outcome? {
@@ -56,10 +87,19 @@ extension StateMachine {
             revision: index, timestamp: lastTimestamp, clock: clock.now, keepsHeaders: logContents >= .backups)
     }
 
-    /// The ``LogClock`` time and the earliest deadline of a session log, in milliseconds; `nil` if no log has a TTL.
+    /// Like ``Operation/mayGrowState``, but a write to an existing log does not count as its creation.
+    public func mayGrow(by operation: Operation) -> Bool {
+        if case .underLease(_, _, let inner) = operation { return mayGrow(by: inner) }
+        guard case .session(let command) = operation, case .write(let write) = command.action,
+            sessionLogs.get(command.session) != nil
+        else { return operation.mayGrowState }
+        return write.addsData
+    }
+
+    /// The ``LogClock`` time and the earliest deadline of a session log or stage, in milliseconds; `nil` without one.
     @inline(__always)
     public var sessionExpiry: (clock: UInt64, deadline: UInt64)? {
-        guard let deadline = sessionLogs.deadlines.first else { return nil }
-        return (clock.now, deadline)
+        let deadline = min(sessionLogs.deadlines.first ?? .max, sessionStages.logs.deadlines.first ?? .max)
+        return deadline == .max ? nil : (clock.now, deadline)
     }
 }

@@ -43,6 +43,7 @@ public struct StateMachine: Sendable {
     var idempotencyTable: IdempotencyTable
     var history: ChangeHistory
     var sessionLogs = SessionLogs()
+    var sessionStages: SessionStages = SessionStages()
     var heapTags = HeapTags()
     public internal(set) var contents = HeapContents()
     var mcpSessions: MCPSessions
@@ -98,6 +99,7 @@ extension StateMachine {
         case alarms = 19
         case backups = 20
         case settings = 21
+        case sessionStages = 22
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -110,6 +112,7 @@ extension StateMachine {
         case .idempotencyTable: idempotencyTable.bytes
         case .keyEvents: history.keys.bytes
         case .sessionLogs: sessionLogs.bytes
+        case .sessionStages: sessionStages.logs.bytes
         case .heapTags: heapTags.bytes
         case .resourceChanges: history.resources.bytes
         case .mcpSessions: mcpSessions.bytes
@@ -132,6 +135,7 @@ extension StateMachine {
         case .idempotencyTable: idempotencyTable.hash
         case .keyEvents: history.keys.hash
         case .sessionLogs: sessionLogs.hash
+        case .sessionStages: sessionStages.logs.hash
         case .heapTags: heapTags.hash
         case .resourceChanges: history.resources.hash
         case .mcpSessions: mcpSessions.hash
@@ -160,7 +164,9 @@ extension StateMachine {
         case .heapTags: [heapTags.count]
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
-        case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings: []
+        case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings,
+            .sessionStages:
+            []
         }
     }
 
@@ -175,6 +181,7 @@ extension StateMachine {
         case .idempotencyTable: return idempotencyTable.encode(from: &cursor, into: &writer)
         case .keyEvents: return history.encodeKeyEvents(from: &cursor, into: &writer, keys)
         case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer)
+        case .sessionStages: return sessionStages.logs.encode(from: &cursor, into: &writer)
         case .heapTags: return heapTags.encode(from: &cursor, into: &writer)
         case .resourceChanges:
             return history.encodeResourceChanges(from: &cursor, into: &writer, withDetails: !hasOldMembers)
@@ -207,7 +214,9 @@ extension StateMachine {
 
     /// The part of it that `--max-state-size` limits: the data of clients. The others have limits of their own.
     @inline(__always)
-    public var contentBytes: Int { keys.bytes + sessionLogs.bytes + heapTags.bytes + contents.bytes + leases.bytes }
+    public var contentBytes: Int {
+        keys.bytes + sessionLogs.bytes + sessionStages.logs.bytes + heapTags.bytes + contents.bytes + leases.bytes
+    }
 
     /// The numbers of items of all parts, in their order.
     var itemCounts: [Int] { Part.allCases.flatMap(itemCounts) }

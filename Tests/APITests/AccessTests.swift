@@ -86,6 +86,14 @@ import Testing
         #expect(try verdict(world, "POST /v1/sessions/prod/fork", #"{"to":"mine"}"#) == "403 forbidden")
     }
 
+    @Test func aStageNeedsWriteAccessToItsLog() throws {
+        let world = try world(read: ["sessions/ci-1"], write: ["sessions/mine"])
+        for (name, expected) in [("mine", "200 "), ("ci-1", "403 forbidden")] {
+            #expect(try verdict(world, "POST /v1/sessions/\(name)/stage", #"{"id":"s"}"#) == expected)
+            #expect(try verdict(world, "DELETE /v1/sessions/\(name)/stage?id=s") == expected)
+        }
+    }
+
     @Test func listsAreNarrowedToTheOneRuleThatLiesWithin() throws {
         var world = try world(read: ["kv/app/*", "sessions/ci-*"])
         #expect(try world.text("GET /v1/kv").contains(#""key":"app/a""#))

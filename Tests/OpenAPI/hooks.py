@@ -1,5 +1,6 @@
 """What /openapi.json cannot say, or schemathesis cannot do by itself."""
 
+import re
 from urllib.parse import unquote
 
 import schemathesis
@@ -65,6 +66,11 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
         # The state is part of the details.
         if str(case.query.get("state")).lower() == "true" and str(case.query.get("detail")).lower() == "false":
             del case.query["detail"]
+    # A timestamp is between 1970 and 9999 in UTC.
+    if case.path.endswith("/stage") and isinstance(case.body, dict) and isinstance(case.body.get("append"), list):
+        for entry in case.body["append"]:
+            if isinstance(entry, dict) and re.match(r"\d{4}-\d\d-\d\d[Tt]", str(entry.get("timestamp"))):
+                entry["timestamp"] = "2024" + entry["timestamp"][4:]
     # A revision is written without a fraction.
     for comparison in case.body.get("compare") or [] if isinstance(case.body, dict) else []:
         if isinstance(comparison, dict) and isinstance(comparison.get("revision"), float):

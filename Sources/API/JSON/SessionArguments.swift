@@ -1,14 +1,11 @@
 import Bytes
 public import StateMachine
 
-extension SessionCommand.Action {
-    /// The members of an append in a client's request.
-    public static let appendMembers = [
-        "input_heap", "output_heap", "output_fs", "code", "meta", "expected_head", "expected_index", "tags",
-    ]
+extension SessionEntry {
+    /// The members of a step in a client's request.
+    static let stepMembers: [String] = ["input_heap", "output_heap", "output_fs", "code", "meta"]
 
-    /// An append, from the members of a client's request.
-    public init(appending arguments: Arguments) throws(ArgumentFailure) {
+    init(step arguments: Arguments) throws(ArgumentFailure) {
         var meta: [UInt8]?
         if let value = arguments.value("meta") {
             guard value.object != nil else {
@@ -16,9 +13,19 @@ extension SessionCommand.Action {
             }
             meta = value.encoded
         }
-        let entry = SessionEntry(
+        self.init(
             inputHeap: try arguments.name("input_heap"), outputHeap: try arguments.requiredName("output_heap"),
             outputFS: try arguments.name("output_fs"), code: try arguments.requiredText("code"), meta: meta)
+    }
+}
+
+extension SessionCommand.Action {
+    /// The members of an append in a client's request.
+    public static let appendMembers = SessionEntry.stepMembers + ["expected_head", "expected_index", "tags"]
+
+    /// An append, from the members of a client's request.
+    public init(appending arguments: Arguments) throws(ArgumentFailure) {
+        let entry = try SessionEntry(step: arguments)
         self = .append(
             entry, expecting: try ExpectedHead(arguments, "expected_head"), at: try arguments.index("expected_index"),
             tags: try arguments.value("tags").map(TagArguments.tags) ?? [])
@@ -34,7 +41,7 @@ extension SessionOutcome {
         case .sourceEmpty: "source_empty"
         case .entryMissing: "entry_missing"
         case .appended, .appendedToEmpty, .headMismatch, .indexMismatch, .trimmed, .deleted, .written,
-            .revisionMismatch, .stateTooLarge, .logTruncated:
+            .revisionMismatch, .stateTooLarge, .logTruncated, .staged, .stageMismatch:
             nil
         }
     }
@@ -48,6 +55,10 @@ extension SessionOutcome {
             "the session's state would have \(byteCount) bytes, and the limit is \(SessionState.maximumBytes): unset some names"
         case .logTruncated:
             "the session log was truncated, so expected_index cannot detect other writers: use its revision instead"
+        case .stageMismatch(let count?):
+            "the request does not match the stage, which has \(count) entries: correct its offset, count or first_index"
+        case .stageMismatch(nil):
+            "the stage does not exist: it was used, has expired, or was deleted with its log. Stage the entries again"
         default: nil
         }
     }

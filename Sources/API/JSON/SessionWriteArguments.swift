@@ -5,10 +5,11 @@ extension SessionWrite {
     /// The range of a TTL, in seconds.
     public static let ttlSeconds: ClosedRange<UInt64> = 1...maximumTTL / 1000
 
-    /// Reads `truncate`, `append`, `set`, `unset` and `ttl` from a client's request.
+    /// Reads `truncate`, `staged`, `append`, `set`, `unset` and `ttl` from a client's request.
     public init(_ arguments: Arguments) throws(ArgumentFailure) {
         self.init()
         truncation = try arguments.index("truncate")
+        if let value = arguments.value("staged") { staged = try StageReference(value) }
         for (place, value) in try arguments.list("append", maximum: Self.maximumMessages).enumerated() {
             messages.append(try SessionMessage(value, at: "append[\(place)]"))
         }
@@ -48,10 +49,12 @@ extension SessionWrite {
 }
 
 extension SessionMessage {
-    /// - Parameter place: names the value in errors.
-    fileprivate init(_ value: JSONValue, at place: String) throws(ArgumentFailure) {
+    /// - Parameters:
+    ///   - place: names the value in errors.
+    ///   - otherMembers: the number of members that the caller has read.
+    init(_ value: JSONValue, at place: String, otherMembers: Int = 0) throws(ArgumentFailure) {
         guard let object = value.object, (object["data"] == nil) != (object["data_text"] == nil),
-            object.members.count == (object["id"] == nil ? 1 : 2)
+            object.members.count - otherMembers == (object["id"] == nil ? 1 : 2)
         else {
             throw ArgumentFailure(
                 place, #"must have "data" or "data_text", and may have "id", such as {"data":{"role":"user"}}"#)

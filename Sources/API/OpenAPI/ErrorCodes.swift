@@ -114,6 +114,8 @@ enum ErrorCodes {
         revision_mismatch | 412 | The session log is not at the expected revision. The body has `revision` | Read \
         the log, then retry
         session_not_found | 404 | MCP only: the MCP session has expired or never existed | Initialize a new session
+        stage_mismatch | 409 | The stage is missing, or has another count or first index | Continue at its `count`, or \
+        stage the entries again
         state_too_large | 413 | The state of the session log would exceed its limit | Move large values to keys or \
         heaps
         token_exists | 409 | A token with this name and another secret exists | Rotate it, or revoke it first

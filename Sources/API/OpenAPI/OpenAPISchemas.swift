@@ -58,7 +58,8 @@ enum OpenAPISchemas {
             {"fields": {"get": {"anyOf": [\(withValue(#""revision": "count""#)), "null"]}}}]}]}},
          "Event": {"fields": {
             "event": {"enum": ["put", "delete", "session_append", "session_fork", "session_trim", "session_delete",
-                "session_truncate", "session_update", "heap_tags", "heap_write", "heap_delete", "progress", "error"]},
+                "session_truncate", "session_extend", "session_update", "heap_tags", "heap_write", "heap_delete",
+                "progress", "error"]},
             "id?": {"type": "string", "description": "Send the last ID as Last-Event-ID to resume after that event."},
             "data": {"type": "string", "description": "A JSON object."}}},
          "HistoryGone": {"fields": {"error": "string", "code": {"enum": ["below_floor", "never_reached"]},
@@ -73,12 +74,15 @@ enum OpenAPISchemas {
         "ttl": "number|null", "expires_in": "number|null"
         """
 
+    private static let stagedTime: String = #""timestamp?": {"anyOf": ["time", "null"]}"#
+
     /// No operation refers to `HeadMismatch`: it is release 0.1's name for a `Mismatch`, kept for generated clients.
     private static let sessions: String = """
         {"Session": {"fields": {\(sessionFields), "state": "object"}},
          "Sessions": {"fields": {"sessions": [{"anyOf": ["string", {"fields": {"name": "string", \(sessionFields)}},
             {"fields": {"name": "string", \(sessionFields), "state": "object"}}]}], "next": "string|null"}},
          "SessionWrite": {"fields": {"truncate?": "index|null",
+            "staged?": {"anyOf": [{"fields": {"id": "Name", "count": "index"}}, "null"]},
             "append?": {"type": ["array", "null"], "maxItems": \(SessionWrite.maximumMessages), "items": {"oneOf": [
                 {"fields": {"id?": "Name|null", "data": "any"}},
                 {"fields": {"id?": "Name|null", "data_text": "string"}}]}},
@@ -88,8 +92,18 @@ enum OpenAPISchemas {
             "keys?": {"anyOf": [\(steps(keyWrites)), "null"]}}},
          "SessionWritten": {"fields": {"revision": "count", "epoch": "count", "next_index": "count",
             "created": "boolean", "changed_at": "time"}},
-         "RevisionMismatch": {"fields": {"error": "string", "code": {"enum": ["revision_mismatch", "lease_lost"]},
-            "revision?": "integer|null"}},
+         "RevisionMismatch": {"fields": {"error": "string",
+            "code": {"enum": ["revision_mismatch", "index_mismatch", "lease_lost"]},
+            "revision?": "integer|null", "next_index?": "count"}},
+         "Stage": {"fields": {"id": "Name", "offset?": "index|null",
+            "first_index?": {"type": ["integer", "null"], "minimum": 0, "maximum": \(StageBatch.maximumFirstIndex)},
+            "append?": {"type": ["array", "null"], "maxItems": \(SessionWrite.maximumMessages), "items": {"oneOf": [
+                {"fields": {"id?": "Name|null", "data": "any", \(stagedTime)}},
+                {"fields": {"id?": "Name|null", "data_text": "string", \(stagedTime)}},
+                {"fields": {"input_heap?": "Name|null", "output_heap": "Name", "output_fs?": "Name|null",
+                    "code": "string", "meta?": "object|null", \(stagedTime)}}]}}}},
+         "Staged": {"fields": {"count": "count"}},
+         "StageMismatch": {"fields": {"error": "string", "code": {"const": "stage_mismatch"}, "count": "integer|null"}},
          "Entry": {"fields": {"index?": "count", "input_heap?": "string|null", "output_heap?": "string",
             "output_fs?": "string|null", "code?": "string", "timestamp?": "time", "meta?": "object", "id?": "string",
             "data?": "any", "data_text?": "string", "revision?": "count", "epoch?": "count"}},

@@ -57,7 +57,7 @@ extension OpenAPITag {
                     summary:
                         "Truncates a session log, appends messages, updates its state and TTL, and writes keys, atomically.",
                     body: "SessionWrite", answer: "SessionWritten", condition: "RevisionMismatch",
-                    headers: [.ifMatch, .ifAbsent], answerHeaders: [.entityTag]),
+                    headers: [.ifMatch, .ifAbsent], answerHeaders: [.entityTag], others: [stageMismatch]),
                 .init(
                     request: "DELETE /v1/sessions/{name}", id: "deleteSession", summary: "Deletes a session log.",
                     answer: "Deleted", condition: "RevisionMismatch", headers: [.ifMatch]),
@@ -81,7 +81,18 @@ extension OpenAPITag {
                     request: "POST /v1/sessions/{name}/fork", id: "forkSession",
                     summary: "Copies a session log to a new name, in full or up to an entry.", body: "Fork",
                     answer: "Forked"),
+                .init(
+                    request: "POST /v1/sessions/{name}/stage", id: "stageEntries",
+                    summary: "Adds entries to a hidden stage, which a later write moves into the log atomically.",
+                    body: "Stage", answer: "Staged", others: [stageMismatch]),
+                .init(
+                    request: "DELETE /v1/sessions/{name}/stage", id: "discardStage", summary: "Deletes a stage.",
+                    answer: "Deleted"),
             ])
+    }
+
+    private static var stageMismatch: OpenAPIResponse {
+        .init(409, "The stage is missing, or does not match the request.", "StageMismatch")
     }
 
     @_optimize(none)

@@ -105,7 +105,7 @@ extension Caller {
             case .write(let write):
                 try require(.write, .sessions, command.session)
                 for step in write.keys { try require(.write, .keys, step.key) }
-            case .append, .trim, .delete, .deleteIf:
+            case .append, .trim, .delete, .deleteIf, .stage, .discardStage:
                 try require(.write, .sessions, command.session)
                 if let heap = command.tagging?.heap { try require(.write, .heaps, heap) }
             }

@@ -62,7 +62,7 @@ extension Replica {
     func quotaRefusal(of operation: Operation) -> String? {
         let growth = operation.byteCount + (operation.contentsCommand.map { stateMachine.contents.growth(by: $0) } ?? 0)
         guard UInt64(admission.contentBytes + backlog + growth) > admission.stateLimit,
-            operation.mayGrowState
+            stateMachine.mayGrow(by: operation)
         else { return nil }
         return """
             the state has \(admission.contentBytes) bytes, and the smallest --max-state-size of the members is \

@@ -19,9 +19,21 @@ struct ConversationModel {
         var next: UInt64 { first + UInt64(entries.count) }
     }
 
+    /// None is evicted: the load uses too few ids.
+    private struct Stage {
+        let first: UInt64
+        var entries: [SessionEntry] = []
+        /// The clock at the last batch.
+        var writtenAt: UInt64 = 0
+
+        var count: UInt64 { UInt64(entries.count) }
+    }
+
     static let prefix: [UInt8] = Array("chat/".utf8)
 
     private(set) var logs: [[UInt8]: Log] = [:]
+    /// By log and id.
+    private var stages: [[UInt8]: [[UInt8]: Stage]] = [:]
     /// The index of the last entry that concerned conversations.
     private(set) var lastChange: UInt64 = 0
     private(set) var expiredCount: Int = 0
@@ -48,11 +60,14 @@ struct ConversationModel {
             lastChange = index
             let count: Int = logs.count
             logs = logs.filter { !$0.key.starts(with: prefix) }
+            stages = stages.filter { !$0.key.starts(with: prefix) }
             return .deletedAll(revision: index, count: UInt64(count - logs.count), next: nil)
         case .expireSessions:
             lastChange = index
             let kept: [[UInt8]: Log] = logs.filter { remaining(of: $0.value) != 0 }
             expiredCount += logs.count - kept.count
+            stages = stages.filter { logs[$0.key] == nil || kept[$0.key] != nil }
+                .mapValues { $0.filter { clock - $0.value.writtenAt < 600_000 } }
             logs = kept
             return .noted
         default: return nil
@@ -68,7 +83,9 @@ struct ConversationModel {
             guard write.condition.holds(for: before?.revision) else {
                 return .revisionMismatch(current: before?.revision)
             }
-            Self.apply(write, to: &log, index: index)
+            Self.truncate(&log, from: write.truncation, index: index)
+            if let staged = write.staged, let rejection = move(staged, to: &log, named: name) { return rejection }
+            Self.apply(write, to: &log)
             log = store(log, as: name, timestamp: timestamp)
             return .written(
                 SessionWritten(
@@ -96,16 +113,52 @@ struct ConversationModel {
             return .forked(revision: index)
         case .deleteIf(let condition) where !condition.holds(for: before?.revision):
             return .revisionMismatch(current: before?.revision)
-        case .delete, .deleteIf: return .deleted(revision: index, deleted: logs.removeValue(forKey: name) != nil)
+        case .delete, .deleteIf:
+            stages[name] = nil
+            return .deleted(revision: index, deleted: logs.removeValue(forKey: name) != nil)
+        case .stage(let batch): return stage(batch, for: name)
+        case .discardStage(let id):
+            return .deleted(revision: index, deleted: stages[name]?.removeValue(forKey: id) != nil)
         }
     }
 
-    private static func apply(_ write: SessionWrite, to log: inout Log, index: UInt64) {
-        while let end = write.truncation, log.next > end, !log.entries.isEmpty {
+    private mutating func stage(_ batch: StageBatch, for name: [UInt8]) -> SessionOutcome {
+        let before = stages[name]?[batch.stage.id]
+        var stage = before ?? Stage(first: batch.firstIndex)
+        guard (stage.first, stage.count) == (batch.firstIndex, batch.stage.count) else {
+            return .stageMismatch(count: before?.count)
+        }
+        stage.entries += batch.entries.map(\.entry)
+        stage.writtenAt = clock
+        stages[name, default: [:]][batch.stage.id] = stage
+        return .staged(count: stage.count)
+    }
+
+    /// - Returns: the rejection, if there is one.
+    private mutating func move(_ staged: StageReference, to log: inout Log, named name: [UInt8]) -> SessionOutcome? {
+        let found = stages[name]?[staged.id]
+        guard let stage = found, stage.count == staged.count else { return .stageMismatch(count: found?.count) }
+        if stage.first != log.next {
+            guard log.entries.isEmpty else { return .indexMismatch(next: log.next) }
+            if stage.first < log.next { log.isTruncated = true }
+            log.first = stage.first
+            log.epoch = lastChange
+            log.forkedThrough = nil
+        }
+        log.entries += stage.entries
+        stages[name]?[staged.id] = nil
+        return nil
+    }
+
+    private static func truncate(_ log: inout Log, from end: UInt64?, index: UInt64) {
+        while let end, log.next > end, !log.entries.isEmpty {
             log.entries.removeLast()
             (log.epoch, log.isTruncated) = (index, true)
             if log.forkedThrough == log.next { log.forkedThrough = log.next == 0 ? nil : log.next - 1 }
         }
+    }
+
+    private static func apply(_ write: SessionWrite, to log: inout Log) {
         log.entries += write.messages.map(SessionEntry.init)
         for change in write.stateChanges { log.state[change.name] = change.value }
         if let ttl = write.ttl { log.ttl = ttl == 0 ? nil : ttl }

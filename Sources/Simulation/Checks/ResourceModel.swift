@@ -46,7 +46,7 @@ struct ResourceModel {
             }
             logs[session] = log
         case .delete: logs[session] = nil
-        case .write, .deleteIf: preconditionFailure("\(command) belongs to ConversationModel")
+        case .write, .deleteIf, .stage, .discardStage: preconditionFailure("\(command) belongs to ConversationModel")
         }
     }
 

@@ -19,7 +19,7 @@ extension HistorySessionRequest {
         case .copy(let target): action = .fork(to: symbols.intern(target))
         case .trim(let index): action = .trim(before: index)
         case .delete: action = .delete
-        case .write, .deleteIf: preconditionFailure("only ConversationLoad sends \(command)")
+        case .write, .deleteIf, .stage, .discardStage: preconditionFailure("only ConversationLoad sends \(command)")
         }
         self.init(symbols.intern(command.session), action)
     }
@@ -48,7 +48,7 @@ extension HistorySessionResult {
         case .entryMissing: self = .entryMissing
         case .trimmed(let revision, let removed): self = .trimmed(revision: revision, removed: removed)
         case .deleted(let revision, let deleted): self = .deleted(revision: revision, deleted: deleted)
-        case .appendedToEmpty, .written, .revisionMismatch, .stateTooLarge, .logTruncated:
+        case .appendedToEmpty, .written, .revisionMismatch, .stateTooLarge, .logTruncated, .staged, .stageMismatch:
             preconditionFailure("only ConversationLoad leads to \(outcome)")
         }
     }

@@ -18,6 +18,8 @@ final class ConversationLoad {
     private var nextLabel: UInt64 = 1
     /// The last answer about each log. Looked up, never iterated.
     private var known: [[UInt8]: (revision: UInt64, next: UInt64)] = [:]
+    /// The last acknowledged batch of each log's stage. Looked up, never iterated.
+    private var staged: [[UInt8]: (stage: StageReference, firstIndex: UInt64)] = [:]
 
     init(_ simulation: Simulation) {
         self.simulation = simulation
@@ -75,6 +77,10 @@ final class ConversationLoad {
             known[command.session] = (written.revision, written.next)
         case .session(.revisionMismatch(let current)):
             known[command.session] = current.map { ($0, known[command.session]?.next ?? 0) }
+        case .session(.staged(let count)):
+            guard case .stage(let batch) = command.action else { break }
+            staged[command.session] = (StageReference(id: batch.stage.id, count: count), batch.firstIndex)
+        case .session(.stageMismatch): staged[command.session] = nil
         default: break
         }
     }
@@ -83,6 +89,7 @@ final class ConversationLoad {
         let name: [UInt8] = someName()
         let action: SessionCommand.Action
         switch Int.random(in: 0..<100, using: &random) {
+        case ..<20 where simulation.model.format >= .format8: action = someStaging(name)
         case ..<72: action = .write(someWrite(name))
         case ..<80:
             let step: SessionEntry = SessionEntry(inputHeap: nil, outputHeap: label(), outputFS: nil, code: [])
@@ -95,10 +102,25 @@ final class ConversationLoad {
         return .session(SessionCommand(name, action))
     }
 
+    private func someStaging(_ name: [UInt8]) -> SessionCommand.Action {
+        let fresh = StageReference(id: Array("\(Int.random(in: 0..<4, using: &random))".utf8), count: 0)
+        guard random.chance(90) else { return .discardStage(id: fresh.id) }
+        let (stage, firstIndex) = staged[name] ?? (fresh, random.chance(50) ? 0 : someIndex(name))
+        let entries = (0..<Int.random(in: 0...3, using: &random)).map { _ in
+            StageBatch.Entry(SessionEntry(SessionMessage(data: label())))
+        }
+        return .stage(StageBatch(to: stage, firstIndex: firstIndex, entries: entries))
+    }
+
     private func someWrite(_ name: [UInt8]) -> SessionWrite {
         var write: SessionWrite = SessionWrite()
         write.condition = someCondition(name)
         if random.chance(25) { write.truncation = someIndex(name) }
+        if let (stage, firstIndex) = staged[name], random.chance(50) {
+            write.staged = stage
+            if random.chance(70) { write.truncation = firstIndex }
+            if random.chance(80) { staged[name] = nil }
+        }
         for _ in 0..<(random.chance(60) ? Int.random(in: 1...3, using: &random) : 0) {
             write.messages.append(
                 SessionMessage(id: random.chance(50) ? label() : nil, data: label(), isOpaque: random.chance(20)))

@@ -50,7 +50,7 @@ public enum Outcome: Sendable, Equatable {
         switch self {
         case .put, .delete, .deletedAll, .session(.appended), .session(.forked), .session(.trimmed), .session(.deleted),
             .heap(.tags), .heap(.cleared), .contents(.written), .contents(.deleted), .lease(.granted),
-            .lease(.released), .session(.written), .session(.appendedToEmpty):
+            .lease(.released), .session(.written), .session(.appendedToEmpty), .session(.staged):
             true
         case .transaction(_, let succeeded, _): succeeded
         default: false

@@ -44,6 +44,8 @@ public struct ResourceChange: Sendable, Equatable {
 public enum ChangeDetail: Sendable, Equatable {
     /// An entry was added to a session log.
     case entry(index: UInt64, hash: UInt64)
+    /// The entries of a stage were added to a session log.
+    case entries(Range<UInt64>)
     /// A session log was forked from another.
     case fork(SessionOrigin)
     /// The entries of a session log before this index were dropped.
@@ -61,7 +63,8 @@ public enum ChangeDetail: Sendable, Equatable {
 }
 
 // The bytes of a detail: u8 (1: entry, 2: fork, 3: trim, 4: tags, 5: contents), then index varint and hash u64; origin as in SessionLog.swift; index varint;
-// hash u64; u8 (0: deleted), size u64 if it is 1. Also 6: truncation, with the index as a varint; 7: update; 8: expiry.
+// hash u64; u8 (0: deleted), size u64 if it is 1. Also 6: truncation, with the index as a varint; 7: update; 8: expiry;
+// 9: entries, with the first and the next index, each u64.
 extension ChangeDetail {
     func encode(into writer: inout ByteWriter) {
         switch self {
@@ -78,6 +81,7 @@ extension ChangeDetail {
             writer.appendVarint(next)
         case .update: writer.append(kind: 7)
         case .expiry: writer.append(kind: 8)
+        case .entries(let indexes): writer.append(kind: 9, indexes.lowerBound, indexes.upperBound)
         case .tags(let hash): writer.append(kind: 4, hash)
         case .contents(let size): writer.append(kind: 5, size)
         }
@@ -94,6 +98,10 @@ extension ChangeDetail {
         case 6: self = .truncation(next: try reader.readVarint())
         case 7: self = .update
         case 8: self = .expiry
+        case 9:
+            let (first, next) = (try reader.readUInt64(), try reader.readUInt64())
+            guard first < next else { throw .malformed("a change adds the entries from \(first) to \(next)") }
+            self = .entries(first..<next)
         default: throw .malformed("the detail \(kind) of a change is unknown")
         }
     }

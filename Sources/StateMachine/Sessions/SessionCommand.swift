@@ -18,6 +18,9 @@ public struct SessionCommand: Sendable, Equatable {
         /// The same, if the condition holds for the log's revision.
         case deleteIf(Condition)
         case write(SessionWrite)
+        /// Adds entries to a stage. The log does not change, and need not exist.
+        case stage(StageBatch)
+        case discardStage(id: [UInt8])
     }
 
     /// A ``Name``.
@@ -32,8 +35,8 @@ public struct SessionCommand: Sendable, Equatable {
     /// True if the command may increase the size of the state.
     public var mayGrowState: Bool {
         switch action {
-        case .append, .fork, .copy: true
-        case .trim, .delete, .deleteIf: false
+        case .append, .fork, .copy, .stage: true
+        case .trim, .delete, .deleteIf, .discardStage: false
         case .write(let write): write.mayGrowState
         }
     }
@@ -45,7 +48,9 @@ public struct SessionCommand: Sendable, Equatable {
             index == nil && entry.meta == nil && tags.isEmpty ? .first : .tokens
         case .fork: .tokens
         case .copy, .trim, .delete: .first
-        case .deleteIf, .write: .backups
+        case .deleteIf: .backups
+        case .write(let write): write.staged == nil ? .backups : .format8
+        case .stage, .discardStage: .format8
         }
     }
 
@@ -68,6 +73,8 @@ public struct SessionCommand: Sendable, Equatable {
         case .fork(let target, _), .copy(let target): session.count + target.count
         case .trim, .delete, .deleteIf: session.count
         case .write(let write): session.count + write.byteCount
+        case .stage(let batch): session.count + batch.stage.id.count + batch.byteCount
+        case .discardStage(let id): session.count + id.count
         }
     }
 }
@@ -96,7 +103,9 @@ public enum ExpectedHead: Sendable, Equatable {
 //
 //     session        length, bytes
 //     action         u8   1: append, 2: copy, 3: trim, 4: delete, 5: append with more, 6: fork,
-//                         7: deleteIf, with a condition as in Condition.swift, 8: write, as in SessionWrite.swift
+//                         7: deleteIf, with a condition as in Condition.swift, 8: write, as in SessionWrite.swift,
+//                         9: write, then a stage reference, and 10: stage, both as in StageBatch.swift,
+//                         11: discardStage, with the id (length, bytes)
 //       append       expected head u8 (0: anything, 1: empty, 2: a heap, then length and bytes), entry as in SessionEntry.swift
 //       with more    u8 (0: at any index), index u64 if it is 1; tags as in HeapCommand.swift; as append; u8 (0: no meta), length and bytes
 //                    if it is 1
@@ -124,7 +133,11 @@ extension SessionCommand: ByteEncodable {
         case .trim(let index): writer.append(kind: 3, index)
         case .delete: writer.append(kind: 4)
         case .deleteIf(let condition): writer.append(kind: 7, condition)
-        case .write(let write): writer.append(kind: 8, write)
+        case .write(let write):
+            writer.append(kind: write.staged == nil ? 8 : 9, write)
+            write.staged?.encode(into: &writer)
+        case .stage(let batch): writer.append(kind: 10, batch)
+        case .discardStage(let id): writer.append(kind: 11, id)
         }
     }
 
@@ -150,6 +163,12 @@ extension SessionCommand: ByteEncodable {
         case 4: self.init(session, .delete)
         case 7: self.init(session, .deleteIf(try Condition(reading: &reader)))
         case 8: self.init(session, .write(try SessionWrite(reading: &reader)))
+        case 9:
+            var write = try SessionWrite(reading: &reader)
+            write.staged = try StageReference(reading: &reader)
+            self.init(session, .write(write))
+        case 10: self.init(session, .stage(try StageBatch(reading: &reader)))
+        case 11: self.init(session, .discardStage(id: try reader.readName()))
         default: throw .unknown("the change \(kind) of a session log is unknown")
         }
     }

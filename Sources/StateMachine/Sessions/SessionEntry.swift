@@ -40,7 +40,7 @@ public struct SessionEntry: Sendable, Equatable {
 public struct LoggedSessionEntry: Sendable, Equatable {
     /// Counts the entries of the log from 0 on, without gaps.
     public let index: UInt64
-    /// The leader's time, in Unix milliseconds; never falls within a log.
+    /// Unix time in milliseconds: the leader's, or the one that a staged entry was given.
     public let timestamp: UInt64
     public let entry: SessionEntry
 

@@ -75,6 +75,14 @@ struct SessionLog: Sendable {
         return (next, hash)
     }
 
+    /// Adds a chunk at the end without copying it.
+    mutating func append(_ chunk: Chunk) {
+        precondition(openChunk == nil && chunk.first == next, "a chunk at \(chunk.first) does not follow \(indexes)")
+        chunks.append(chunk)
+        entriesHash += chunk.hash
+        next = chunk.next
+    }
+
     /// The chunk that takes the next entry; `nil` if that begins a new one.
     var openChunk: Chunk? { chunks.last.flatMap { $0.isClosed ? nil : $0 } }
 

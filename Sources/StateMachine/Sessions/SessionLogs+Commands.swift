@@ -34,9 +34,11 @@ extension SessionLogs {
     }
 
     /// Does all of a write but its keys. It cannot fail.
-    /// - Parameter state: the log's state with the write's changes.
+    /// - Parameters:
+    ///   - state: the log's state with the write's changes.
+    ///   - stage: begins where the truncated log ends, unless that is empty.
     mutating func write(
-        _ write: SessionWrite, state: SessionState, to name: [UInt8], _ moment: SessionMoment,
+        _ write: SessionWrite, state: SessionState, stage: SessionLog?, to name: [UInt8], _ moment: SessionMoment,
         history: inout ChangeHistory
     ) -> SessionWritten {
         let isCreated: Bool = create(name, header: SessionHeader(at: moment))
@@ -49,12 +51,18 @@ extension SessionLogs {
                 (header.epoch, header.isTruncated) = (moment.revision, true)
                 details.append(.truncation(next: index))
             }
-            let entries: [[UInt8]] = write.messages.map { SessionEntry($0).encode(timestamp: moment.timestamp) }
-            var following: Int = entries.byteCount
-            for entry in entries {
-                following -= entry.count
-                details.append(log.append(entry, following: following, sharing: &chunks))
+            if let stage {
+                if stage.first != log.next {
+                    details.append(stage.first < log.next ? .truncation(next: stage.first) : .trim(first: stage.first))
+                    header.epoch = moment.revision
+                    header.isTruncated = header.isTruncated || stage.first < log.next
+                    log = SessionLog(first: stage.first)
+                }
+                log.append(stage: stage, sharing: &chunks)
+                if !stage.isEmpty { details.append(.entries(stage.indexes)) }
             }
+            let entries: [[UInt8]] = write.messages.map { SessionEntry($0).encode(timestamp: moment.timestamp) }
+            details += log.append(contentsOf: entries, sharing: &chunks)
             if state != header.state || write.ttl ?? header.ttl != header.ttl || isCreated && details.isEmpty {
                 (header.state, header.ttl) = (state, write.ttl ?? header.ttl)
                 details.append(.update)
@@ -125,6 +133,23 @@ extension SessionLogs {
     mutating func delete(
         prefix: [UInt8], revision: UInt64, history: inout ChangeHistory
     ) -> (count: UInt64, next: [UInt8]?) {
+        let (names, isCut) = deletionBatch(prefix: prefix)
+        for name in names where remove(name) { history.append(Resource(.session, name), .removed, revision: revision) }
+        return (UInt64(names.count), isCut ? names.last : nil)
+    }
+
+    /// Deletes logs whose deadline has passed, the earliest first, as many as one entry may.
+    /// - Returns: their names.
+    mutating func expire(at moment: SessionMoment, history: inout ChangeHistory) -> [[UInt8]] {
+        let names = expiryBatch(at: moment)
+        for name in names where remove(name) {
+            history.append(Resource(.session, name), .removed, .expiry, revision: moment.revision)
+        }
+        return names
+    }
+
+    /// The first logs with a prefix that one entry may delete, and whether more remain.
+    func deletionBatch(prefix: [UInt8]) -> (names: [[UInt8]], isCut: Bool) {
         var batch: PageFill = PageFill(limit: Self.maximumDeleted.logs, maxBytes: Self.maximumDeleted.chunks)
         var names: [[UInt8]] = []
         logs.forEach(from: prefix) { name, log in
@@ -132,12 +157,11 @@ extension SessionLogs {
             names.append(name)
             return true
         }
-        for name in names where remove(name) { history.append(Resource(.session, name), .removed, revision: revision) }
-        return (UInt64(names.count), batch.isCut ? names.last : nil)
+        return (names, batch.isCut)
     }
 
-    /// Deletes logs whose deadline has passed, the earliest first, as many as one entry may.
-    mutating func expire(at moment: SessionMoment, history: inout ChangeHistory) {
+    /// The earliest expired logs that one entry may delete.
+    func expiryBatch(at moment: SessionMoment) -> [[UInt8]] {
         var batch: PageFill = PageFill(limit: Self.maximumDeleted.logs, maxBytes: Self.maximumDeleted.chunks)
         var names: [[UInt8]] = []
         deadlines.forEach { name, deadline in
@@ -145,8 +169,6 @@ extension SessionLogs {
             names.append(name)
             return true
         }
-        for name in names where remove(name) {
-            history.append(Resource(.session, name), .removed, .expiry, revision: moment.revision)
-        }
+        return names
     }
 }

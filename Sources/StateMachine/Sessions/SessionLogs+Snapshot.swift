@@ -54,16 +54,19 @@ extension SessionLogs {
         private var last: (name: [UInt8], log: SessionLog, next: UInt64)?
 
         /// - Parameter end: the last index applied.
-        mutating func restore(from reader: inout ByteReader, end: UInt64) throws(ByteReader.Failure) {
+        mutating func restore(
+            from reader: inout ByteReader, end: UInt64, isStage: Bool = false
+        ) throws(ByteReader.Failure) {
             let kind = try reader.readUInt8()
             switch kind {
             case ItemKind.log, ItemKind.fork, ItemKind.withHeader:
-                let name = try reader.readName()
+                let name = try isStage ? SessionStages.readKey(from: &reader) : reader.readName()
                 let first = try reader.readVarint()
                 let next = try reader.readVarint()
                 let hasHeader: Bool = kind == ItemKind.withHeader
-                // An entry of the cluster's log appends one step, or a batch of messages.
-                guard next / UInt64(hasHeader ? SessionWrite.maximumMessages : 1) <= end, next < 1 << 63 else {
+                // An entry of the cluster's log appends one step or a batch of messages, and a stage may begin above 0.
+                let appended = hasHeader ? next - min(next, StageBatch.maximumFirstIndex) : next
+                guard appended / UInt64(hasHeader ? SessionWrite.maximumMessages : 1) <= end, next < 1 << 63 else {
                     throw .malformed("a session log ends at \(next) in a state at \(end)")
                 }
                 guard first <= next, last.map({ KeyOrder.precedes($0.name, name) }) ?? true else {

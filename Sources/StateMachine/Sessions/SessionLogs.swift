@@ -86,6 +86,28 @@ extension SessionLog {
         return .entry(index: index, hash: hash.low)
     }
 
+    /// The same for all entries of one write.
+    mutating func append(contentsOf entries: [[UInt8]], sharing shared: inout SessionChunks) -> [ChangeDetail] {
+        var following: Int = entries.byteCount
+        return entries.map { entry in
+            following -= entry.count
+            return append(entry, following: following, sharing: &shared)
+        }
+    }
+
+    /// Adds the entries of a stage that begins at ``next``.
+    /// - Complexity: O(chunks), and O(bytes) of the stage's first chunk.
+    mutating func append(stage: SessionLog, sharing shared: inout SessionChunks) {
+        for chunk in stage.chunks {
+            if openChunk == nil {
+                append(chunk.isClosed ? shared.add(chunk) : chunk)
+            } else {
+                // discarded: the history has one change for the whole stage
+                _ = append(contentsOf: (chunk.first..<chunk.next).map { Array(chunk[$0]) }, sharing: &shared)
+            }
+        }
+    }
+
     mutating func trim(before index: UInt64, sharing shared: inout SessionChunks) {
         let (gone, rest): ([Chunk], Chunk?) = trim(before: index)
         if let rest { replaceChunk(at: 0, by: shared.add(rest)) }

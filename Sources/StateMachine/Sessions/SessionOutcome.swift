@@ -28,6 +28,10 @@ public enum SessionOutcome: Sendable, Equatable {
     case stateTooLarge(byteCount: UInt64)
     /// Nothing changed: an expected index proves nothing in a log that was truncated.
     case logTruncated
+    /// The stage has this many entries now.
+    case staged(count: UInt64)
+    /// Nothing changed: the stage has this many entries, or another first index; `nil` if it does not exist.
+    case stageMismatch(count: UInt64?)
 
     /// The index and revision of a step that was appended; `nil` for other outcomes.
     public var appendedStep: (index: UInt64, revision: UInt64)? {
@@ -52,7 +56,8 @@ public enum SessionOutcome: Sendable, Equatable {
 //
 //     outcome        u8   1: appended, 2: headMismatch, 3: forked, 4: targetExists, 5: sourceEmpty, 6: trimmed, 7: deleted,
 //                         8: indexMismatch, 9: entryMissing, 10: written, as in SessionWrite.swift,
-//                         11: revisionMismatch, 12: stateTooLarge, 13: logTruncated, 14: appendedToEmpty, as forked
+//                         11: revisionMismatch, 12: stateTooLarge, 13: logTruncated, 14: appendedToEmpty, as forked,
+//                         15: staged, with the count u64, 16: stageMismatch, as revisionMismatch
 //       appended     index u64, revision u64
 //       headMismatch head u8 (0: none), then length and bytes if it is 1
 //       forked       revision u64
@@ -78,6 +83,8 @@ extension SessionOutcome: ByteEncodable {
         case .stateTooLarge(let byteCount): writer.append(kind: 12, byteCount)
         case .logTruncated: writer.append(kind: 13)
         case .appendedToEmpty(let revision): writer.append(kind: 14, revision)
+        case .staged(let count): writer.append(kind: 15, count)
+        case .stageMismatch(let count): writer.append(kind: 16, count)
         }
     }
 
@@ -101,6 +108,8 @@ extension SessionOutcome: ByteEncodable {
         case 12: self = .stateTooLarge(byteCount: try reader.readUInt64())
         case 13: self = .logTruncated
         case 14: self = .appendedToEmpty(revision: try reader.readUInt64())
+        case 15: self = .staged(count: try reader.readUInt64())
+        case 16: self = .stageMismatch(count: try reader.readFlag() ? try reader.readUInt64() : nil)
         default: throw .malformed("the outcome \(kind) of a session log is unknown")
         }
     }

@@ -15,6 +15,8 @@ public struct SessionWrite: Sendable, Equatable {
     public var condition: Condition = .none
     /// Entries from this index on are dropped before any are appended.
     public var truncation: UInt64?
+    /// The stage whose entries are moved to the end of the log, before `messages`.
+    public var staged: StageReference?
     public var messages: [SessionMessage] = []
     /// Strictly ascending by name.
     public var stateChanges: [SessionState.Change] = []
@@ -33,11 +35,11 @@ public struct SessionWrite: Sendable, Equatable {
 
     var keyTransaction: Transaction { Transaction(compare: [], then: keys, otherwise: []) }
 
-    /// False only if it can neither create the log nor add anything.
-    var mayGrowState: Bool {
-        condition.holds(for: nil) || !messages.isEmpty || stateChanges.contains { $0.value != nil }
-            || keyTransaction.mayGrowState
-    }
+    /// False only if it can neither create the log nor add anything. A stage is already counted as a log.
+    var mayGrowState: Bool { condition.holds(for: nil) && staged == nil || addsData }
+
+    /// True if it stores a message, a state value or a key.
+    var addsData: Bool { !messages.isEmpty || stateChanges.contains { $0.value != nil } || keyTransaction.mayGrowState }
 }
 
 /// The position of a session log after a ``SessionWrite``.

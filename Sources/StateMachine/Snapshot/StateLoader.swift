@@ -16,6 +16,7 @@ struct StateLoader: Sendable {
     private var revisions = KeyRevisions.Loader()
     private var retries = RetryTable.Loader()
     private var sessionLogs = SessionLogs.Loader()
+    private var sessionStages: SessionLogs.Loader = SessionLogs.Loader()
     private var heapTags = HeapTags.Loader()
 
     /// - Parameter state: an empty one, whose limits hold.
@@ -50,6 +51,7 @@ struct StateLoader: Sendable {
         case .idempotencyTable: try state.idempotencyTable.restore(from: &reader, now: now)
         case .keyEvents: try state.history.restoreKeyEvent(from: &reader, state.keys, end: end)
         case .sessionLogs: try sessionLogs.restore(from: &reader, end: end)
+        case .sessionStages: try sessionStages.restore(from: &reader, end: end, isStage: true)
         case .heapTags: try heapTags.restore(from: &reader)
         case .resourceChanges: try state.history.restoreResourceChange(from: &reader, end: end)
         case .mcpSessions: try state.mcpSessions.restore(from: &reader, now: now, end: end)
@@ -92,6 +94,7 @@ struct StateLoader: Sendable {
         state.history.revisions = revisions.finish(state.keys.map)
         state.retries = retries.finish()
         state.sessionLogs = try sessionLogs.finish()
+        state.sessionStages = SessionStages(logs: try sessionStages.finish())
         state.heapTags = heapTags.finish()
         state.mcpSessions.news = MCPSessionNews(after: state.position.index)
         guard state.itemCounts == counts else {

@@ -180,8 +180,14 @@ struct EntryDescription {
         case .trim(let index): "trim before \(index)"
         case .delete: "delete"
         case .deleteIf(let condition): "delete\(words(condition))"
+        case .stage(let batch):
+            "add \(batch.entries.count) to stage \(ShownText.shown(batch.stage.id)) at offset \(batch.stage.count)"
+        case .discardStage(let id): "discard stage \(ShownText.shown(id))"
         case .write(let write):
-            (write.truncation.map { "truncate from \($0), " } ?? "")
+            [
+                write.truncation.map { "truncate from \($0), " } ?? "",
+                write.staged.map { "append stage \(ShownText.shown($0.id)), " } ?? "",
+            ].joined()
                 + "append \(ShownText.count(write.messages.count, "message")), change \(ShownText.count(write.stateChanges.count, "state field")) and \(ShownText.count(write.keys.count, "key"))"
                 + (write.ttl.map { ", TTL \($0) ms" } ?? "") + words(write.condition)
         }

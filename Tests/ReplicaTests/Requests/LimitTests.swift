@@ -42,6 +42,29 @@ import Testing
         try simulation.converge()
     }
 
+    @Test(arguments: 0..<3) func aFullStateAcceptsWritesThatOnlyShrinkALog(node: Int) throws {
+        var settings = SimulationSettings()
+        settings.replica.maxStateSize = 10_000
+        settings.publishesAttributes = true
+        let simulation = try Simulation.formed(settings)
+        simulation.run(forMilliseconds: 3000)
+        func isWritten(_ name: String = "chat/a", _ change: (inout SessionWrite) -> Void) throws -> Bool {
+            var write = SessionWrite()
+            change(&write)
+            let command = SessionCommand(Array(name.utf8), .write(write))
+            let answer = try simulation.ask(.write(.session(command)), at: node)
+            return if case .outcome(.session(.written)) = answer { true } else { false }
+        }
+        let message = SessionMessage(data: [0x31])
+        #expect(try isWritten { $0.messages = Array(repeating: message, count: 1000) })
+        #expect(try !isWritten { $0.messages = [message] })
+        #expect(try !isWritten("chat/new") { $0.truncation = 0 })
+        #expect(try isWritten { $0.stateChanges = [.init(name: [0x61], value: nil)] })
+        #expect(try isWritten { $0.ttl = 60_000 })
+        #expect(try isWritten { $0.truncation = 1 })
+        #expect(try isWritten { $0.messages = [message] })
+    }
+
     @Test func aNamedWriteIsCarriedOutOnceWhereverItComesAgain() throws {
         let simulation = try Simulation.formed()
         let key = IdempotencyKey(scope: Array("PUT /v1/kv/key abc".utf8), fingerprint: 7)

@@ -26,6 +26,19 @@ async def largest_writes(bench: Bench, count: int) -> None:
     await bench.client.one(delete(log))
 
 
+@case("POST /v1/sessions/{name}/stage", "DELETE /v1/sessions/{name}/stage", sizes=(2, 20))
+async def staged_replacement(bench: Bench, count: int) -> None:
+    """Batches of 2.5 MB create a history, replace it, and are discarded."""
+    log: str = f"/v1/sessions/{bench.name}"
+    replace = with_json("POST", log, {"truncate": 0, "staged": {"id": "s", "count": 1000 * count}})
+    for last in (replace, replace, delete(f"{log}/stage?id=s")):
+        for offset in range(0, 1000 * count, 1000):
+            batch = {"id": "s", "offset": offset, "append": [{"data": "x" * 2500}] * 1000}
+            await bench.client.one(with_json("POST", f"{log}/stage", batch))
+        await bench.client.one(last)
+    await bench.client.one(delete(log))
+
+
 @case("DELETE /v1/sessions", sizes=(5000, 99_000), grows=True)
 async def many_conversations(bench: Bench, count: int) -> None:
     """Listed by last change. Half of them are deleted by prefix, and the others expire together."""

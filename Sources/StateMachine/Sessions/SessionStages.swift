@@ -1,0 +1,81 @@
+import Bytes
+
+/// The stages of all session logs (decision 0043). No query or watch sees them.
+struct SessionStages: Sendable {
+    /// The time after its last batch at which a stage expires, in milliseconds.
+    static let ttl: UInt64 = 600_000
+    /// Bounds the cost of deleting a log. One more stage evicts the least recently written.
+    static let maximumPerLog: Int = 16
+    /// Never occurs in UTF-8.
+    private static let separator: UInt8 = 0xFF
+
+    /// A key is the name of the session log, ``separator``, and the id of the stage.
+    private(set) var logs: SessionLogs = SessionLogs()
+
+    func get(_ id: [UInt8], of session: [UInt8]) -> SessionLog? { logs.get(Self.key(session, id)) }
+
+    mutating func append(_ batch: StageBatch, to session: [UInt8], _ moment: SessionMoment) -> SessionOutcome {
+        let key = Self.key(session, batch.stage.id)
+        if let indexes = logs.get(key)?.indexes {
+            guard indexes.lowerBound == batch.firstIndex, indexes.count == batch.stage.count else {
+                return .stageMismatch(count: UInt64(indexes.count))
+            }
+        } else {
+            guard batch.stage.count == 0 else { return .stageMismatch(count: nil) }
+            let others = stages(of: session).sorted { $0.revision > $1.revision }
+            remove(others.dropFirst(Self.maximumPerLog - 1).map(\.key))
+            var header = SessionHeader(at: moment)
+            header.ttl = Self.ttl
+            logs.put(key, SessionLog(first: batch.firstIndex, header: header))
+        }
+        let entries = batch.entries.map { $0.entry.encode(timestamp: $0.timestamp ?? moment.timestamp) }
+        logs.change(key) { log, chunks in
+            _ = log.append(contentsOf: entries, sharing: &chunks)  // discarded: stages have no history
+            log.noteChange(at: moment)
+        }
+        return .staged(count: batch.stage.count + UInt64(entries.count))
+    }
+
+    /// - Returns: false if there is no such stage.
+    @discardableResult
+    mutating func remove(_ id: [UInt8], of session: [UInt8]) -> Bool { logs.remove(Self.key(session, id)) }
+
+    mutating func removeAll(of session: [UInt8]) {
+        if logs.count > 0 { remove(stages(of: session).map(\.key)) }
+    }
+
+    /// Removes stages of the logs with a prefix, as many as one entry may.
+    /// - Returns: false if more remain.
+    mutating func removeAll(prefix: [UInt8]) -> Bool {
+        let (keys, isCut) = logs.deletionBatch(prefix: prefix)
+        remove(keys)
+        return !isCut
+    }
+
+    /// Removes abandoned stages, as many as one entry may.
+    mutating func expire(at moment: SessionMoment) { remove(logs.expiryBatch(at: moment)) }
+
+    /// Reads the key of a stage in a snapshot.
+    static func readKey(from reader: inout ByteReader) throws(ByteReader.Failure) -> [UInt8] {
+        let key = try reader.readLengthPrefixedBytes(maxCount: 2 * Name.maximumCount + 1)
+        guard key.count(where: { $0 == separator }) == 1 else { throw .malformed("a stage has an invalid key") }
+        return key
+    }
+
+    private static func key(_ session: [UInt8], _ id: [UInt8]) -> [UInt8] { session + [separator] + id }
+
+    private func stages(of session: [UInt8]) -> [(key: [UInt8], revision: UInt64)] {
+        let prefix = Self.key(session, [])
+        var found: [(key: [UInt8], revision: UInt64)] = []
+        logs.logs.forEach(from: prefix) { key, log in
+            guard key.starts(with: prefix) else { return false }
+            found.append((key, log.revision))
+            return true
+        }
+        return found
+    }
+
+    private mutating func remove(_ keys: [[UInt8]]) {
+        for key in keys { _ = logs.remove(key) }  // discarded: each one exists
+    }
+}
