@@ -33,11 +33,18 @@ def test_background_jobs_end_with_their_shell(spawn):
 
 
 def test_the_readme_writes_and_reads(spawn, tmp_path):
-    start, tests, commands = manual.blocks("README.md")
+    start, tests, commands, _ = manual.blocks("README.md")
     assert tests == "scripts/test\n"
     base = free_base(PORTS)
     spawn(REPOSITORY / start.strip(), "--base-port", base, "--data", tmp_path).wait_for("Ctrl-C stops them.")
     type_in(tmp_path, on_ports(base, commands))
+
+
+def test_the_readme_starts_administers_and_loads_a_cluster(programs, tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(programs.raftd.parent), prepend=os.pathsep)
+    monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MIN", "1500")
+    monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MAX", "2000")
+    type_in(tmp_path, on_ports(free_base(PORTS), manual.blocks("README.md")[-1]))
 
 
 def test_the_agent_of_the_readme_survives_its_leader(programs, tmp_path):
