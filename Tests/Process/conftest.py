@@ -46,10 +46,11 @@ def kill_running(*nodes):
 
 @pytest.fixture
 def new_cluster(programs, tmp_path, cleanup):
-    """Makes a cluster that is not started. Its nodes list each other, or with `joins` all join the first."""
+    """Makes a cluster that is not started. Its nodes list each other, or with `joins` all join the first. With
+    `founders=1`, each starts alone."""
 
-    def make(*flags, count=3, joins=False, **more):
-        founders = 1 if joins else None
+    def make(*flags, count=3, joins=False, founders=None, **more):
+        founders = 1 if joins else founders
         cluster = Cluster.on_free_ports(programs, tmp_path, [*PATIENCE, *flags], count, founders=founders, **more)
         cluster.poll_seconds = 0.1
         for node in cluster.nodes[1:] if joins else []:
