@@ -18,10 +18,12 @@ public struct Routes: Sendable {
     private let appendAdvice: String
     /// `--max-heap-size`, in bytes.
     private let maxHeapSize: UInt64
+    /// The advertised address of the cluster port; `nil` for a standalone node.
+    private let clusterAddress: String?
 
     public init(
         of port: Route.Ports, origins: OriginValidator, maxValueSize: Int,
-        maxAppendSize: Int = SessionWrite.defaultMaximumBytes, maxHeapSize: UInt64 = .max
+        maxAppendSize: Int = SessionWrite.defaultMaximumBytes, maxHeapSize: UInt64 = .max, clusterAddress: String? = nil
     ) {
         routes = Routes.all.filter { $0.ports.contains(port) }
         isOpenToPages = port == .client
@@ -30,6 +32,7 @@ public struct Routes: Sendable {
         self.maxAppendSize = maxAppendSize
         appendAdvice = "; --max-append-size allows \(maxAppendSize) bytes in one write"
         self.maxHeapSize = maxHeapSize
+        self.clusterAddress = clusterAddress
     }
 
     /// The policy for a request whose head has arrived: its route, body limit and response headers.
@@ -153,9 +156,10 @@ public struct Routes: Sendable {
                 $0.body == .administration && $0.ports == .cluster && $0.path.matches(request)
             })
         {
+            let own = clusterAddress.map { "such as \($0)" } ?? "which this node was started without"
             return APIError(
                 .notFound, "not_found",
-                "this is the client port: send membership requests to a member's cluster port (--cluster-port; see /raft/status)"
+                "this is the client port: send membership requests to a member's --cluster-port, \(own)"
             )
         }
         let hint = routes.contains { $0.path.hasSlashInName(request) } ? "; a / in a name is written %2F" : ""

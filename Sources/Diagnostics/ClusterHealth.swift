@@ -70,7 +70,9 @@ public struct ClusterHealth {
             let silence =
                 (isHeard == false ? leader : nil)?.silence(of: name)
                 ?? reports.compactMap { $0.silence(of: name) }.min()
-            let isUnheard = !hasAnswered && silence.map { $0 >= ClusterHealth.patience } ?? true
+            // A node that has lost its disk responds, but not as the member.
+            let isEmpty = own.clusterID != nil && report.map { $0.clusterID == nil && $0.role != "starting" } == true
+            let isUnheard = (!hasAnswered || isEmpty) && silence.map { $0 >= ClusterHealth.patience } ?? true
             return Member(
                 name: name, address: address, isVoter: configuration.isVoter(named: name), report: report,
                 silence: silence, isSilent: isHeard.map { !$0 } ?? isUnheard)

@@ -144,7 +144,11 @@ extension Replica {
             return sendFailed(
                 context, .notSent(reason: "belongs to another cluster, \(response.header.clusterID)"), now: now)
         }
-        noteHeard(context, now: now)
+        if isFromWipedMember(response), let address = address(of: context) {
+            reachability.failed(address, .notSent(reason: "responds with another data directory"), now: now)
+        } else {
+            noteHeard(context, now: now)
+        }
         switch (response.body, context) {
         case (.requestVote, .consensus(let member)), (.appendEntries, .append(let member)),
             (.heartbeat, .consensus(let member)), (.refused, .consensus(let member)), (.refused, .append(let member)):
@@ -200,6 +204,17 @@ extension Replica {
         case .dial(let id): dialFailed(id, failure, now: now)
         case .invite(let number): invitationFailed(number, failure, now: now)
         case .reminder: break
+        }
+    }
+
+    /// True if the sender has a member's ID but not its disk, so it cannot vote. Such a node acknowledges no entries.
+    private func isFromWipedMember(_ response: PeerResponse) -> Bool {
+        switch response.body {
+        case .refused, .hello, .requestVote:
+            let sender = response.header.sender
+            guard let instance = raft.configuration.member(named: sender.nodeID)?.instance else { return false }
+            return instance != sender.instance
+        default: return false
         }
     }
 

@@ -34,10 +34,11 @@ def wait_unready(node, reason):
     eventually(f"/readyz to say {reason}", lambda: (r := node.ask("/readyz")) and r.status == 503 and reason in r.text)
 
 
-def test_an_invited_node_restarts_in_its_own_process(started_cluster):
+def test_an_invited_node_restarts_in_its_own_process(programs, started_cluster, tmp_path):
     first, second = started_cluster(count=2, founders=1).nodes
     assert api(first).put("key", "value").status == 201
     assert api(second).get("key").status == 404
+    output_of(programs.raftctl, "backup", tmp_path / "empty", "--endpoints", second.cluster_address)
     join(second, first)
     assert api(second).get("key").text == "value"
     assert second.stop(timeout=60) == 0
@@ -52,6 +53,7 @@ def test_a_node_that_its_peers_do_not_know_waits_to_be_added(new_cluster):
     request = f"http://{first.cluster_address}/raft/join"
     wait_logged(second, request)
     wait_unready(second, request)
+    assert api(second).get("key", stale=True).status == 503
     join(second, first)
     assert api(second).get("key").text == "value"
 
@@ -94,9 +96,25 @@ def test_a_wiped_member_that_acknowledged_a_write_is_suspended_and_keeps_it(new_
     assert api(first).get("key").text == "value"
 
 
+def test_a_cluster_without_a_majority_names_its_wiped_member(new_cluster):
+    first, second = grow(new_cluster(count=2, joins=True)).nodes
+    first.kill()
+    first.wipe()
+    start(first)
+    wait_unready(first, "node1")
+    wait_unready(second, "another data directory")
+
+    def is_named():
+        health = second.ask("/v1/cluster")
+        member = health and health.json()["members"][0]
+        return member and member["role"] != "silent" and member["silent_for"] is not None
+
+    eventually("the health status to count node1 as unreachable", is_named)
+
+
 def test_the_client_port_names_the_cluster_port(member):
     for change in ("join", "leave"):
-        assert "--cluster-port" in api(member).change(change, node_id="node2").json()["error"]
+        assert member.cluster_address in api(member).change(change, node_id="node2").json()["error"]
 
 
 def test_a_node_of_another_ca_is_not_taken_over(programs, new_cluster, tmp_path):

@@ -140,7 +140,8 @@ final class APIServer {
         }
         let routes = Routes(
             of: port, origins: self.options.originValidator, maxValueSize: self.options.maxValueSize,
-            maxAppendSize: self.options.maxAppendSize, maxHeapSize: self.options.maxHeapSize)
+            maxAppendSize: self.options.maxAppendSize, maxHeapSize: self.options.maxHeapSize,
+            clusterAddress: self.options.cluster.map { "\($0.advertiseAddress)" })
         var options = options
         options.policy = { [unowned self] request, client in
             var policy = routes.policy(for: request)

@@ -75,8 +75,12 @@ extension Replica {
         }
     }
 
-    /// True for an invited node that has applied nothing yet. Its stale reads would report every key as missing.
-    var awaitsFirstEntry: Bool { takeover.inviter != .none && stateMachine.lastApplied == 0 }
+    /// True for a joining node that has applied nothing yet. Its stale reads would report every key as missing.
+    var awaitsFirstEntry: Bool {
+        guard stateMachine.lastApplied == 0 else { return false }
+        if case .refused? = formation?.formation.state { return true }
+        return takeover.inviter != .none || clusterJoin != nil
+    }
 
     /// The message of a node that waits for an operator to add it to a cluster that does not know it.
     func joinInstructions(for cluster: Formation.Cluster) -> String {

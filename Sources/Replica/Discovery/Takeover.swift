@@ -52,7 +52,7 @@ extension Operation {
     var isHousekeeping: Bool {
         switch self {
         case .announce, .publishSettings, .compareHashes, .reportHash, .upgrade, .contents(.sweep),
-            .etcd(.beginCounting):
+            .etcd(.beginCounting), .backup:
             true
         default: false
         }

@@ -133,6 +133,8 @@ import Testing
         try simulation.wait { simulation.leader == nil }
         simulation.start(1)
         try simulation.wait { simulation.reason(1).contains("raftctl replace n2") }
+        simulation.run(forMilliseconds: 5_000)
+        #expect(simulation.reason(0).contains("n2 unreachable (responds with another data directory"))
     }
 
     @Test func aWipedMemberWithNewDataIsSuspendedAndKeepsIt() throws {
