@@ -8,6 +8,7 @@ from pathlib import Path
 from signal import SIGINT
 
 import pytest
+from runner.environment import isolate
 from runner.short_forms import SHORT_FORMS
 from runner.suites import SUITES, suite_of
 from runner.tiers import TIERS
@@ -65,6 +66,15 @@ def test_commands_explain_themselves(command):
 
 def test_all_mutants_apply():
     output_of(REPOSITORY / "scripts/prove/mutants", "--check", seconds=600)
+
+
+@pytest.mark.parametrize("before, after", [("a", "a,localhost,127.0.0.1"), ("*", "*")])
+def test_the_settings_of_the_shell_reach_no_test(monkeypatch, before, after):
+    variables = {"RAFTD_JOIN": "a", "RAFTCTL_TOKEN": "t", "RAFTD_TEST_SEED": "1", "NO_PROXY": before}
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "environ", variables)
+        isolate()
+    assert variables == {"RAFTD_TEST_SEED": "1", "NO_PROXY": after, "no_proxy": after}
 
 
 @pytest.fixture

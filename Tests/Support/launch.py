@@ -7,7 +7,7 @@ from functools import partial
 from importlib import import_module
 from pathlib import Path
 
-from runner import command
+from runner import command, environment
 from runner.suites import SUITES, main_of
 from testbed.running import run
 
@@ -15,8 +15,10 @@ del sys.argv[0]
 name = Path(sys.argv[0]).name
 scenario = name.replace("-", "_")
 if name == "test":
+    environment.isolate()
     run(command.main)
 elif name in SUITES:
+    environment.isolate()
     run(partial(main_of, SUITES[name]))
 else:
     is_package = (Path(__file__).with_name("scenarios") / scenario).is_dir()
