@@ -17,7 +17,9 @@ __attribute__((constructor)) static void f(void) { setenv("MOVED", "1", 1); }
 @pytest.fixture
 def shell(programs, tmp_path):
     """Runs a line in which $0 is the folder of the programs and $1 that of the test."""
-    return lambda line, **more: run("bash", "-c", line, programs.raftd.parent, tmp_path, env=os.environ | more)
+    folders = programs.raftd.parent, tmp_path
+    # Without word splitting, the folders may contain spaces.
+    return lambda line, **more: run("bash", "-c", f"IFS=; {line}", *folders, env=os.environ | more)
 
 
 def test_a_preloaded_library_hides_no_argument(shell, tmp_path):

@@ -76,7 +76,7 @@ def test_etcdctl_works(spawn, tmp_path):
 
 def test_the_runbook_converts_a_standalone_node_and_recovers_it(programs, node, tmp_path):
     convert, recover = manual.blocks("docs/operations/runbook.md", "bash")
-    tools = f'PATH={programs.raftd.parent}:$PATH; runuser() {{ shift 3; "$@"; }}\n'
+    tools = f'PATH="{programs.raftd.parent}":$PATH; runuser() {{ shift 3; "$@"; }}\n'
 
     def here(commands):
         commands = commands.replace("http://127.0.0.1:8001", node.url).replace("/var/lib/raftd", str(tmp_path))

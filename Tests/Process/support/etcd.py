@@ -33,7 +33,7 @@ def admit_kubernetes(programs, secure, folder):
     (commands,) = (block for block in manual.blocks("docs/etcd/kubernetes.md") if "cert new clients.pem" in block)
     endpoints = ",".join(node.url for node in secure.cluster.nodes)
     settings = f"RAFTCTL_ENDPOINTS={endpoints} RAFTCTL_CA={secure.authority.file} RAFTCTL_TOKEN={secure.token}"
-    output_of("bash", "-ec", f"export {settings} PATH={programs.raftctl.parent}:$PATH\n{commands}", cwd=folder)
+    output_of("bash", "-ec", f"export {settings} PATH='{programs.raftctl.parent}':$PATH\n{commands}", cwd=folder)
     output_of("openssl", "x509", "-in", secure.authority.file, "-out", secure.authority.file.with_name("cluster.crt"))
     for node in secure.cluster.nodes:
         node.stop()

@@ -102,7 +102,7 @@ class Migration:
         }.items():
             block = block.replace(old, new)
         block = re.sub(r"10\.0\.0\.\d|0\.0\.0\.0", "127.0.0.1", block)
-        setup = f"export TMPDIR={self.folder} PATH={self.programs.raftd.parent}:$PATH etcd={own.process.pid}"
+        setup = f"export TMPDIR={self.folder} PATH='{self.programs.raftd.parent}':$PATH etcd={own.process.pid}"
         script = "\n".join([setup, SYSTEMCTL, manual.PRELUDE, manual.checked(block), "echo block finished; wait"])
         with open(self.folder / f"{own.data.name}-shell.log", "a") as log:
             return self.spawn("bash", "-c", script, cwd=self.folder, stderr=log, env=self.environment)
