@@ -96,7 +96,7 @@ export const KEY_WRITES = list(
   (each) => isObject(each) && isText("put" in each ? each.put : each.delete) && !("get" in each),
 );
 export const NEW_ENTRIES = list("an array of { data } or { id: string, data }, without other members", isNewEntry);
-const NEW_ENTRIES_OR_MESSAGES = list(
+export const NEW_ENTRIES_OR_MESSAGES = list(
   "an array of messages without a member `data`, or of { data } or { id: string, data }, without other members",
   (each) => isNewEntry(each) || isBareMessage(each),
 );

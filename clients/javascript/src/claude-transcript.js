@@ -1,9 +1,10 @@
 // One transcript of the Claude Agent SDK in a session log: ids, batches and the summary.
 
 import { isMismatch } from "./conversation.js";
-import { NotFound } from "./errors.js";
+import { InvalidRequest, NotFound } from "./errors.js";
 import { encode, isWellFormed, replaceValues } from "./json.js";
 import { uniqueId } from "./runtime.js";
+import { STAGING_UNSUPPORTED } from "./staging.js";
 import { copyOf } from "./wire.js";
 
 /** @typedef {import("./claude-agent.js").SessionStoreEntry} SessionStoreEntry */
@@ -17,7 +18,6 @@ const TITLES = ["customTitle", "custom_title", "aiTitle", "ai_title", "firstProm
 /** In UTF-16 code units. A longer summary might not fit into the log's state. */
 const MAX_SUMMARY_LENGTH = 200_000;
 const MAX_ID_BYTES = 512;
-const MAX_BATCH_ENTRIES = 1000;
 
 export class ClaudeTranscript {
   #client;
@@ -80,18 +80,19 @@ export class ClaudeTranscript {
 
   /** @param {Message[]} messages @returns {Promise<void>} */
   async #write(messages) {
-    if (messages.length > MAX_BATCH_ENTRIES) return await this.#writeHalves(messages);
     const { ttl, lease } = this.#options;
     try {
       this.#epoch = (await this.#log.appendNew(messages, { ttl, lease, update: this.#update })).epoch;
     } catch (error) {
-      const isTooLarge = /too_large$/.test(/** @type {any} */ (error)?.code);
-      if (!isTooLarge || messages.length === 1) throw error;
+      if (!(error instanceof InvalidRequest && error.code === STAGING_UNSUPPORTED)) throw error;
       await this.#writeHalves(messages);
     }
   }
 
-  /** @param {Message[]} messages */
+  /**
+   * For a cluster without stages. It is not atomic, but the SDK would drop a batch that fails.
+   * @param {Message[]} messages
+   */
   async #writeHalves(messages) {
     // Fail before anything is written if the largest entry is over the limit. No log has this revision.
     const sizes = messages.map(({ data }) => copyOf(encode(data).text).length);

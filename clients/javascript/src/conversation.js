@@ -25,15 +25,16 @@ const MAX_ATTEMPTS = 100;
 const MAX_BACKOFF_SECONDS = 0.2;
 
 /**
- * Retries the action while it fails because the log's revision has changed.
- * @template T @param {() => Promise<T>} action @param {AbortSignal} [signal] @returns {Promise<T>}
+ * Retries the action while it fails because of another writer.
+ * @template T @param {() => Promise<T>} action @param {AbortSignal} [signal]
+ * @param {(error: unknown) => boolean} isRetried @returns {Promise<T>}
  */
-export async function retryOnMismatch(action, signal) {
+export async function retryOnMismatch(action, signal, isRetried = isMismatch) {
   for (let attempt = 1;; attempt++) {
     try {
       return await action();
     } catch (error) {
-      if (!isMismatch(error) || attempt === MAX_ATTEMPTS) throw error;
+      if (!isRetried(error) || attempt === MAX_ATTEMPTS) throw error;
     }
     if (attempt > 1) await sleep(Math.random() * Math.min(0.002 * 2 ** attempt, MAX_BACKOFF_SECONDS), signal);
   }

@@ -39,9 +39,9 @@ export function encodeEntry({ id, data }) {
 
 /**
  * The body of a write. An entry that the server would reject as `data` is sent as `data_text`.
- * @param {EncodedEntry[]} entries @param {Changes} changes
+ * @param {EncodedEntry[]} entries @param {Changes} changes @param {object} [more] Further members.
  */
-export function writeBody(entries, { truncate, set, unset, ttl, keys }) {
+export function writeBody(entries, { truncate, set, unset, ttl, keys }, more) {
   const state = encode(set ?? {});
   if (!state.isStrict) {
     const problem = "has a lone surrogate, NaN, Infinity or nesting deeper than 48";
@@ -54,8 +54,8 @@ export function writeBody(entries, { truncate, set, unset, ttl, keys }) {
     const data = isData ? `"data":${text}` : `"data_text":${JSON.stringify(text)}`;
     return id === undefined ? `{${data}}` : `{"id":${JSON.stringify(id)},${data}}`;
   });
-  const rest = stringify({ truncate, unset, ttl: ttl && Number(ttl), keys: keys?.map(operationOf) }).slice(1, -1);
-  const members = [append.length > 0 && `"append":[${append}]`, set && `"set":${state.text}`, rest];
+  const rest = stringify({ truncate, unset, ttl: ttl && Number(ttl), keys: keys?.map(operationOf), ...more });
+  const members = [append.length > 0 && `"append":[${append}]`, set && `"set":${state.text}`, rest.slice(1, -1)];
   return copyOf(`{${members.filter(Boolean)}}`);
 }
 

@@ -85,7 +85,7 @@ export class Exchange {
    * @param {Request} request @param {Answer} answer @param {number} seconds
    */
   async #authenticate(request, answer, seconds) {
-    const origin = RETRIED.includes(answer.status) ? "genuine" : originOf(request, answer);
+    const origin = RETRIED.includes(answer.status) || request.isFinal?.(answer) ? "genuine" : originOf(request, answer);
     if (origin === "genuine") return answer;
     if (origin === "foreign") this.#node.isVerified = false;
     const undecided = await this.#verify(seconds);

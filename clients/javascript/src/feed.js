@@ -11,6 +11,7 @@ import { keyOf, keyValueOf } from "./wire.js";
  *   | { type: "delete", key: string, expired: boolean })} KeyChange
  * @typedef {KeyChange | Place & (
  *   | { type: "session_append", session: string, index: number, entry: import("./entries.js").Entry | null }
+ *   | { type: "session_extend", session: string, firstIndex: number, nextIndex: number }
  *   | { type: "session_fork", session: string, forkedFrom: import("./session.js").Origin }
  *   | { type: "session_trim", session: string, firstIndex: number }
  *   | { type: "session_truncate", session: string, nextIndex: number }
@@ -40,6 +41,7 @@ const READERS = {
   put: keyValueOf,
   delete: ({ expired = false, ...name }) => ({ key: keyOf(name), expired }),
   session_append: (all) => ({ session: all.session, index: all.index, entry: all.dropped ? null : entryOf(all) }),
+  session_extend: (all) => ({ session: all.session, firstIndex: all.first_index, nextIndex: all.next_index }),
   session_fork: ({ session, forked_from }) => ({ session, forkedFrom: forked_from }),
   session_trim: ({ session, first_index }) => ({ session, firstIndex: first_index }),
   session_truncate: ({ session, next_index }) => ({ session, nextIndex: next_index }),

@@ -9,12 +9,14 @@ import {
   KEY_WRITES,
   MESSAGE,
   NEW_ENTRIES,
+  NEW_ENTRIES_OR_MESSAGES,
   rejectOptions,
   TEXT,
 } from "./arguments.js";
 import { Deduplicator, isMismatch, readTail, retryOnMismatch } from "./conversation.js";
 import { dateOf, encodeEntry, entryOf, writeBody, writtenOf } from "./entries.js";
 import { Conflict, NotFound } from "./errors.js";
+import { writeAnySize } from "./staging.js";
 import { ifRevision, segment } from "./wire.js";
 
 /** @typedef {import("./entries.js").Changes} Changes */
@@ -108,13 +110,27 @@ export class Session {
    */
   async write(options = {}) {
     checkChanges(options, "append", "truncate", "set", "unset", "ifRevision", "ifExists");
-    if (options.ifExists) rejectOptions(options, "give either ifExists or ifRevision", "ifRevision");
-    const entries = (options.append ?? []).map((each) => encodeEntry("data" in each ? each : { data: each }));
-    return await this.#write(entries, options.ifExists ? { ...options, ifRevision: "*" } : options);
+    return await this.#write(encodeAll(options.append ?? []), { ...options, ifRevision: guardOf(options) });
   }
 
   /**
-   * Appends the entries whose `id` the log does not have, and those without an `id`, in one write. Throws NotFound if
+   * Atomically replaces the entries from index `start` on, by default all, with any number of messages. Keeps the state
+   * and the TTL, and takes the entries and conditions of `write`. Beyond one write's limits it needs disk format 8.
+   * @param {(NewEntry | object)[]} entries
+   * @param {RetriedOptions & Guard & { start?: number, ifExists?: boolean }} options
+   */
+  async replace(entries, options = {}) {
+    check("entries", entries, NEW_ENTRIES_OR_MESSAGES);
+    checkChanges(options, "ifRevision", "ifExists");
+    rejectOptions(options, "use write", "truncate", "append", "set", "unset", "ttl", "keys", "idempotencyKey");
+    const { start = 0, lease, signal } = options;
+    check("the option start", start, INDEX);
+    const changes = { truncate: Number(start), ifRevision: guardOf(options), lease, signal };
+    return await this.#writeAnySize(encodeAll(entries), changes);
+  }
+
+  /**
+   * Appends the entries whose `id` the log does not have, and those without an `id`, atomically. Throws NotFound if
    * this object has seen the log and it is gone since.
    * @param {NewEntry[]} entries
    * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update }} options
@@ -125,7 +141,7 @@ export class Session {
     rejectOptions(options, "use write, or rely on the ids", "ifRevision", "ifExists", "truncate", "idempotencyKey");
     if (options.update) rejectOptions(options, "return it from update", "set", "unset");
     const { set, unset, update = () => ({ set, unset }), signal } = options;
-    const write = this.#write.bind(this);
+    const write = this.#writeAnySize.bind(this);
     return await this.#deduplicator.append(
       entries,
       update,
@@ -250,10 +266,19 @@ export class Session {
   }
 
   /** @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options */
-  async #write(entries, options) {
+  #writeAnySize(entries, options) {
+    return writeAnySize(this.#transport, this, entries, options, (inline, more) => this.#write(inline, options, more));
+  }
+
+  /**
+   * @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options
+   * @param {object} [more] Further members of the body.
+   */
+  async #write(entries, options, more) {
+    const body = writeBody(entries, options, more);
     const headers = { ...ifRevision(options.ifRevision), "Content-Type": "application/json" };
     const request = { ...this.#request("write to", "POST", ["next_index", "revision", "epoch"]), headers };
-    return writtenOf((await this.#transport.write({ ...request, body: writeBody(entries, options) }, options)).json);
+    return writtenOf((await this.#transport.write({ ...request, body }, options)).json);
   }
 
   /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] */
@@ -277,6 +302,17 @@ export class Session {
 }
 
 allowAsCallbacks(Session, "fork", "trim");
+
+/** @param {(NewEntry | object)[]} entries */
+function encodeAll(entries) {
+  return entries.map((each) => encodeEntry("data" in each ? each : { data: each }));
+}
+
+/** @param {Guard & { ifExists?: boolean }} options */
+function guardOf(options) {
+  if (options.ifExists) rejectOptions(options, "give either ifExists or ifRevision", "ifRevision");
+  return options.ifExists ? "*" : options.ifRevision;
+}
 
 /** @param {any} options @param {...string} names */
 function checkChanges(options, ...names) {

@@ -37,6 +37,7 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {Uint8Array} [body]
  * @property {import("./upload.js").Upload} [upload]
  * @property {(answer: Answer) => boolean} [accepts] Whether a refusal is a result.
+ * @property {(answer: Answer) => boolean} [isFinal] Whether a response that would cause a failover is a result.
  * @property {number} [wait] The seconds that a node may take on purpose.
  * @property {number} [timeLimit] Ends the call before the client's timeout, even in the queue.
  * @property {boolean} [isStream] The body of a good answer is left to the caller.
@@ -198,6 +199,7 @@ export class Transport {
         throw new WrongAddress(`${subject}: ${problems} ${advice(outcomeUnknown)}`, { outcomeUnknown });
       }
       const answer = result instanceof Answer ? result : undefined;
+      if (answer && request.isFinal?.(answer)) return answer;
       if (answer && !RETRIED.includes(answer.status)) {
         node.succeeded();
         if (answer.status < 300 || request.accepts?.(answer)) return answer;

@@ -64,7 +64,7 @@ test("a batch that the SDK retries is stored once, also its entries without a uu
   assert.deepEqual([await store.load(CHAT), await countOf(store)], [[...batch(), { type: "tag" }], 3]);
 });
 
-test("a batch over the limits is split, unless one entry is too large", async () => {
+test("a batch over the limits is stored, unless one entry is too large", async () => {
   const store = storeAt(newPrefix());
   const result = (megabytes) => ({ type: "user", result: "x".repeat(megabytes << 20) });
   await assert.rejects(store.append(CHAT, [...said("a"), result(9)]), { message: /max-append-size/ });

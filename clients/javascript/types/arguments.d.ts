@@ -49,6 +49,7 @@ export const CONDITIONS: Type;
 export const OPERATIONS: Type;
 export const KEY_WRITES: Type;
 export const NEW_ENTRIES: Type;
+export const NEW_ENTRIES_OR_MESSAGES: Type;
 /** @type {Type} */
 export const MESSAGE: Type;
 export type Type = [accepted: string, test: (value: any) => boolean];

@@ -1,8 +1,9 @@
 /**
- * Retries the action while it fails because the log's revision has changed.
- * @template T @param {() => Promise<T>} action @param {AbortSignal} [signal] @returns {Promise<T>}
+ * Retries the action while it fails because of another writer.
+ * @template T @param {() => Promise<T>} action @param {AbortSignal} [signal]
+ * @param {(error: unknown) => boolean} isRetried @returns {Promise<T>}
  */
-export function retryOnMismatch<T>(action: () => Promise<T>, signal?: AbortSignal | undefined): Promise<T>;
+export function retryOnMismatch<T>(action: () => Promise<T>, signal?: AbortSignal | undefined, isRetried?: (error: unknown) => boolean): Promise<T>;
 /**
  * Reads from the newest entry backwards, so that appends cannot disturb it. Returns the raw entries, oldest first.
  * Throws Conflict if the epoch changes between two pages.

@@ -4,9 +4,9 @@ export function entryOf(members: any): Entry;
 export function encodeEntry({ id, data }: NewEntry): EncodedEntry;
 /**
  * The body of a write. An entry that the server would reject as `data` is sent as `data_text`.
- * @param {EncodedEntry[]} entries @param {Changes} changes
+ * @param {EncodedEntry[]} entries @param {Changes} changes @param {object} [more] Further members.
  */
-export function writeBody(entries: EncodedEntry[], { truncate, set, unset, ttl, keys }: Changes): Uint8Array;
+export function writeBody(entries: EncodedEntry[], { truncate, set, unset, ttl, keys }: Changes, more?: object | undefined): Uint8Array;
 /** @param {any} members @returns {Written} */
 export function writtenOf({ revision, epoch, next_index: nextIndex, created, changed_at }: any): Written;
 export function dateOf(time?: string | null | undefined): Date | null;

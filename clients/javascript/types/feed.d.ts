@@ -37,6 +37,11 @@ export type Change = KeyChange | (Place & ({
     index: number;
     entry: import("./entries.js").Entry | null;
 } | {
+    type: "session_extend";
+    session: string;
+    firstIndex: number;
+    nextIndex: number;
+} | {
     type: "session_fork";
     session: string;
     forkedFrom: import("./session.js").Origin;

@@ -31,7 +31,17 @@ export class Session {
         ifExists?: boolean;
     }): Promise<import("./entries.js").Written>;
     /**
-     * Appends the entries whose `id` the log does not have, and those without an `id`, in one write. Throws NotFound if
+     * Atomically replaces the entries from index `start` on, by default all, with any number of messages. Keeps the state
+     * and the TTL, and takes the entries and conditions of `write`. Beyond one write's limits it needs disk format 8.
+     * @param {(NewEntry | object)[]} entries
+     * @param {RetriedOptions & Guard & { start?: number, ifExists?: boolean }} options
+     */
+    replace(entries: (NewEntry | object)[], options?: RetriedOptions & Guard & {
+        start?: number | undefined;
+        ifExists?: boolean | undefined;
+    }): Promise<import("./entries.js").Written>;
+    /**
+     * Appends the entries whose `id` the log does not have, and those without an `id`, atomically. Throws NotFound if
      * this object has seen the log and it is gone since.
      * @param {NewEntry[]} entries
      * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update }} options

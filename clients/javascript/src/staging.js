@@ -1,0 +1,125 @@
+// An atomic write with any number of entries. Those that exceed one request are staged first.
+
+import { retryOnMismatch } from "./conversation.js";
+import { writeBody } from "./entries.js";
+import { Conflict, InvalidRequest } from "./errors.js";
+import { uniqueId } from "./runtime.js";
+import { segment } from "./wire.js";
+
+/** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
+/** @typedef {import("./entries.js").Written} Written */
+/** @typedef {import("./transport.js").Transport} Transport */
+/** @typedef {import("./session.js").RetriedOptions & import("./session.js").Guard & { truncate?: number }} Options */
+
+/** The error code if the entries exceed one write, and the cluster's disk format has no stages. */
+export const STAGING_UNSUPPORTED = "staging_unsupported";
+const MAX_ENTRIES = 1000;
+/** Of a part with more than one entry, in UTF-16 code units. */
+const PART_LENGTH = 900_000;
+/** A stage that is not discarded in this time expires by itself. */
+const DISCARD_SECONDS = 0.5;
+
+/**
+ * @param {Transport} transport @param {import("./session.js").Session} log
+ * @param {EncodedEntry[]} entries @param {Options} options
+ * @param {(inline: EncodedEntry[], more?: object) => Promise<Written>} commit Sends the request that changes the log.
+ * @returns {Promise<Written>}
+ */
+export async function writeAnySize(transport, log, entries, { truncate = Infinity, lease, signal }, commit) {
+  if (entries.length <= MAX_ENTRIES) {
+    try {
+      return await commit(entries);
+    } catch (error) {
+      if (!isTooLarge(error) || entries.length < 2) throw error;
+    }
+  }
+  const attempt = async () => {
+    const end = (await log.info({ signal }))?.nextIndex ?? 0;
+    const stage = new Stage(transport, log.name, await uniqueId(), Math.min(truncate, end));
+    try {
+      for (const part of partsOf(entries)) await stage.add(part, { lease, signal });
+      return await commit([], { staged: { id: stage.id, count: entries.length } });
+    } catch (error) {
+      await stage.discard();
+      throw error;
+    }
+  };
+  return await retryOnMismatch(attempt, signal, isStale);
+}
+
+/** Entries that wait, invisibly, for the write that appends them. */
+class Stage {
+  #transport;
+  #request;
+  #firstIndex;
+  #count = 0;
+
+  /** @param {Transport} transport @param {string} name @param {string} id @param {number} firstIndex */
+  constructor(transport, name, id, firstIndex) {
+    const path = `/v1/sessions/${segment(name)}/stage`;
+    this.#transport = transport;
+    this.#request = { subject: `write to session ${name}`, path, isFinal: isUnsupported };
+    this.#firstIndex = firstIndex;
+    this.id = id;
+  }
+
+  /**
+   * The cluster's --max-append-size is unknown, so a part that exceeds it is halved.
+   * @param {EncodedEntry[]} part @param {Options} options
+   */
+  async add(part, options) {
+    const body = writeBody(part, {}, { id: this.id, first_index: this.#firstIndex, offset: this.#count });
+    const headers = { "Content-Type": "application/json" };
+    const request = { ...this.#request, method: "POST", expects: ["count"], headers, body };
+    try {
+      if (isUnsupported(await this.#transport.write(request, options))) throw unsupported(request.subject);
+      this.#count += part.length;
+    } catch (error) {
+      if (!isTooLarge(error) || part.length === 1) throw error;
+      const middle = Math.ceil(part.length / 2);
+      await this.add(part.slice(0, middle), options);
+      await this.add(part.slice(middle), options);
+    }
+  }
+
+  /** Never fails. */
+  async discard() {
+    const request = { ...this.#request, method: "DELETE", expects: ["deleted"], query: { id: this.id } };
+    await this.#transport.write({ ...request, timeLimit: DISCARD_SECONDS }).catch(() => {});
+  }
+}
+
+/** @param {EncodedEntry[]} entries */
+function* partsOf(entries) {
+  let part = [];
+  let length = 0;
+  for (const entry of entries) {
+    if (part.length === MAX_ENTRIES || (part.length > 0 && length + entry.text.length > PART_LENGTH)) {
+      yield part;
+      part = [];
+      length = 0;
+    }
+    part.push(entry);
+    length += entry.text.length;
+  }
+  yield part;
+}
+
+/** @param {unknown} error */
+const isTooLarge = (error) => error instanceof InvalidRequest && /^(value_)?too_large$/.test(error.code ?? "");
+
+/** @param {unknown} error */
+const isStale = (error) => error instanceof Conflict && /^(index|stage)_mismatch$/.test(error.code ?? "");
+
+/** @param {import("./wire.js").Answer} answer */
+function isUnsupported(answer) {
+  if (answer.status === 503) return /needs (disk format|release)/.test(answer.failure.error);
+  return [404, 405].includes(answer.status) && Boolean(answer.code);
+}
+
+/** @param {string} subject */
+function unsupported(subject) {
+  const what = `${subject}: more than 1,000 entries or --max-append-size bytes need disk format 8.`;
+  const advice = "Nothing was changed: finish the upgrade to release 0.6, or write less.";
+  return new InvalidRequest(`${what} ${advice}`, { code: STAGING_UNSUPPORTED });
+}
