@@ -40,6 +40,17 @@ class SessionAppend(Change):
 
 
 @dataclass(frozen=True)
+class SessionExtend(Change):
+    """More entries than fit one write were appended atomically. No SessionAppend reports them: read the log."""
+
+    session: str
+    first_index: int
+    """Of the first new entry."""
+    next_index: int
+    revision: int
+
+
+@dataclass(frozen=True)
 class SessionFork(Change):
     """A session log was copied from another."""
 
@@ -117,6 +128,7 @@ class HeapDelete(Change):
 Event = (
     KeyChange
     | SessionAppend
+    | SessionExtend
     | SessionFork
     | SessionTrim
     | SessionTruncate
@@ -145,6 +157,10 @@ def _append(members: dict[str, Any]) -> SessionAppend:
     return SessionAppend(members["session"], members["index"], entry, members["revision"])
 
 
+def _extend(members: dict[str, Any]) -> SessionExtend:
+    return SessionExtend(members["session"], members["first_index"], members["next_index"], members["revision"])
+
+
 def _fork(members: dict[str, Any]) -> SessionFork:
     return SessionFork(members["session"], Origin(**members["forked_from"]), members["revision"])
 
@@ -157,6 +173,7 @@ KEYS: Readers[KeyChange] = {"put": _put, "delete": _delete}
 ALL: Readers[Event] = {
     **KEYS,
     "session_append": _append,
+    "session_extend": _extend,
     "session_fork": _fork,
     "session_trim": lambda members: SessionTrim(members["session"], members["first_index"], members["revision"]),
     "session_truncate": lambda members: SessionTruncate(members["session"], members["next_index"], members["revision"]),

@@ -4,11 +4,12 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
+from functools import cached_property
 from typing import Any, TypeVar
 
 from . import _json
 from ._arguments import check, list_of
-from ._errors import SessionChanged
+from ._errors import Conflict, SessionChanged
 from ._keys import if_revision
 from ._messages import Answer, Call, Request
 from ._sessions import UNSET, Unset, path_of, time_of
@@ -21,6 +22,10 @@ MAX_ENTRIES = 1000
 MAX_VALUES = 200_000
 """The JSON values that the entries of one write send as `data`. With their names and the largest state, a body stays
 below raftd's limit of a million."""
+
+
+class StaleStage(Conflict):
+    """The stage is gone, or the log no longer ends where the stage begins."""
 
 
 @dataclass(frozen=True)
@@ -57,7 +62,10 @@ class Write:
     unset: Sequence[str] = ()
     ttl: float | None | Unset = UNSET
     keys: Sequence[Operation] = ()
+    stage: str | None = None
+    """The id of a stage that holds the entries of `append`."""
 
+    @cached_property
     def body(self) -> bytes:
         members = {"set": dict(self.set), "unset": list(self.unset), "keys": [each._document() for each in self.keys]}
         document: dict[str, Any] = {name: value for name, value in members.items() if value}
@@ -65,9 +73,11 @@ class Write:
             document["truncate"] = int(self.truncate)
         if not isinstance(self.ttl, Unset):
             document["ttl"] = None if self.ttl is None else float(self.ttl)
+        if self.stage is not None:
+            document["staged"] = {"id": self.stage, "count": len(self.append)}
         parts = [_json.dumps(document)[1:-1].encode()] if document else []
-        if self.append:
-            parts.append(b'"append":[%b]' % b",".join(_encoded(self.append)))
+        if self.append and self.stage is None:
+            parts.append(b'"append":[%b]' % b",".join(encoded(self.append)))
         return b"{%b}" % b",".join(parts)
 
 
@@ -90,12 +100,12 @@ def write(session: str, body: bytes, revision: int | None = None, must_exist: bo
 
     condition = {"If-Match": "*"} if must_exist and revision is None else if_revision(revision)
     headers = {"Content-Type": "application/json", **condition}
-    return _conditional(Call(Request(f"write to session {session}", "POST", path_of(session), headers, body), read))
+    return conditional(Call(Request(f"write to session {session}", "POST", path_of(session), headers, body), read))
 
 
 def delete(session: str, revision: int | None) -> Call[bool]:
     request = Request(f"delete session {session}", "DELETE", path_of(session), if_revision(revision))
-    return _conditional(Call(request, lambda answer: bool(answer.json()["deleted"])))
+    return conditional(Call(request, lambda answer: bool(answer.json()["deleted"])))
 
 
 def changed(subject: str, revision: int | None) -> SessionChanged:
@@ -104,19 +114,25 @@ def changed(subject: str, revision: int | None) -> SessionChanged:
     return SessionChanged(f"{subject}: the log {problem}. Nothing was changed: read it again.", revision=revision)
 
 
-def _conditional(call: Call[T]) -> Call[T]:
+def conditional(call: Call[T]) -> Call[T]:
+    """Makes a failed condition raise SessionChanged or StaleStage."""
+
     def is_mismatch(answer: Answer) -> bool:
-        return answer.status == 412 and answer.error["code"] == "revision_mismatch"
+        codes = ("revision_mismatch", "index_mismatch", "stage_mismatch")
+        return answer.status in (409, 412) and answer.error["code"] in codes
 
     def read(answer: Answer) -> T:
-        if is_mismatch(answer):
+        if not is_mismatch(answer):
+            return call.read(answer)
+        if answer.error["code"] == "revision_mismatch":
             raise changed(call.request.subject, answer.error["revision"])
-        return call.read(answer)
+        raise StaleStage(f"{call.request.subject}: {answer.error['error']}")
 
-    return replace(call, read=read, accepts=is_mismatch)
+    return replace(call, read=read, accepts=lambda answer: is_mismatch(answer) or call.accepts(answer))
 
 
-def _encoded(messages: Iterable[Message]) -> Iterable[bytes]:
+def encoded(messages: Iterable[Message]) -> Iterable[bytes]:
+    """Each as an item of `append`."""
     values_left = MAX_VALUES
     for message in messages:
         name = b"" if message.id is None else b'"id":%b,' % json.dumps(message.id).encode()

@@ -67,14 +67,14 @@ async def test_writers_store_each_entry_once_while_leaders_are_killed(client, cl
     assert await summary(RaftdSessionStore(client), key) == sdk.fold_session_summary(None, key, entries)["data"]
 
 
-@pytest.mark.parametrize("size", [3, 2500])
-def test_a_retried_batch_is_stored_once_even_without_uuids(node, key, size):
+@pytest.mark.parametrize(("size", "staged_parts"), [(3, 0), (2500, 3)])
+def test_a_retried_batch_is_stored_once_even_without_uuids(node, key, size, staged_parts):
     batch = [entry(number if number % 2 else None, number=number) for number in range(size)]
 
     async def main():
         async with hastened(AsyncClient(proxy.url)) as client:
             store = RaftdSessionStore(client)
-            proxy.to_pass, proxy.to_lose = size // 2000, inf
+            proxy.to_pass, proxy.to_lose = staged_parts, inf
             with pytest.raises(Unavailable):
                 await store.append(key, batch)
             proxy.to_lose = 0

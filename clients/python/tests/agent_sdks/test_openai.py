@@ -244,12 +244,16 @@ async def test_hard_values_and_50_000_items_come_back_equal(client, chat):
     assert is_equal
 
 
-@pytest.mark.parametrize(("count", "size", "limit"), [(1001, 1, "1,?000"), (2, 5_000_000, "max-append-size")])
+@pytest.mark.parametrize(("count", "size"), [(1001, 1), (2, 5_000_000)])
 @with_client
-async def test_a_batch_over_a_limit_is_not_split(client, chat, count, size, limit):
-    session = RaftdSession(client, chat)
+async def test_a_batch_over_a_limit_is_stored_whole_or_not_at_all(client, chat, count, size):
+    session, batch = RaftdSession(client, chat), [said("x" * size)] * count
     await session.add_items([said("kept")])
     for write in (session.add_items, session.replace_items):
-        with pytest.raises(InvalidRequest, match=limit):
-            await write([said("x" * size)] * count)
+        with pytest.raises(InvalidRequest, match="max-append-size"):
+            await write([*batch, said("x" * 9_000_000)])
     assert await session.get_items() == [said("kept")]
+    for write, expected in [(session.add_items, [said("kept"), *batch]), (session.replace_items, batch)]:
+        await write(batch)
+        is_equal = await session.get_items() == expected
+        assert is_equal

@@ -113,8 +113,8 @@ async def test_a_compaction_replaces_the_history_or_leaves_it_intact(client, com
         log, session = client.session(held.name), STACKS[stack](held)
         await session.add_items(HISTORY)
         await log.write(set={"title": "Trip"}, ttl=3600)
-        with pytest.raises(InvalidRequest, match="1,?000"):
-            await compact(STACKS[stack](held, [SUMMARY] * 1001))
+        with pytest.raises(InvalidRequest, match="max-append-size"):
+            await compact(STACKS[stack](held, [SUMMARY, SUMMARY | {"encrypted_content": "x" * 9_000_000}]))
         assert (await session.get_items())[: len(HISTORY)] == HISTORY
         await compact(session)
         await session.add_items(HISTORY[:1])

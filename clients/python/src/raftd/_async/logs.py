@@ -78,7 +78,7 @@ async def pop(transport: AsyncTransport, name: str, lease: Claim | str | None) -
         if view is None or not view.rows:
             return None
         entry = entry_of(view.rows[0])
-        call = writes.write(name, Write(truncate=entry.index).body(), view.revision)
+        call = writes.write(name, Write(truncate=entry.index).body, view.revision)
         try:
             return entry, await transport.call(call, lease)
         except SessionChanged:

@@ -6,17 +6,22 @@ from typing import Any
 from uuid import uuid4
 
 from .. import _session_writes as writes
-from .._async import logs
+from .._async import logs, staging
 from .._async.transport import AsyncTransport
-from .._errors import RaftdError, SessionChanged, Unavailable
+from .._errors import InvalidRequest, RaftdError, SessionChanged, Unavailable
 from .._lease import Claim
 from .._messages import Call, named
 from .._session_views import KnownIds, View
-from .._session_writes import Message, Write, WriteResult, messages_of
+from .._session_writes import Message, StaleStage, Write, WriteResult, messages_of
 from .._sessions import UNSET, Entry, Unset
 from .._transactions import Delete, Put
 
 IMPOSSIBLE_REVISION = 2**62
+
+Head = tuple[int, int, int]
+"""The revision, epoch and next index of a log."""
+Checkpoint = Callable[[], None]
+"""Called while entries are staged. It raises to abandon the write."""
 
 
 class Conversation:
@@ -40,11 +45,11 @@ class Conversation:
         self._exists = False
         self._has_vanished = False
         """True from a `load` that has found the log gone until it is seen again or `delete` is called."""
-        self._head: tuple[int, int, int] | None = None
-        """The revision, epoch and next index that were seen last, unless a write may have changed them since."""
+        self._head: Head | None = None
+        """The one that was seen last, unless a write may have changed it since."""
         self._known = KnownIds()
-        self._unsettled: Call[WriteResult] | None = None
-        """The last write, while its outcome is unknown."""
+        self._unsettled: tuple[bytes, Call[WriteResult]] | None = None
+        """The last write with all its entries, and the call that commits it, while its outcome is unknown."""
 
     async def load(self, last: int | None = None, *, cache_ids: bool = False) -> View | None:
         """`cache_ids` saves `append_new` two requests, and needs all entries. While the conversation is held, a log
@@ -63,55 +68,39 @@ class Conversation:
         self,
         *,
         append: Iterable[Any] = (),
-        truncate: int | None = None,
         set: Mapping[str, Any] | None = None,
         unset: Sequence[str] = (),
         keys: Sequence[Put | Delete] = (),
         if_revision: int | None = None,
     ) -> WriteResult:
-        """Like `AsyncSession.write`. If it equals the last write, whose outcome is unknown, it happens only once.
+        """Like `AsyncSession.write`, at any size. A retry of the last write, whose outcome is unknown, happens once.
 
         Without `if_revision`, a held conversation raises SessionChanged if someone else has changed its entries."""
-        body = Write(truncate, messages_of("append", append), set or {}, unset, self._ttl, keys).body()
-        head = self._head if self._is_held and if_revision is None else None
-        if self._unsettled is not None and self._unsettled.request.body == body:
-            with suppress(SessionChanged):
-                return await self._send(self._unsettled)
-        retries = logs.Retries(self._transport, self._subject)
-        while True:
-            call = writes.write(self.name, body, head[0] if head else if_revision, self._exists)
-            try:
-                return await self._send(named(call, str(uuid4())))
-            except SessionChanged:
-                if head is None:
-                    raise
-                if (revision := await self._revision_at(*head[1:])) is None:
-                    raise
-                head = (revision, *head[1:])
-            await retries.pause()
+        write = Write(None, messages_of("append", append), set or {}, unset, self._ttl, keys)
+        return await self._apply(write, self._head if self._is_held and if_revision is None else None, if_revision)
 
-    async def replace(self, entries: Sequence[Any], start: int = 0, if_revision: int | None = None) -> None:
-        """Replaces the entries from index `start` on, atomically, and keeps the state and the TTL. Every replacement
-        goes through here. Raises InvalidRequest if the new entries exceed the limits of one write."""
-        await self.write(truncate=start, append=entries, if_revision=if_revision)
+    async def replace(
+        self, entries: Sequence[Any], checkpoint: Checkpoint, start: int = 0, head: Head | None = None
+    ) -> None:
+        """Replaces the entries from index `start` on, atomically, and keeps the state and the TTL."""
+        write = Write(start, messages_of("items", entries), ttl=self._ttl)
+        await self._apply(write, head or (self._head if self._is_held else None), None, checkpoint)
 
-    async def compact(self, entries: Sequence[Any]) -> None:
+    async def compact(self, entries: Sequence[Any], checkpoint: Checkpoint) -> None:
         """Replaces all entries with their summary, which must not revive a log that has vanished."""
         if self._has_vanished:
             raise writes.changed(self._subject, None)
-        await self.replace(entries)
+        await self.replace(entries, checkpoint)
 
-    async def replace_if_unchanged(self, seen: View, start: int, entries: Sequence[Any]) -> bool:
+    async def replace_if_unchanged(
+        self, seen: View, start: int, entries: Sequence[Any], checkpoint: Checkpoint
+    ) -> bool:
         """False, without any change, if entries were added or removed since `seen`."""
-        revision: int | None = seen.revision
-        retries = logs.Retries(self._transport, self._subject)
-        while revision is not None:
-            with suppress(SessionChanged):
-                await self.replace(entries, start, revision)
-                return True
-            await retries.pause()
-            revision = await self._revision_at(seen.epoch, seen.next_index)
-        return False
+        try:
+            await self.replace(entries, checkpoint, start, (seen.revision, seen.epoch, seen.next_index))
+        except SessionChanged:
+            return False
+        return True
 
     async def append_new(
         self, messages: Sequence[Message], complete: Callable[[KnownIds, Write], Awaitable[Write]]
@@ -122,9 +111,8 @@ class Conversation:
         retries = logs.Retries(self._transport, self._subject)
         while True:
             write = await complete(known, Write(append=known.unknown(messages), ttl=self._ttl))
-            call = writes.write(self.name, write.body(), known.revision)
             try:
-                result = await self._transport.call(call, self._lease())
+                result = await staging.write(self._transport, self.name, write, self._lease(), known.revision)
             except SessionChanged:
                 await retries.pause()
                 present = await logs.catch_up(self._transport, self.name, known)
@@ -139,7 +127,7 @@ class Conversation:
     async def check_limits(self, write: Write) -> None:
         """Raises InvalidRequest if the cluster would reject the write. Changes nothing."""
         with suppress(SessionChanged):
-            await self._transport.call(writes.write(self.name, write.body(), IMPOSSIBLE_REVISION), self._lease())
+            await self._transport.call(writes.write(self.name, write.body, IMPOSSIBLE_REVISION), self._lease())
 
     async def pop(self) -> Entry | None:
         self._head = None
@@ -162,6 +150,28 @@ class Conversation:
         self._known = KnownIds()
         self._unsettled = None
 
+    async def _apply(
+        self, write: Write, head: Head | None, revision: int | None, checkpoint: Checkpoint = lambda: None
+    ) -> WriteResult:
+        """Raises SessionChanged unless the log has the entries that it had at `head`, or is at `revision`."""
+        if self._unsettled is not None and self._unsettled[0] == write.body:
+            with suppress(SessionChanged, StaleStage, InvalidRequest):
+                return await self._send(write, self._unsettled[1])
+
+        async def commit(body: bytes) -> WriteResult:
+            expected = head[0] if head else revision
+            retries = logs.Retries(self._transport, self._subject)
+            while True:
+                call = writes.write(self.name, body, expected, self._exists)
+                try:
+                    return await self._send(write, named(call, str(uuid4())))
+                except SessionChanged:
+                    if head is None or (expected := await self._revision_at(*head[1:])) is None:
+                        raise
+                await retries.pause()
+
+        return await staging.write_with(commit, self._transport, self.name, write, self._lease(), revision, checkpoint)
+
     async def _revision_at(self, epoch: int, next_index: int) -> int | None:
         """The log's revision, if it still ends there. A change of the state alone, such as a title, is no conflict."""
         view = await logs.read(self._transport, self.name, "index", last=0)
@@ -172,14 +182,14 @@ class Conversation:
         self._has_vanished = False
         self._head = None if head is None else (head.revision, head.epoch, head.next_index)
 
-    async def _send(self, call: Call[WriteResult]) -> WriteResult:
-        is_retry = call is self._unsettled
+    async def _send(self, write: Write, call: Call[WriteResult]) -> WriteResult:
+        is_retry = self._unsettled is not None and call is self._unsettled[1]
         try:
             result = await self._transport.call(call, self._lease())
         except BaseException as error:
             is_unknown = not isinstance(error, RaftdError) or error.outcome_unknown
             if is_unknown or (is_retry and isinstance(error, Unavailable)):
-                self._unsettled = call
+                self._unsettled = (write.body, call)
                 self._head = None
             elif is_retry:
                 self._unsettled = None

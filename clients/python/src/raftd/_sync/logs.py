@@ -80,7 +80,7 @@ def pop(transport: Transport, name: str, lease: Claim | str | None) -> tuple[Ent
         if view is None or not view.rows:
             return None
         entry = entry_of(view.rows[0])
-        call = writes.write(name, Write(truncate=entry.index).body(), view.revision)
+        call = writes.write(name, Write(truncate=entry.index).body, view.revision)
         try:
             return entry, transport.call(call, lease)
         except SessionChanged:

@@ -16,7 +16,7 @@ from .._session_views import KnownIds, SessionContents
 from .._session_writes import Message, Write, WriteResult, messages_of
 from .._sessions import UNSET, Entry, SessionInfo, Unset
 from .._transactions import Delete, Put
-from . import logs
+from . import logs, staging
 from .transport import Transport
 
 ROLES = ("assistant", "developer", "system", "tool", "user")
@@ -153,13 +153,27 @@ class Session:
         SessionChanged unless the log is at `if_revision` (0: it must not exist), or with `if_exists` if it does not
         exist."""
         check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl)
-        check(if_revision=if_revision, if_exists=if_exists)
-        if if_exists and if_revision == 0:
-            raise ValueError("if_exists contradicts if_revision=0, which means that the log must not exist")
+        _check_condition(if_revision, if_exists)
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         write = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
-        call = writes.write(self.name, write.body(), if_revision, if_exists)
+        call = writes.write(self.name, write.body, if_revision, if_exists)
         return self._transport.call(call, lease, idempotency_key)
+
+    def replace(
+        self,
+        entries: Iterable[Any],
+        *,
+        start: int = 0,
+        if_revision: int | None = None,
+        if_exists: bool = False,
+        lease: Claim | str | None = None,
+    ) -> WriteResult:
+        """Atomically replaces the entries from index `start` onward with any number of JSON values or Messages. Keeps
+        the state and the TTL, and takes the conditions of `write`. Beyond one write it needs disk format 8."""
+        check(start=start)
+        _check_condition(if_revision, if_exists)
+        write = Write(start, messages_of("entries", entries))
+        return staging.write(self._transport, self.name, write, lease, if_revision, if_exists)
 
     def append_new(
         self,
@@ -169,7 +183,7 @@ class Session:
         if_exists: bool = False,
         lease: Claim | str | None = None,
     ) -> int:
-        """Appends, in one write, the Messages whose id is not in the log and all entries without an id. Returns their
+        """Appends, atomically, the Messages whose id is not in the log and all entries without an id. Returns their
         number. Ids stay unique with any number of concurrent callers. Reuse this object: it caches the ids. With
         `if_exists` it raises SessionChanged instead of creating the log."""
         check(session_ttl=None if ttl is UNSET else ttl, if_exists=if_exists)
@@ -187,7 +201,7 @@ class Session:
             # Even an empty write is sent: it verifies the cache.
             write = Write(append=known.unknown(messages), ttl=ttl)
             try:
-                result = self._transport.call(writes.write(self.name, write.body(), known.revision), lease)
+                result = staging.write(self._transport, self.name, write, lease, known.revision)
             except SessionChanged:
                 retries.pause()
                 known = logs.catch_up(self._transport, self.name, known)
@@ -254,3 +268,9 @@ class Session:
         """Deletes the log and returns whether it existed. Raises SessionChanged unless it is at `if_revision`."""
         check(if_revision=if_revision)
         return self._transport.call(writes.delete(self.name, if_revision), lease, idempotency_key)
+
+
+def _check_condition(if_revision: int | None, if_exists: bool) -> None:
+    check(if_revision=if_revision, if_exists=if_exists)
+    if if_exists and if_revision == 0:
+        raise ValueError("if_exists contradicts if_revision=0, which means that the log must not exist")

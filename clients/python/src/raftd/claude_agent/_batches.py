@@ -1,7 +1,7 @@
 """A batch of transcript entries as writes.
 
-The SDK forks a transcript with one `append`, and drops a batch that keeps failing. So a batch that exceeds one write
-is split. Every entry has an id, which lets a retry continue where the last attempt stopped."""
+The SDK forks a transcript with one `append`, and drops a batch that keeps failing. So on a cluster without stages, a
+batch that exceeds one write is split. Every entry has an id, which lets a retry continue where the last one stopped."""
 
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
@@ -10,10 +10,11 @@ from secrets import token_urlsafe
 
 from claude_agent_sdk import SessionStoreEntry
 
-from .. import InvalidRequest, Message, _json
+from .. import Message, _json
 from .._conversations import Conversation
 from .._session_views import KnownIds
 from .._session_writes import MAX_ENTRIES, Write
+from .._stages import StagingUnsupported
 from ._summaries import LARGEST_STATE
 
 MAX_ID_BYTES = 512
@@ -45,12 +46,8 @@ async def append(
     log: Conversation, messages: list[Message], complete: Callable[[KnownIds, Write], Awaitable[Write]]
 ) -> None:
     """Writes nothing if an entry is over a limit: the largest part is tried against the limits before the first."""
-    if len(messages) <= MAX_ENTRIES:
-        try:
-            return await log.append_new(messages, complete)
-        except InvalidRequest as error:
-            if len(messages) == 1 or error.outcome_unknown:
-                raise
+    with suppress(StagingUnsupported):
+        return await log.append_new(messages, complete)
     parts = list(_parts(messages))
     _, largest = max(parts, key=lambda part: part[0])
     await log.check_limits(Write(append=largest, set=LARGEST_STATE))

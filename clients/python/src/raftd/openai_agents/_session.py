@@ -1,8 +1,10 @@
 """The SDK's session protocol on one session log."""
 
+import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from copy import copy
+from itertools import dropwhile
 from math import inf
 from types import FrameType
 from typing import Any, Self, TypeVar
@@ -16,10 +18,12 @@ from agents.memory import (
     resolve_session_limit,
 )
 
-from .. import AsyncClient, Lease
+from .. import AsyncClient, Lease, Message
 from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
+from .._conversations.conversation import Checkpoint
 from .._session_writes import changed
 from .._sessions import data_of, is_message
+from .._stages import StagingUnsupported
 from . import _callers as callers
 from . import _hooks as hooks
 from . import _resuming as resuming
@@ -31,7 +35,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
     """An `agents.memory.Session` in one session log, which expires `ttl` seconds after its last write.
 
     With `lease` every write depends on a lease: give a Lease, its claim, or a function of the session id. A write that
-    has begun is completed before its caller is cancelled."""
+    has begun is completed before its caller is cancelled, but a replacement that is still being staged is abandoned."""
 
     def __init__(
         self,
@@ -48,6 +52,8 @@ class RaftdSession(GuardedAdapter, SessionABC):
         self.session_settings: SessionSettings | None = coerce_session_settings(session_settings or {})
         self._compaction: FrameType | None = None
         """The compaction that has called `clear_session`, and whose `add_items` will replace the history."""
+        self._holder: asyncio.Task[Any] | None = None
+        """The task that has entered `exclusive`."""
 
     def __repr__(self) -> str:
         return f"RaftdSession({self.session_id!r})"
@@ -86,6 +92,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
         async with holding as held:
             session = copy(self)
             session._conversations = held
+            session._holder = asyncio.current_task()
             if if_exists and await session._in_turn(lambda log: log.load(0)) is None:
                 raise changed(f"hold session {self.name}", None)
             yield session
@@ -102,15 +109,15 @@ class RaftdSession(GuardedAdapter, SessionABC):
         run paused."""
         if self._compaction is not None and callers.is_called_by(self._compaction):
             self._compaction = None
-            await await_session_mutation(self._in_turn(lambda log: log.compact(items)))
+            await self._replace(lambda log, checkpoint: log.compact(items, checkpoint))
         elif items and callers.is_resumed_run():
             await await_session_mutation(self._in_turn(lambda log: resuming.append(log, items)))
         elif items:
             await await_session_mutation(self._in_turn(lambda log: log.write(append=items)))
 
     async def replace_items(self, items: list[TResponseInputItem]) -> None:
-        """Replaces the history in one write, and keeps the log's state and TTL. A failure leaves it intact."""
-        await await_session_mutation(self._in_turn(lambda log: log.replace(items)))
+        """Replaces the history atomically at any size, and keeps its state and TTL. A failure leaves it intact."""
+        await self._replace(lambda log, checkpoint: log.replace(items, checkpoint))
 
     async def pop_item(self) -> TResponseInputItem | None:
         """Removes and returns the newest item."""
@@ -123,7 +130,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
         if compaction is None:
             await await_session_mutation(self._in_turn(Conversation.delete))
         elif callers.is_result_empty():
-            await await_session_mutation(self._in_turn(lambda log: log.compact([])))
+            await self._replace(lambda log, checkpoint: log.compact([], checkpoint))
         else:
             # A compaction that cannot use the hooks below clears and then adds. That becomes one write.
             self._compaction = compaction
@@ -136,33 +143,40 @@ class RaftdSession(GuardedAdapter, SessionABC):
         """False makes the SDK use the public methods."""
         if self._is_customized:
             return False
-        await await_session_mutation(self._in_turn(lambda log: log.compact(items)))
+        await self._replace(lambda log, checkpoint: log.compact(items, checkpoint))
         return True
 
     async def _get_compaction_snapshot(
         self, limit: int, *, prune_prefix: Callable[[TResponseInputItem], bool] | None = None, **unknown: object
     ) -> Any:
         """The last `limit` items, and a function that replaces those from a position on unless the log has changed.
-        It also drops the older items if `prune_prefix` is true of them all."""
+        It also drops the oldest items while `prune_prefix` is true of them."""
         if unknown or self._is_customized:
             return None
         view = await self._in_turn(lambda log: log.load(limit + 1))
         if view is None:
             return None
+        run = asyncio.current_task()
         is_complete = len(view.rows) <= limit
         rows = list(filter(is_message, view.rows if is_complete else view.rows[1:]))
 
-        async def replace(log: Conversation, index: int, items: list[TResponseInputItem]) -> bool:
+        async def replace(
+            log: Conversation, index: int, items: list[TResponseInputItem], checkpoint: Checkpoint
+        ) -> bool:
             if prune_prefix is not None and index > 0 and (whole := await log.load()):
-                older = (row for row in whole.rows if row["index"] < index)
-                if all(is_message(row) and prune_prefix(data_of(row)) for row in older):
-                    index = 0
-            return await log.replace_if_unchanged(view, index, items)
+                older = [row for row in whole.rows if row["index"] < index]
+                kept = list(dropwhile(lambda row: is_message(row) and prune_prefix(data_of(row)), older))
+                if len(kept) < len(older) and all(map(is_message, kept)):
+                    pruned = [*(Message(data_of(row), row.get("id")) for row in kept), *items]
+                    with suppress(StagingUnsupported):
+                        return await log.replace_if_unchanged(view, 0, pruned, checkpoint)
+            return await log.replace_if_unchanged(view, index, items, checkpoint)
 
         async def replace_suffix(start: int, items: list[TResponseInputItem]) -> bool:
             if not 0 <= start < len(rows):
                 return False
-            return await await_session_mutation(self._in_turn(lambda log: replace(log, rows[start]["index"], items)))
+            index = rows[start]["index"]
+            return await self._replace(lambda log, checkpoint: replace(log, index, items, checkpoint), run)
 
         return hooks.snapshot(list(map(data_of, rows)), is_complete, replace_suffix)
 
@@ -171,6 +185,18 @@ class RaftdSession(GuardedAdapter, SessionABC):
         """True if a subclass may transform the items, which the hooks would bypass."""
         methods = ("get_items", "add_items", "clear_session")
         return any(getattr(type(self), name) is not getattr(RaftdSession, name) for name in methods)
+
+    async def _replace(
+        self, operation: Callable[[Conversation, Checkpoint], Awaitable[T]], run: asyncio.Task[Any] | None = None
+    ) -> T:
+        """The SDK shields a replacement from cancellation. Staging can take seconds, so it polls the waiting tasks."""
+        requests = {task: task.cancelling() for task in (asyncio.current_task(), self._holder, run) if task}
+
+        def checkpoint() -> None:
+            if any(task.cancelling() > count for task, count in requests.items()):
+                raise asyncio.CancelledError
+
+        return await await_session_mutation(self._in_turn(lambda log: operation(log, checkpoint)))
 
     async def _in_turn(self, operation: Callable[[Conversation], Awaitable[T]]) -> T:
         name = self.name
