@@ -80,6 +80,7 @@ NIGHTLY = [
     Part("fuzz", f"{FUZZ} 600", f"{FUZZ} 2", needs_binaries=False),
     Part("sanitizers", "scripts/check address thread", "scripts/check --short address thread", needs_binaries=False),
     Part("fleets", f"{FLEET} && scripts/prove/langgraph-fleet", f"{FLEET} --seconds 30"),
+    Part("openai-sdk", "scripts/prove/openai-sdk", "scripts/prove/openai-sdk --short"),
     Part("kubernetes", "scripts/prove/processes --tier nightly", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
     Part("release-upgrade", f"{UPGRADE} && {ROLLBACK}", f"{UPGRADE} --rounds 1 --untimed && {ROLLBACK} --untimed"),
