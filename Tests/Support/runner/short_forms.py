@@ -22,6 +22,7 @@ SHORT_FORMS = [
     ShortForm("langgraph-fleet", "langgraph-fleet --seconds 15"),
     ShortForm("proxy", "proxy --clients 20 --period 1 --listeners 6 --seconds 18 --untimed"),
     ShortForm("restarts", "restarts --clients 8 --rounds 1 --untimed"),
+    ShortForm("compactions", "compactions --rounds 10 --items 3000 --mb 3 --seed 1 --untimed"),
     ShortForm("bounded", "bounded --short"),
     ShortForm("grow", "grow --seconds 1 --untimed"),
     ShortForm("upgrade", "upgrade --from $RAFTD_BIN_DIR/raftd --rounds 1 --untimed"),

@@ -70,7 +70,7 @@ FLEET = "scripts/prove/conversation-fleet"
 FROM_LAST_RELEASE = f'--from "$(scripts/build-release {LAST_RELEASE})/raftd"'
 UPGRADE = f"scripts/prove/upgrade {FROM_LAST_RELEASE}"
 ROLLBACK = f"scripts/prove/rollback {FROM_LAST_RELEASE}"
-FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-full", "verdict"]
+FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-full", "verdict", "compactions"]
 """The scenarios that run with their default options, which include time bounds."""
 
 NIGHTLY = [

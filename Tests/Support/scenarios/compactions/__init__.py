@@ -1,0 +1,1 @@
+"""Compactions of one conversation under cancellations and crashes."""
