@@ -11,7 +11,7 @@ from testbed.programs import REPOSITORY
 MARKERS = {
     "nightly": ("nightly", "runs in the nightly tier"),
     "serial": ("serial", "runs in the extended tier, while no other test runs"),
-    "extended": ("extended", "takes over 3 s of CPU time, or waits for a timer of 10 s or more"),
+    "extended": ("extended", "takes over about 2 s of CPU time, or waits for a timer of 10 s or more"),
     "debian": ("extended", "needs the Debian packages that are its arguments"),
     "root": ("extended", "mounts file systems; is skipped for other users"),
 }
