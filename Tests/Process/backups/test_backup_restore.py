@@ -10,7 +10,7 @@ from support.callers import api
 from support.commands import run
 from support.etcd import call
 from support.nodes import start
-from support.waiting import eventually
+from support.waiting import eventually, wait_logged
 from testbed.programs import REPOSITORY
 
 pytestmark = pytest.mark.extended
@@ -74,7 +74,10 @@ def test_a_node_that_lists_a_running_restored_node_is_told_to_join(raftctl, save
     first, second = cluster.nodes
     raftctl("restore", "complete", *target(first))
     cluster.start([first])
-    assert f"--join {first.cluster_address}" in refusal_of(second, "--peers", *second.peers)
+    second.start()
+    wait_logged(second, f"http://{first.cluster_address}/raft/join")
+    assert not second.is_ready
+    second.stop()
     second.start("--join", first.cluster_address)
     cluster.wait_ready()
     check(second, saved.versions[-1])
