@@ -55,7 +55,9 @@ export class RaftdSessionStore {
    */
   async append(key, entries) {
     check("entries", entries, ["an array", Array.isArray]);
-    if (entries.length > 0) await this.#transcript(key).append(entries);
+    if (entries.length === 0) return;
+    const main = key.subpath ? this.#transcript({ projectKey: key.projectKey, sessionId: key.sessionId }) : undefined;
+    await this.#transcript(key).append(entries, main);
   }
 
   /** @param {SessionKey} key @returns {Promise<SessionStoreEntry[] | null>} */

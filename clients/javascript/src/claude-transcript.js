@@ -54,10 +54,12 @@ export class ClaudeTranscript {
    * An entry without a `uuid` gets a random id. If the SDK retries a batch that failed, the entry gets the same id
    * again, since the batch or a part of it may have been stored.
    * @param {SessionStoreEntry[]} entries
+   * @param {ClaudeTranscript} [main] For a subagent, the transcript of its conversation.
    */
-  append(entries) {
+  append(entries, main) {
     const batch = [...entries];
     return this.#inOrder(async () => {
+      if (main && this.#epoch === 0) await main.#checkNotVanished();
       const failed = this.#failed;
       const batchId = failed && failed.text === encode(batch).text ? failed.batchId : await uniqueId();
       const messages = batch.map((data, place) => ({ id: uuidOf(data) ?? `${batchId}/${place}`, data }));
@@ -69,6 +71,12 @@ export class ClaudeTranscript {
         throw error;
       }
     });
+  }
+
+  async #checkNotVanished() {
+    if (this.#epoch === 0 || await this.#log.info()) return;
+    const what = `append to a subagent of session ${this.#log.name}: the session was deleted or has expired.`;
+    throw new NotFound(`${what} Nothing was changed: load it again.`);
   }
 
   /** @template T @param {() => Promise<T>} action */

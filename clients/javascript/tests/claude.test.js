@@ -149,6 +149,15 @@ test("a transcript that was deleted or replaced since it was loaded aborts the r
   }
 });
 
+test("a vanished conversation gets no new subagent", async () => {
+  const prefix = newPrefix();
+  const store = storeAt(prefix);
+  await store.append(CHAT, said("a"));
+  await storeAt(prefix).user(CHAT.projectKey).delete();
+  await assert.rejects(store.append(agent("x"), said("b")), { name: "NotFound" });
+  assert.deepEqual(await store.listSubkeys(CHAT), []);
+});
+
 test("releaseOn aborts a run and lets the next one begin", async () => {
   const [store, request] = [storeAt(newPrefix()), new AbortController()];
   const run = await store.exclusive(CHAT, { leaseTtl: 600, releaseOn: request.signal });

@@ -13,8 +13,9 @@ export class ClaudeTranscript {
      * An entry without a `uuid` gets a random id. If the SDK retries a batch that failed, the entry gets the same id
      * again, since the batch or a part of it may have been stored.
      * @param {SessionStoreEntry[]} entries
+     * @param {ClaudeTranscript} [main] For a subagent, the transcript of its conversation.
      */
-    append(entries: SessionStoreEntry[]): Promise<void>;
+    append(entries: SessionStoreEntry[], main?: ClaudeTranscript | undefined): Promise<void>;
     #private;
 }
 export type SessionStoreEntry = import("./claude-agent.js").SessionStoreEntry;

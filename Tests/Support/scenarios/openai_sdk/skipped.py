@@ -50,11 +50,4 @@ SKIPPED = {
         "test_compaction_preserves_unlimited_read[override]",
         "test_compaction_preserves_unlimited_read[negative]",
     ],
-    "difference: the SDK checks the key before a pop only for SQLite": [
-        "test_encrypted_session_skips_malformed_envelope_payload[non-ascii]",
-        "test_encrypted_session_skips_malformed_envelope_payload[surrogate]",
-        "test_encrypted_pop_wrong_key_preserves_recoverable_history",
-        "test_encrypted_pop_rechecks_authentication_after_expired_tail",
-        "test_encrypted_pop_cancellation_waits_for_authentication_rollback",
-    ],
 }

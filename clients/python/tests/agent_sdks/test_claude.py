@@ -183,6 +183,17 @@ async def test_a_vanished_transcript_is_not_continued(client, key, is_recreated)
 
 
 @with_client
+async def test_a_vanished_conversation_gets_no_new_subagent(client, key):
+    store = RaftdSessionStore(client)
+    await store.append(key, [entry(0)])
+    await RaftdSessionStore(client).user(key["project_key"]).delete()
+    for _ in range(2):
+        with pytest.raises(SessionChanged):
+            await store.append(key | {"subpath": "subagents/a"}, [entry(1)])
+    assert await store.list_subkeys(key) == []
+
+
+@with_client
 async def test_the_lease_fences_subagents_and_deletion(client, cluster, key):
     store, subagent = RaftdSessionStore(client, ttl=600), key | {"subpath": "subagents/a"}
     for stale in (lambda held: held.append(subagent, [entry(1)]), lambda held: held.delete(key)):

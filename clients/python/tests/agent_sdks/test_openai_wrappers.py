@@ -1,6 +1,7 @@
 """RaftdSession inside the SDK's compaction and encryption."""
 
 import time
+from contextlib import nullcontext
 from dataclasses import make_dataclass
 from types import SimpleNamespace
 from uuid import uuid4
@@ -11,6 +12,7 @@ from agents.extensions.memory import EncryptedSession
 from agents.memory import OpenAIResponsesCompactionSession, SessionABC
 from agents.memory import session as sdk_session
 from agents.testing import ScriptedModel, assistant_message
+from cryptography.fernet import InvalidToken
 from raftd import InvalidRequest, SessionChanged
 from raftd.claude_agent import RaftdSessionStore
 from raftd.google_adk import RaftdSessionService
@@ -180,6 +182,33 @@ async def test_a_compaction_yields_to_new_items_but_not_to_a_new_title(client):
     assert (await store.get_items())[2:] == HISTORY[:1]
     await automatically(compacting(store, meanwhile=lambda: log.write(set={"title": "Trip"})))
     assert await store.get_items() == [SUMMARY]
+
+
+@pytest.mark.parametrize("is_held", [False, True])
+@pytest.mark.parametrize("stack", STACKS)
+@with_client
+async def test_a_manual_compaction_keeps_what_another_worker_adds_meanwhile(client, stack, is_held):
+    store = RaftdSession(client, str(uuid4()))
+    other = STACKS[stack](RaftdSession(client, store.session_id))
+    await other.add_items(HISTORY[:-1])
+    async with store.exclusive(lease_ttl=600) if is_held else nullcontext(store) as own:
+        with pytest.raises(SessionChanged):
+            await manually(STACKS[stack](own, [SUMMARY], lambda: other.add_items(HISTORY[-1:])))
+        assert await other.get_items() == HISTORY
+        await manually(STACKS[stack](own, [SUMMARY], lambda: client.session(own.name).write(set={"title": "Trip"})))
+        assert await other.get_items() == [SUMMARY]
+
+
+@pytest.mark.parametrize("wrap", [lambda store: store, compacting], ids=["directly", "around compaction"])
+@with_client
+async def test_a_pop_with_a_wrong_key_removes_nothing(client, wrap):
+    store = wrap(RaftdSession(client, str(uuid4())))
+    session = encrypted(store)
+    await session.add_items(HISTORY)
+    with pytest.raises(InvalidToken):
+        await EncryptedSession("chat", store, "a wrong key").pop_item()
+    assert await session.pop_item() == HISTORY[-1]
+    assert await session.get_items() == HISTORY[:-1]
 
 
 @with_client

@@ -1,6 +1,7 @@
 """Operations on a session log that take several requests."""
 
 import asyncio
+from collections.abc import Awaitable, Callable
 from math import inf
 from random import SystemRandom
 
@@ -70,14 +71,22 @@ async def catch_up(transport: AsyncTransport, name: str, known: KnownIds) -> Kno
     return known.after_read(await read(transport, name, "index,id", known=known))
 
 
-async def pop(transport: AsyncTransport, name: str, lease: Claim | str | None) -> tuple[Entry, WriteResult] | None:
-    """The truncation depends on the revision that was read, so it removes that entry or nothing."""
+async def pop(
+    transport: AsyncTransport,
+    name: str,
+    lease: Claim | str | None,
+    check: Callable[[Entry], Awaitable[None]] | None = None,
+) -> tuple[Entry, WriteResult] | None:
+    """The truncation depends on the revision that was read, so it removes that entry or nothing.
+    `check` raises to keep the entry."""
     retries = Retries(transport, f"pop from session {name}")
     while True:
         view = await read(transport, name, None, last=1)
         if view is None or not view.rows:
             return None
         entry = entry_of(view.rows[0])
+        if check is not None:
+            await check(entry)
         call = writes.write(name, Write(truncate=entry.index).body, view.revision)
         try:
             return entry, await transport.call(call, lease)

@@ -42,7 +42,8 @@ class Conversation:
         self._lease = lease
         self._is_held = is_held
         self._subject = f"write to session {name}"
-        self._exists = False
+        self.exists = False
+        """Whether the log existed at the last read or write."""
         self._has_vanished = False
         """True from a `load` that has found the log gone until it is seen again or `delete` is called."""
         self._head: Head | None = None
@@ -55,14 +56,27 @@ class Conversation:
         """`cache_ids` saves `append_new` two requests, and needs all entries. While the conversation is held, a log
         that has vanished raises SessionChanged."""
         view = await logs.read(self._transport, self.name, "index,id,data", last)
-        if view is None and self._exists and self._is_held:
+        if view is None and self.exists and self._is_held:
             raise writes.changed(f"read session {self.name}", None)
-        has_vanished = view is None and (self._exists or self._has_vanished)
+        has_vanished = view is None and (self.exists or self._has_vanished)
         self._saw(view)
         self._has_vanished = has_vanished
         if cache_ids:
             self._known = KnownIds().after_read(view)
         return view
+
+    async def peek(self, last: int | None) -> View | None:
+        """Like `load`, but another writer's changes still count as unseen."""
+        head = self._head
+        view = await self.load(last)
+        if view is not None and head is not None:
+            self._head = head
+        return view
+
+    async def check_not_vanished(self) -> None:
+        """Raises SessionChanged if the log was seen and is gone."""
+        if self.exists and await logs.read(self._transport, self.name, "index", last=0) is None:
+            raise writes.changed(self._subject, None)
 
     async def write(
         self,
@@ -87,10 +101,10 @@ class Conversation:
         await self._apply(write, head or (self._head if self._is_held else None), None, checkpoint)
 
     async def compact(self, entries: Sequence[Any], checkpoint: Checkpoint) -> None:
-        """Replaces all entries with their summary, which must not revive a log that has vanished."""
+        """Replaces all entries with their summary, unless the log has changed or vanished since it was seen."""
         if self._has_vanished:
             raise writes.changed(self._subject, None)
-        await self.replace(entries, checkpoint)
+        await self.replace(entries, checkpoint, head=self._head)
 
     async def replace_if_unchanged(
         self, seen: View, start: int, entries: Sequence[Any], checkpoint: Checkpoint
@@ -129,9 +143,9 @@ class Conversation:
         with suppress(SessionChanged):
             await self._transport.call(writes.write(self.name, write.body, IMPOSSIBLE_REVISION), self._lease())
 
-    async def pop(self) -> Entry | None:
+    async def pop(self, check: Callable[[Entry], Awaitable[None]]) -> Entry | None:
         self._head = None
-        popped = await logs.pop(self._transport, self.name, self._lease())
+        popped = await logs.pop(self._transport, self.name, self._lease(), check)
         if popped is None:
             return None
         self._unsettled = None
@@ -162,7 +176,7 @@ class Conversation:
             expected = head[0] if head else revision
             retries = logs.Retries(self._transport, self._subject)
             while True:
-                call = writes.write(self.name, body, expected, self._exists)
+                call = writes.write(self.name, body, expected, self.exists)
                 try:
                     return await self._send(write, named(call, str(uuid4())))
                 except SessionChanged:
@@ -178,7 +192,7 @@ class Conversation:
         return view.revision if view and (view.epoch, view.next_index) == (epoch, next_index) else None
 
     def _saw(self, head: View | WriteResult | None) -> None:
-        self._exists = head is not None
+        self.exists = head is not None
         self._has_vanished = False
         self._head = None if head is None else (head.revision, head.epoch, head.next_index)
 

@@ -3,6 +3,7 @@
 """Operations on a session log that take several requests."""
 
 import time
+from collections.abc import Callable
 from math import inf
 from random import SystemRandom
 
@@ -72,14 +73,22 @@ def catch_up(transport: Transport, name: str, known: KnownIds) -> KnownIds:
     return known.after_read(read(transport, name, "index,id", known=known))
 
 
-def pop(transport: Transport, name: str, lease: Claim | str | None) -> tuple[Entry, WriteResult] | None:
-    """The truncation depends on the revision that was read, so it removes that entry or nothing."""
+def pop(
+    transport: Transport,
+    name: str,
+    lease: Claim | str | None,
+    check: Callable[[Entry], None] | None = None,
+) -> tuple[Entry, WriteResult] | None:
+    """The truncation depends on the revision that was read, so it removes that entry or nothing.
+    `check` raises to keep the entry."""
     retries = Retries(transport, f"pop from session {name}")
     while True:
         view = read(transport, name, None, last=1)
         if view is None or not view.rows:
             return None
         entry = entry_of(view.rows[0])
+        if check is not None:
+            check(entry)
         call = writes.write(name, Write(truncate=entry.index).body, view.revision)
         try:
             return entry, transport.call(call, lease)

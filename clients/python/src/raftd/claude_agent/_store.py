@@ -70,6 +70,8 @@ class RaftdSessionStore(GuardedAdapter):
         name = self._name(key)
         async with self._conversations.turn(name):
             log = self._conversations.log(name, key["session_id"])
+            if key.get("subpath") and not log.exists:
+                await self._conversations.log(self._main(key), key["session_id"]).check_not_vanished()
             with self._identifier.identified(name, entries) as messages:
                 await batches.append(log, messages, partial(summaries.with_summary, log, key))
 

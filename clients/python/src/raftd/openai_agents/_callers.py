@@ -1,7 +1,7 @@
 """Reads from the call stack what the SDK's session protocol does not tell a store: why it is being called."""
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from types import FrameType
 
 from agents.memory import OpenAIResponsesCompactionSession
@@ -26,6 +26,20 @@ def replacing_compaction() -> FrameType | None:
 def is_result_empty() -> bool:
     """Within the `clear_session` of a compaction: whether no `add_items` will follow."""
     return any(frame.f_locals.get("output_items") == [] for frame in _stack() if _compacts(frame))
+
+
+def is_rollback_read() -> bool:
+    """Within `get_items`: whether a compaction reads the items only to restore them, and does not summarize them."""
+    return any(_compacts(frame) and frame.f_code.co_name == "_get_all_underlying_session_items" for frame in _stack())
+
+
+def key_check() -> Callable[[object], object] | None:
+    """Within `pop_item`: the function of EncryptedSession that rejects an item encrypted with another key. The SDK
+    passes it only to SQLite."""
+    for frame in _stack():
+        if _is_sdk(frame) and frame.f_code.co_qualname == "EncryptedSession.pop_item":
+            return frame.f_locals.get("authenticate")
+    return None
 
 
 def is_resumed_run() -> bool:

@@ -22,7 +22,7 @@ from .. import AsyncClient, Lease, Message
 from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
 from .._conversations.conversation import Checkpoint
 from .._session_writes import changed
-from .._sessions import data_of, is_message
+from .._sessions import Entry, data_of, is_message
 from .._stages import StagingUnsupported
 from . import _callers as callers
 from . import _hooks as hooks
@@ -101,7 +101,8 @@ class RaftdSession(GuardedAdapter, SessionABC):
         """All items, or the last `limit`, oldest first."""
         limit = resolve_session_limit(limit, self.session_settings)
         hooks.report_window(self, limit)
-        view = await self._in_turn(lambda log: log.load(None if limit is None else max(limit, 0)))
+        read = Conversation.peek if callers.is_rollback_read() else Conversation.load
+        view = await self._in_turn(lambda log: read(log, None if limit is None else max(limit, 0)))
         return [] if view is None else view.data()
 
     async def add_items(self, items: list[TResponseInputItem]) -> None:
@@ -120,8 +121,14 @@ class RaftdSession(GuardedAdapter, SessionABC):
         await self._replace(lambda log, checkpoint: log.replace(items, checkpoint))
 
     async def pop_item(self) -> TResponseInputItem | None:
-        """Removes and returns the newest item."""
-        entry = await await_session_mutation(self._in_turn(Conversation.pop))
+        """Removes and returns the newest item. Under an EncryptedSession with a wrong key, raises InvalidToken."""
+        authenticate = callers.key_check()
+
+        async def check(entry: Entry) -> None:
+            if authenticate is not None:
+                await asyncio.to_thread(authenticate, entry.data)
+
+        entry = await await_session_mutation(self._in_turn(lambda log: log.pop(check)))
         return None if entry is None else entry.data
 
     async def clear_session(self) -> None:
