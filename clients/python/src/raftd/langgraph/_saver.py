@@ -20,11 +20,12 @@ from langgraph.store.base import TTLConfig
 from .. import AsyncClient, Client, Lease, LeaseLost
 from ._copying import copy_thread
 from ._deleting import checkpoints_of_run, delete_run, delete_thread, prune
-from ._exclusive import Run, begin
+from ._exclusive import COMPLETED, Run, begin
 from ._expiry import renew, sweep
 from ._keys import Address
 from ._reading import Reader
 from ._records import Summary
+from ._resuming import reject_resume
 from ._runner import Runner
 from ._search import Search
 from ._steps import PART_SIZE, Steps
@@ -81,10 +82,16 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     # Read
 
     def get_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
-        return self._runner.run(self._get_tuple(config))
+        saved = self._runner.run(self._get_tuple(config))
+        if saved is None:
+            reject_resume(config)
+        return saved
 
     async def aget_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
-        return await self._runner.arun(self._get_tuple(config))
+        saved = await self._runner.arun(self._get_tuple(config))
+        if saved is None:
+            reject_resume(config)
+        return saved
 
     def list(
         self,
@@ -213,7 +220,10 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         self._sweeper.start()
         place = Address.of_config(config)
         run = Run.of(config) if self._is_exclusive else None
-        writer = Writer(place, self.serde, self._part_size, self._is_exclusive, run, self._expiry, self._recent)
+        is_graph = config.keys() >= COMPLETED
+        writer = Writer(
+            place, self.serde, self._part_size, self._is_exclusive, is_graph, run, self._expiry, self._recent
+        )
         return writer, self._lease_of(place.thread)
 
     def _copy(self, source: object, target: object) -> Steps[None]:

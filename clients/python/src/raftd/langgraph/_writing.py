@@ -8,7 +8,7 @@ from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.base import ChannelVersions, Checkpoint, CheckpointMetadata
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
-from .. import Conflict, Delete, Missing, Put, RevisionIs, ValueIs
+from .. import Conflict, Delete, KeyValue, Missing, Put, RevisionIs, ValueIs
 from . import _keys as keys
 from ._exclusive import Run, conflict
 from ._expiry import written
@@ -36,6 +36,8 @@ class Writer:
     serde: SerializerProtocol
     part_size: int
     is_exclusive: bool
+    is_graph: bool
+    """False for a direct call, which may copy a checkpoint without its parent."""
     run: Run | None
     expiry: float | None
     recent: dict[Address, Summary]
@@ -99,7 +101,7 @@ class Writer:
         return replace(summary, revision=revision)
 
     def _parent(self, saved: SavedCheckpoint) -> Steps[Summary | None]:
-        """Raises Conflict if it is gone, and the checkpoint is not whole without it."""
+        """Raises Conflict if it is gone, and the checkpoint is not whole without it or would revive the thread."""
         if saved["parent"] is None:
             return None
         if recent := self.recent.pop(self.place, None):
@@ -110,7 +112,20 @@ class Writer:
                 f"thread {self.place.thread}: checkpoint {self.place.checkpoint} was deleted during this run, and "
                 f"{', '.join(sorted(channels))} cannot be rebuilt without it. Run again from the newest checkpoint."
             )
+        # Step -1 begins a thread, even if the caller's config names a checkpoint.
+        if entry is None and self.is_graph and saved["metadata"].get("step", -1) >= 0:
+            _, newest = yield from self._newest()
+            if not (newest and newest.checkpoint):
+                raise Conflict(
+                    f"thread {self.place.thread} was deleted or has expired during this run, so its checkpoint was "
+                    "not stored. Start a new run."
+                )
         return Summary.read(entry) if entry else None
+
+    def _newest(self) -> Steps[tuple[KeyValue | None, Address | None]]:
+        """The head of the namespace, and its newest checkpoint."""
+        head = yield from read(keys.head_key(self.place))
+        return head, Head.read(head).address if head else (yield from newest_address(self.place))
 
     def _packed(
         self, saved: SavedCheckpoint, changed: ChannelVersions, parent: Summary | None, upload: Upload
@@ -140,8 +155,7 @@ class Writer:
         if not self.is_exclusive or self.run or not saved["parent"] or saved["metadata"].get("source") == "fork":
             return Change()
         key = keys.head_key(self.place)
-        head = yield from read(key)
-        newest = Head.read(head).address if head else (yield from newest_address(self.place))
+        head, newest = yield from self._newest()
         if newest and newest.checkpoint not in (saved["parent"], saved["checkpoint"]["id"]):
             raise conflict(self.place.thread)
         return Change(conditions=[RevisionIs(key, head.revision) if head else Missing(key)])
