@@ -13,6 +13,7 @@ extended = pytest.mark.extended
         # The seeds that catch the mutants.
         ("run --faults --nodes 3-5 --seed 1 --runs 15", 0),
         pytest.param("run --faults --nodes 5 --seed 1 --runs 30", 0, marks=extended),
+        ("crash-points --short --workload contents", 0),
         pytest.param("crash-points --short", 0, marks=extended),
         # A simulation that passes without fsync proves nothing.
         pytest.param("run --faults --only crash --seed 1 --runs 10 --without-sync", 1, marks=extended),
