@@ -50,8 +50,9 @@ def test_what_no_majority_held_is_never_served(cluster, tmp_path):
     third = next(node for node in roles(cluster)[1] if node is not forgetful)
     third.kill()
     assert api(forgetful).put("key6", "right").status == 201
+    # The leader must keep its majority: in a new term it would not know what was acknowledged.
+    cluster.start([third])
     forgetful.kill()
-    start(third)
     forgetful.wipe()
     image.rename(forgetful.directory)
     start(forgetful)

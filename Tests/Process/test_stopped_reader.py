@@ -25,10 +25,11 @@ def test_a_log_that_nobody_reads_stops_nothing(new_node, tmp_path, cleanup):
     fill(pipe)
     node.start()
     eventually("the node to serve", lambda: node.is_ready)
-    log = bytearray()
+    log = bytearray(os.read(pipe, 1 << 20))
+    # Only once: each signal queues a reload, and the shutdown waits for all of them.
+    node.send_signal(SIGHUP)
 
     def goes_on():
-        node.send_signal(SIGHUP)
         with suppress(BlockingIOError):
             log.extend(os.read(pipe, 1 << 16))
         return b"reloaded the configuration" in log

@@ -127,12 +127,18 @@ struct HTTPClientTests {
         let client = bench.client(server.port, options: options)
         var results: [String] = []
         client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { results.append(summary($0)) }
-        client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 30) { result in
-            results.append(summary(result))
-            client.close()
-            server.close()
-            bench.finish()
+        var poll: Timer?
+        poll = Timer(on: bench.loop) {
+            guard client.isConnected else { return }
+            poll?.close()
+            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 30) { result in
+                results.append(summary(result))
+                client.close()
+                server.close()
+                bench.finish()
+            }
         }
+        poll?.start(afterMilliseconds: 0, repeatingMilliseconds: 1)
         try bench.run()
         #expect(results == ["timed out, not sent", "lost"])
     }

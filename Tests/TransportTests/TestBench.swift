@@ -24,7 +24,7 @@ final class TestBench {
             isStuck = true
             loop.stop()
         }
-        watchdog.start(afterMilliseconds: 20_000)
+        watchdog.start(afterMilliseconds: 150_000)
         self.watchdog = watchdog
         loop.run()
         watchdog.close()

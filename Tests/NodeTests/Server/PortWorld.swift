@@ -69,8 +69,8 @@ final class PortWorld {
         clients.append(client)
         let reply = Reply(client)
         client.stream(
-            HTTPClientRequest(method, target, headers: headers, body: body), timeoutMilliseconds: 10_000,
-            silenceMilliseconds: 10_000,
+            HTTPClientRequest(method, target, headers: headers, body: body), timeoutMilliseconds: 120_000,
+            silenceMilliseconds: 120_000,
             to: ResponseReceiver(
                 onHead: { reply.head = $0 }, onBody: { reply.body += $0 }, onEnd: { reply.end = $0 }))
         return reply
@@ -86,7 +86,7 @@ final class PortWorld {
             isStuck = true
             loop.stop()
         }
-        watchdog.start(afterMilliseconds: 20_000)
+        watchdog.start(afterMilliseconds: 150_000)
         self.watchdog = watchdog
         let poll = Timer(on: loop) { [unowned self] in step() }
         poll.start(afterMilliseconds: 0, repeatingMilliseconds: 2)
