@@ -108,11 +108,12 @@ let package = Package(
         .executableTarget(name: "raftd", dependencies: ["Node"], swiftSettings: strict),
         .target(name: "Load", dependencies: ["Bytes", "HTTP", "Reactor", "Transport"], swiftSettings: strict),
         .target(name: "Backups", dependencies: ["Bytes", "Raft", "StateMachine", "TLS"], swiftSettings: pure),
+        .target(name: "Export", dependencies: ["Bytes", "HTTP", "StateMachine"], swiftSettings: pure),
         .target(name: "EtcdImport", dependencies: ["Bytes", "StateMachine"], swiftSettings: pure),
         .executableTarget(
             name: "raftctl",
             dependencies: [
-                "Load", "Backups", "EtcdImport",
+                "Load", "Backups", "Export", "EtcdImport",
                 "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "Console", "Etcd",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ],
@@ -179,7 +180,7 @@ let package = Package(
             swiftSettings: tests),
         // SwiftPM rebuilds a target only when a direct dependency changes, and stale objects crash the test binary.
         .testTarget(
-            name: "BackupsTests", dependencies: ["Backups", "StateMachine", "Raft", "Bytes", "TLS"],
+            name: "BackupsTests", dependencies: ["Backups", "Export", "StateMachine", "Raft", "Bytes", "TLS"],
             swiftSettings: tests),
         .testTarget(
             name: "EtcdImportTests", dependencies: ["EtcdImport", "StateMachine", "Etcd", "Raft", "Bytes"],
@@ -244,7 +245,7 @@ if let names = Context.environment["RAFTD_TARGETS"] {
 if Context.environment["RAFTD_BUILD_ORDER"] != nil {
     let waiting: [String: [Target.Dependency]] = [
         "HTTP": ["Raft", "Etcd"], "TLS": ["HTTP"], "HTTP2": ["HTTP"], "Backups": ["EtcdAPI", "MCP"],
-        "EtcdImport": ["EtcdAPI", "MCP"],
+        "EtcdImport": ["EtcdAPI", "MCP"], "Export": ["EtcdAPI", "MCP"],
     ]
     for target in package.targets { target.dependencies += waiting[target.name] ?? [] }
 }

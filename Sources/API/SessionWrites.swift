@@ -18,7 +18,7 @@ public enum SessionWrites {
             "invalid_body", maxDepth: maximumDepth, maxValues: maximumValues
         ) { object in
             let arguments: Arguments = try Arguments(
-                object, allowed: ["truncate", "staged", "append", "set", "unset", "ttl", "keys"])
+                object, allowed: ["truncate", "staged", "changed_at", "append", "set", "unset", "ttl", "keys"])
             return (try SessionWrite(arguments), try arguments.list("keys", maximum: SessionWrite.maximumKeyOperations))
         }
         var write: SessionWrite = parsed

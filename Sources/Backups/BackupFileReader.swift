@@ -6,6 +6,8 @@ import TLS
 public final class BackupFileReader {
     public let state: StateMachine
     public let hasContents: Bool
+    /// The chunks read so far that the cluster could not supply when the backup was taken.
+    public private(set) var missingChunks: Set<Chunk.ID> = []
     private let source: any ByteSource
     private let name: String
     /// Read from the source and not yet consumed.
@@ -14,10 +16,10 @@ public final class BackupFileReader {
     /// Reads the snapshot.
     /// - Parameter name: for messages.
     /// - Complexity: memory for the state.
-    public init(_ source: any ByteSource, name: String) throws {
+    public init(_ source: any ByteSource, name: String, keepsOnlyHeaps: Bool = false) throws {
         self.source = source
         self.name = name
-        var decoder = SnapshotDecoder()
+        var decoder = SnapshotDecoder(keepsOnlyHeaps: keepsOnlyHeaps)
         decoder.isBackup = true
         var trailer = EtcdTrailer()
         var rest: [UInt8]?
@@ -39,7 +41,7 @@ public final class BackupFileReader {
         buffer = rest ?? []
     }
 
-    /// Calls `body` for each chunk of the state, with `nil` for one that is corrupt or cut off.
+    /// Calls `body` for each chunk of the state, with `nil` for one that is missing, corrupt or cut off.
     /// - Precondition: ``hasContents``.
     public func readContents(_ body: (Chunk, [UInt8]?) throws -> Void) throws {
         precondition(hasContents, "\(name) has no contents")
@@ -47,11 +49,21 @@ public final class BackupFileReader {
             while buffer.count < chunk.size, let piece = try source.next() { buffer += piece }
             let bytes: [UInt8] = Array(buffer.prefix(chunk.size))
             buffer.removeFirst(bytes.count)
-            try body(chunk, chunk.matches(bytes) ? bytes : nil)
+            let isIntact = chunk.matches(bytes)
+            if !isIntact, bytes == chunk.placeholder { missingChunks.insert(chunk.id) }
+            try body(chunk, isIntact ? bytes : nil)
         }
         guard buffer.isEmpty, try source.next() == nil else {
             throw BackupFailure("\(name) is corrupt: unexpected data after the end of the backup")
         }
+    }
+}
+
+extension Chunk {
+    /// The stand-in for this chunk in a partial backup file: `RAFTD-MISSING`, cut or padded with zeros to its size.
+    public var placeholder: [UInt8] {
+        let mark = Array("RAFTD-MISSING".utf8.prefix(size))
+        return mark + Array(repeating: 0, count: size - mark.count)
     }
 }
 

@@ -38,7 +38,7 @@ public struct BackupID: Sendable, Hashable, Comparable, CustomStringConvertible 
         "\(UTCTime.text(milliseconds: time).filter { $0 != ":" })_\(revision)_\(cluster)_\(short)"
     }
 
-    /// Within a cluster the revision decides, so a wrong clock cannot make an old backup the newest.
+    /// Within a cluster, by revision. ``StoredBackup`` also allows for a revision that went back.
     public static func < (left: BackupID, right: BackupID) -> Bool {
         guard left.cluster == right.cluster else { return left.cluster < right.cluster }
         return (left.revision, left.time, left.nonce) < (right.revision, right.time, right.nonce)

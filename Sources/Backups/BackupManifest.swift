@@ -1,7 +1,8 @@
 import Bytes
+public import Raft
 import TLS
 
-/// The summary of a complete backup, which is written last: one line of JSON, then a line with its SHA-256.
+/// The summary of a finished backup, which is written last: one line of JSON, then a line with its SHA-256.
 public struct BackupManifest: Sendable, Equatable {
     private static let format: UInt64 = 1
 
@@ -13,6 +14,13 @@ public struct BackupManifest: Sendable, Equatable {
     public let contentsSize: UInt64
     /// SHA-256, in hexadecimal.
     let snapshotDigest: String
+    /// `nil` in a manifest of release 0.5.
+    public let sessionCount: UInt64?
+    public let members: [String]
+    /// Increases when a cluster's revision goes back, as after a rollback of its disks.
+    let timeline: UInt64
+    /// The chunks that no member could supply.
+    public let missingChunks: Set<Chunk.ID>
 
     public var size: UInt64 { snapshotSize + contentsSize }
 
@@ -25,6 +33,10 @@ public struct BackupManifest: Sendable, Equatable {
         object["snapshot_size"] = JSONValue(snapshotSize)
         object["contents_size"] = JSONValue(contentsSize)
         object["snapshot_sha256"] = .string(snapshotDigest)
+        object["conversations"] = sessionCount.map { JSONValue($0) }
+        object["members"] = .array(members.map { .string($0) })
+        object["timeline"] = JSONValue(timeline)
+        object["missing_chunks"] = .array(missingChunks.map(\.description).sorted().map { .string($0) })
         return BackupManifest.withDigest(JSONValue.object(object).encoded)
     }
 
@@ -40,9 +52,12 @@ public struct BackupManifest: Sendable, Equatable {
             let snapshotSize = object["snapshot_size"]?.uint64, let contentsSize = object["contents_size"]?.uint64,
             let digest = object["snapshot_sha256"]?.string
         else { return nil }
+        func texts(_ name: String) -> [String] { object[name]?.array?.compactMap(\.string) ?? [] }
         return BackupManifest(
             id: id, keyCount: keys, heapCount: heaps, snapshotSize: snapshotSize, contentsSize: contentsSize,
-            snapshotDigest: digest)
+            snapshotDigest: digest, sessionCount: object["conversations"]?.uint64, members: texts("members"),
+            timeline: object["timeline"]?.uint64 ?? 0,
+            missingChunks: Set(texts("missing_chunks").compactMap { Chunk.ID(hex: $0) }))
     }
 
     private static func withDigest(_ line: [UInt8]) -> [UInt8] {

@@ -19,27 +19,30 @@ public struct BackupSelection: Sendable {
 
     public func includes(_ id: BackupID) -> Bool { matchesNames(id) && id.time < before ?? .max }
 
-    /// The selected backups, oldest first within each cluster.
+    /// The selected backups, in the same order.
     /// - Throws: if there is none.
-    public func all(of backups: Set<BackupID>, in location: String) throws -> [BackupID] {
+    public func all(of backups: [StoredBackup], in location: String) throws -> [StoredBackup] {
         guard !backups.isEmpty else { throw BackupFailure("\(location) has no backups: check the location") }
-        let selected: [BackupID] = backups.filter(includes).sorted()
+        let selected: [StoredBackup] = backups.filter { includes($0.id) }
         guard selected.isEmpty else { return selected }
         throw BackupFailure(
             "no backup in \(location) matches (\(backups.count) in total): list them with raftctl backups")
     }
 
-    /// The newest selected backup.
+    /// The newest selected backup. An unfinished one is selected only by its ID.
     /// - Throws: if there is none, or the choice is ambiguous.
-    public func newest(of backups: Set<BackupID>, in location: String) throws -> BackupID {
-        let selected: [BackupID] = try all(of: backups, in: location)
+    public func newest(of catalog: Catalog, in location: String) throws -> StoredBackup {
+        let backups: [StoredBackup] = backup.isEmpty ? catalog.finished : catalog.all
+        let selected: [StoredBackup] = try all(of: backups, in: location)
         // Before the time is applied, so that it never chooses the cluster.
-        let newest: [BackupID] = Dictionary(
-            backups.filter(matchesNames).map { ($0.cluster, $0) }, uniquingKeysWith: max
-        )
-        .values.sorted { $0.time > $1.time }
+        let newest: [BackupID] = Dictionary(backups.map(\.id).filter(matchesNames).map { ($0.cluster, $0) }) { $1 }
+            .values.sorted { $0.time > $1.time }
         guard newest.count == 1 else {
-            let clusters: [String] = newest.map { "\($0.cluster) (last backup \(UTCTime.text(milliseconds: $0.time)))" }
+            let clusters: [String] = newest.map { id in
+                let members = catalog.members(of: id.cluster).joined(separator: " ")
+                let time = UTCTime.text(milliseconds: id.time)
+                return "\(id.cluster) (last backup \(time)\(members.isEmpty ? "" : "; members \(members)"))"
+            }
             throw BackupFailure(
                 "\(location) has backups of \(newest.count) clusters: choose one with --cluster: \(clusters.joined(separator: ", "))"
             )

@@ -1,9 +1,9 @@
 /// The folders of a repository (docs/internals/disk-format.md).
 public enum Folder: String, Sendable, CaseIterable {
-    /// One manifest for each complete backup.
+    /// One manifest for each finished backup.
     case backups
     case snapshots
-    /// One list of chunk objects for each complete, running or interrupted backup.
+    /// One list of chunk objects for each finished, running or interrupted backup.
     case indexes
     case chunks
     /// One list of chunk objects for each running or interrupted prune.
@@ -17,6 +17,8 @@ public typealias Listing = [String: UInt64]
 public protocol ByteSource: AnyObject {
     /// The next piece; `nil` at the end.
     func next() throws -> [UInt8]?
+    /// Returns to the start.
+    func rewind() throws
 }
 
 extension ByteSource {
@@ -36,7 +38,7 @@ public protocol ByteSink: AnyObject {
 
 /// An object that is being written and has no name yet.
 public protocol PendingObject: ByteSink {
-    /// Stores it durably. A manifest must appear whole or not at all.
+    /// Stores it durably. It may be visible before it is whole.
     func commit(as name: String, in folder: Folder) throws
 }
 
@@ -52,10 +54,16 @@ public protocol ObjectStore: AnyObject {
     /// Stores a chunk object, at the latest in ``flushChunks()``.
     func putChunk(_ bytes: [UInt8], as name: String) throws
     func flushChunks() throws
-    /// Calls `body` once for each object, with `nil` for one that does not exist.
+    /// Calls `body` once for each object, with `nil` for one that does not exist. The source of one that is
+    /// unreadable throws ``DamagedObject``.
     func read(_ objects: Listing, in folder: Folder, _ body: (_ name: String, (any ByteSource)?) throws -> Void) throws
     /// Deletes those of the objects that exist.
     func remove(_ names: [String], in folder: Folder) throws
+    /// Frees the space of old interrupted uploads that no listing shows, if it can.
+    func discardHiddenUploads()
+    /// Called if no backup was found.
+    /// - Throws: if a wrong location or password may be the reason.
+    func checkIsEmpty() throws
 }
 
 extension ObjectStore {
@@ -67,10 +75,12 @@ extension ObjectStore {
 
     /// Reads listed objects, and skips those that were deleted since.
     /// - Throws: also if an object is still listed but cannot be read, since ignoring it could delete data.
-    func readListed(_ objects: Listing, in folder: Folder, _ body: (_ name: String, [UInt8]) throws -> Void) throws {
+    func readListed(_ objects: Listing, in folder: Folder, _ body: (_ name: String, any ByteSource) throws -> Void)
+        throws
+    {
         var absent: [String] = []
         try read(objects, in: folder) { name, source in
-            if let source { try body(name, try source.readAll()) } else { absent.append(name) }
+            if let source { try body(name, source) } else { absent.append(name) }
         }
         guard !absent.isEmpty else { return }
         let listing: Listing = try list(folder)

@@ -2,13 +2,13 @@ import Bytes
 public import Raft
 import StateMachine
 
-/// Calls `body` with the verified bytes of each chunk, in order.
-public typealias ChunkFetcher = (_ chunks: [Chunk], _ body: (Chunk, [UInt8]) throws -> Void) throws -> Void
+/// Calls `body` with the verified bytes of each chunk, in order; `nil` for one that the cluster has lost.
+public typealias ChunkFetcher = (_ chunks: [Chunk], _ body: (Chunk, [UInt8]?) throws -> Void) throws -> Void
 
 extension Repository {
     private static let maximumAttempts: Int = 4
 
-    /// Adds a backup.
+    /// Adds a backup, which is partial if a chunk is neither in the cluster nor in the repository.
     /// - Parameter receive: writes the snapshot through a ``SnapshotReceiver``.
     /// - Returns: also the bytes of contents that were uploaded.
     public func backUp(receive: (any ByteSink) throws -> ReceivedSnapshot, fetch: ChunkFetcher) throws
@@ -16,12 +16,14 @@ extension Repository {
     {
         // First, so that an unreachable store costs the cluster nothing.
         var usable: Set<ChunkObject> = try usableObjects()
+        let earlier: Set<BackupID> = try finishedBackups()
         let pending: any PendingObject = try store.newObject()
         let snapshot: ReceivedSnapshot = try receive(pending)
         try pending.append(snapshot.endFrame)
         let (outline, chunks): (SnapshotOutline, [Chunk]) = (snapshot.outline, snapshot.outline.chunks())
         var announced: [String] = []
         var uploadedBytes: UInt64 = 0
+        var missing: Set<Chunk.ID> = []
         let manifest: BackupManifest
         do {
             var id: BackupID
@@ -31,34 +33,63 @@ extension Repository {
                     nonce: .random(in: 0 ... .max))
                 let objects: [ChunkObject] = Repository.plan(chunks, reusing: usable, writer: id.nonce)
                 announced.append("\(id)")
-                try store.write(BackupIndex.encode(objects), as: "\(id)", in: .indexes)
-                uploadedBytes += try upload(objects.filter { $0.writer == id.nonce }, fetch)
+                try write(BackupIndex.encode(objects), of: id, in: .indexes)
+                missing = []
+                uploadedBytes += try upload(objects.filter { $0.writer == id.nonce }, fetch, missing: &missing)
                 // A prune that missed the index has published its deletion list by now, or has finished.
                 usable = try usableObjects()
-                guard let lost = objects.first(where: { !usable.contains($0) }) else { break }
+                guard let lost = objects.first(where: { !usable.contains($0) && !missing.contains($0.chunk.id) }) else {
+                    break
+                }
                 guard announced.count < Repository.maximumAttempts else {
                     throw BackupFailure(
                         "\(Folder.chunks)/\(lost.name) is missing from \(location) after \(announced.count) attempts: check that nothing else deletes objects there"
                     )
                 }
             }
-            try store.remove(announced.dropLast(), in: .indexes)
+            // discarded: the credentials may not allow it, and a prune does it too
+            try? store.remove(announced.dropLast(), in: .indexes)
             progress("storing the snapshot")
             try pending.commit(as: "\(id)", in: .snapshots)
+            let storedSize: UInt64? = try store.list(.snapshots)["\(id)"]
             try checkNotPruned(id)
+            guard storedSize == snapshot.size else { throw notStored(id, in: .snapshots) }
             manifest = BackupManifest(
                 id: id, keyCount: UInt64(outline.keyCount), heapCount: UInt64(outline.heapCount),
                 snapshotSize: snapshot.size,
-                contentsSize: chunks.reduce(0) { $0 + UInt64($1.size) }, snapshotDigest: Hex.encode(snapshot.digest))
+                contentsSize: chunks.reduce(0) { $0 + UInt64($1.size) }, snapshotDigest: Hex.encode(snapshot.digest),
+                sessionCount: UInt64(outline.sessionCount), members: outline.members,
+                timeline: timeline(for: id, after: earlier), missingChunks: missing)
         } catch {
             // discarded: a prune removes what is left
             try? removeBackups(announced)
             throw error
         }
         // No cleanup if this fails: the manifest may exist, and a prune may have removed older backups because of it.
-        try store.write(manifest.encoded, as: "\(manifest.id)", in: .backups)
+        try write(manifest.encoded, of: manifest.id, in: .backups)
         try checkNotPruned(manifest.id)
         return (manifest, uploadedBytes)
+    }
+
+    /// Writes an object and reads it back.
+    private func write(_ bytes: [UInt8], of id: BackupID, in folder: Folder) throws {
+        try store.write(bytes, as: "\(id)", in: folder)
+        try store.read(["\(id)": 0], in: folder) { _, source in
+            guard try source?.readAll() != bytes else { return }
+            try checkNotPruned(id)
+            throw notStored(id, in: folder)
+        }
+    }
+
+    private func notStored(_ id: BackupID, in folder: Folder) -> BackupFailure {
+        BackupFailure(
+            "\(folder)/\(id) in \(location) differs from what was written: check the storage and its free space")
+    }
+
+    private func timeline(for id: BackupID, after earlier: Set<BackupID>) -> UInt64 {
+        // discarded: unreadable older backups must not prevent a new one, which then begins a timeline
+        let own = try? catalog(indexes: [:]) { $0.cluster == id.cluster }
+        return own?.timeline(for: id, after: earlier) ?? id.time
     }
 
     /// The stored chunk objects that no prune is about to delete.
@@ -78,12 +109,14 @@ extension Repository {
     }
 
     /// - Parameter objects: all of one writer.
-    /// - Returns: their size in bytes.
-    private func upload(_ objects: [ChunkObject], _ fetch: ChunkFetcher) throws -> UInt64 {
+    /// - Returns: the bytes that were uploaded.
+    private func upload(_ objects: [ChunkObject], _ fetch: ChunkFetcher, missing: inout Set<Chunk.ID>) throws -> UInt64
+    {
         guard let writer = objects.first?.writer else { return 0 }
         let total: String = Printable.size(objects.reduce(0) { $0 + UInt64($1.chunk.size) })
         var done: UInt64 = 0
         try fetch(objects.map(\.chunk)) { chunk, bytes in
+            guard let bytes else { return missing.formUnion([chunk.id]) }
             try store.putChunk(bytes, as: ChunkObject(chunk: chunk, writer: writer).name)
             done += UInt64(bytes.count)
             progress("\(Printable.size(done)) of \(total) copied")

@@ -10,33 +10,46 @@ public struct PruneResult: Sendable {
 }
 
 extension Repository {
-    /// The suffix under which a store may upload a manifest before it renames it.
-    public static let partialSuffix: String = ".partial"
     /// The last line of a deletion list. A list without it is still being written.
     private static let endOfList: String = "end"
 
     /// Removes the selected backups that have expired, and the chunks that no other backup needs.
-    /// - Parameter now: Unix time in milliseconds.
+    /// - Parameters:
+    ///   - retention: `nil` to remove all backups of the one selected cluster.
+    ///   - spared: kept in any case.
+    ///   - now: Unix time in milliseconds.
     /// - Throws: before it removes anything, if the index of a kept backup is damaged.
-    public func prune(_ retention: Retention, of selection: BackupSelection, now: UInt64, isDryRun: Bool = false) throws
-        -> PruneResult
-    {
+    public func prune(
+        _ retention: Retention?, of selection: BackupSelection, sparing spared: BackupID? = nil, now: UInt64,
+        isDryRun: Bool = false
+    ) throws -> PruneResult {
         progress("listing \(location)")
         // In the reverse of the order in which a backup writes, so that all parts of a listed object's backup are
         // listed.
         let manifests: Listing = try store.list(.backups)
         let snapshots: Listing = try store.list(.snapshots)
         let lists: [String: [String]] = try deletionLists()
-        let stored: Set<ChunkObject> = ChunkObject.all(in: try store.list(.chunks))
+        let chunks: Listing = try store.list(.chunks)
         let indexes: Listing = try store.list(.indexes)
 
-        let complete: Set<BackupID> = BackupID.all(in: manifests)
-        let selected: [BackupID] = try selection.all(of: complete, in: location)
-        var expired: Set<BackupID> = retention.expired(
-            complete: complete, unfinished: BackupID.all(in: indexes).subtracting(complete), now: now
-        ).filter(selection.includes)
-        expired.subtract(try fallbacks(among: selected, expired: expired, snapshots, stored))
-        let kept: Set<BackupID> = complete.subtracting(expired)
+        let stored: Set<ChunkObject> = ChunkObject.all(in: chunks)
+        let listed: Set<BackupID> = BackupID.finished(in: manifests)
+        if listed.isEmpty, indexes.isEmpty { try store.checkIsEmpty() }
+        let catalog = try catalog(finished: listed, indexes: indexes)
+        let candidates: [StoredBackup] = retention == nil ? catalog.all : catalog.finished
+        // It is no error if another prune has removed the selected backups since they were listed.
+        let selected =
+            listed.contains(where: selection.includes)
+            ? candidates.filter { selection.includes($0.id) } : try selection.all(of: candidates, in: location)
+        var expired: Set<BackupID> = Set(selected.map(\.id))
+        if let retention {
+            expired = retention.expired(in: catalog, now: now).filter { selection.includes($0) && $0 != spared }
+            expired.subtract(try fallbacks(among: selected, expired: expired, snapshots, stored))
+        } else if selected.first?.id.cluster != selected.last?.id.cluster {
+            throw BackupFailure("several clusters in \(location) match: give a longer ID prefix")
+        }
+        let finished: [BackupID] = catalog.finished.map(\.id)
+        let kept: Set<BackupID> = Set(finished).subtracting(expired)
 
         var garbage: [String: UInt64] = Listing(uniqueKeysWithValues: stored.map { ($0.name, UInt64($0.chunk.size)) })
         var needed: Set<ChunkObject> = []
@@ -45,7 +58,9 @@ extension Repository {
         for object in needed { garbage[object.name] = nil }
 
         if !isDryRun {
-            let orphans: Set<BackupID> = BackupID.all(in: snapshots).subtracting(complete).subtracting(
+            let orphans: Set<BackupID> = BackupID.all(in: snapshots).union(BackupID.all(in: manifests)).subtracting(
+                finished
+            ).subtracting(
                 BackupID.all(in: indexes))
             try removeBackups(expired.union(orphans).map(\.description))
             garbage = try removeChunks(garbage, unlessInIndexesExcept: examined)
@@ -55,9 +70,13 @@ extension Repository {
                 $0.value.last == Repository.endOfList && remaining.isDisjoint(with: $0.value)
             }.map(\.key)
             try store.remove(spent, in: .deletions)
+            try removeTemporaryFiles(
+                [.backups: manifests, .snapshots: snapshots, .chunks: chunks, .indexes: indexes],
+                running: catalog.unfinished.filter { !expired.contains($0) }, finished: finished)
+            if !catalog.unfinished.isEmpty || !expired.isEmpty { store.discardHiddenUploads() }
         }
         return PruneResult(
-            kept: kept.sorted(), removed: expired.intersection(complete).sorted(), chunkCount: garbage.count,
+            kept: finished.filter(kept.contains), removed: finished.filter(expired.contains), chunkCount: garbage.count,
             chunkBytes: garbage.values.reduce(0, +))
     }
 
@@ -65,8 +84,10 @@ extension Repository {
     func deletionLists() throws -> [String: [String]] {
         var lists: [String: [String]] = [:]
         let listing: Listing = try store.list(.deletions).filter { RandomID(hex: $0.key) != nil }
-        try store.readListed(listing, in: .deletions) { name, bytes in
-            lists[name] = bytes.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+        try store.readListed(listing, in: .deletions) { name, source in
+            lists[name] = try source.readAll().split(separator: UInt8(ascii: "\n")).map {
+                String(decoding: $0, as: UTF8.self)
+            }
         }
         return lists
     }
@@ -74,30 +95,53 @@ extension Repository {
     /// The manifests go first, so that no listed backup lacks a part.
     func removeBackups(_ names: [String]) throws {
         guard !names.isEmpty else { return }
-        try store.remove(names + names.map { $0 + Repository.partialSuffix }, in: .backups)
+        try store.remove(names, in: .backups)
         try store.remove(names, in: .indexes)
         // A backup that was still running may have written its manifest meanwhile.
         try store.remove(names, in: .backups)
         try store.remove(names, in: .snapshots)
     }
 
-    /// For each cluster with expired backups, the newest backup whose objects all exist. A newer one that lacks any
-    /// does not replace it.
-    private func fallbacks(
-        among backups: [BackupID], expired: Set<BackupID>, _ snapshots: Listing, _ stored: Set<ChunkObject>
-    ) throws -> [BackupID] {
-        let clusters: Set<ClusterID> = Set(expired.map(\.cluster))
-        return try clusters.compactMap { cluster in
-            try backups.reversed().first { id in
-                guard id.cluster == cluster else { return false }
-                do {
-                    return try manifest(of: id).snapshotSize == snapshots["\(id)"]
-                        && stored.isSuperset(of: index(of: id))
-                } catch is DamagedObject {
-                    return false
+    /// Removes what rclone leaves of interrupted uploads: `NAME.partial` and `NAME.RANDOM.partial`.
+    private func removeTemporaryFiles(_ listings: [Folder: Listing], running: [BackupID], finished: [BackupID]) throws {
+        for folder in Folder.allCases {
+            let names: [String] = (listings[folder] ?? [:]).keys.filter { name in
+                guard name.hasSuffix(".partial"), let match = name.firstMatch(of: /^(.*[-_]([0-9a-f]{16}))\./),
+                    !running.contains(where: { $0.short == match.2 })
+                else { return false }
+                guard let id = BackupID(String(match.1)) else {
+                    return !ChunkObject.all(in: [String(match.1): 0]).isEmpty
                 }
+                // A backup that is uploading its index is not yet known to be running.
+                return folder != .indexes || finished.contains { $0.time > id.time + 86_400_000 }
+            }
+            try store.remove(names, in: folder)
+        }
+    }
+
+    /// For each cluster with expired backups, the newest complete backup whose objects all exist, and the newest such
+    /// partial one after it. A newer backup that has lost an object does not replace them.
+    private func fallbacks(
+        among backups: [StoredBackup], expired: Set<BackupID>, _ snapshots: Listing, _ stored: Set<ChunkObject>
+    ) throws -> [BackupID] {
+        var found: [BackupID] = []
+        for cluster in Set(expired.map(\.cluster)) {
+            var hasPartial = false
+            for backup in backups.reversed() where backup.id.cluster == cluster {
+                guard let manifest = backup.manifest, manifest.snapshotSize == snapshots["\(backup.id)"],
+                    backup.status == .complete || !hasPartial
+                else { continue }
+                var damage: [DamagedObject] = []
+                let index = try Repository.noting(&damage) { try self.index(of: backup.id) }
+                if let failure = damage.first, failure.reason == .unreadable { throw failure }
+                guard index?.allSatisfy({ stored.contains($0) || manifest.missingChunks.contains($0.chunk.id) }) == true
+                else { continue }
+                found.append(backup.id)
+                if backup.status == .complete { break }
+                hasPartial = true
             }
         }
+        return found
     }
 
     /// - Returns: the backups whose indexes were intact.
@@ -107,9 +151,9 @@ extension Repository {
     {
         let wanted: Listing = listing.filter { BackupID($0.key).map { !skipped.contains($0) } ?? false }
         var intact: Set<BackupID> = []
-        try store.readListed(wanted, in: .indexes) { name, bytes in
+        try store.readListed(wanted, in: .indexes) { name, source in
             // A backup whose index is partly written looks for deletion lists after it has written the rest.
-            guard let id = BackupID(name), let objects = try BackupIndex.decode(bytes) else { return }
+            guard let id = BackupID(name), let objects = try BackupIndex.decode(source.readAll()) else { return }
             needed.formUnion(objects)
             intact.insert(id)
             progress("reading indexes: \(intact.count) of \(wanted.count)")
@@ -117,9 +161,9 @@ extension Repository {
         return intact
     }
 
-    /// - Parameter backups: complete ones without an intact index. Another prune may have removed them.
+    /// - Parameter backups: finished ones without an intact index. Another prune may have removed them.
     private func checkIndexes(of backups: Set<BackupID>) throws {
-        guard !backups.isEmpty, let id = backups.intersection(try completeBackups()).min() else { return }
+        guard !backups.isEmpty, let id = backups.intersection(try finishedBackups()).min() else { return }
         throw BackupFailure(
             """
             \(Folder.indexes)/\(id) in \(location) is missing or corrupt, so it is unknown which chunks that backup needs. Nothing was \

@@ -3,20 +3,22 @@ public import Raft
 public import StateMachine
 import TLS
 
-/// An object that a backup needs, and that is missing or corrupt.
+/// An object that a backup needs, and that is missing, corrupt or unreadable.
 public struct DamagedObject: Error, Sendable, Hashable, CustomStringConvertible {
-    public enum Reason: String, Sendable { case missing, corrupt }
+    public enum Reason: String, Sendable { case missing, corrupt, unreadable }
 
     /// Relative to the repository.
     public let path: String
     public let reason: Reason
+    private let cause: String?
 
-    init(_ folder: Folder, _ name: String, _ reason: Reason) {
+    public init(_ folder: Folder, _ name: String, _ reason: Reason, cause: String? = nil) {
+        self.cause = cause
         path = "\(folder)/\(name)"
         self.reason = reason
     }
 
-    public var description: String { "\(path) is \(reason)" }
+    public var description: String { "\(path) is \(reason)\(cause.map { ": \($0)" } ?? "")" }
 }
 
 /// Many backups in one store, with each chunk stored once. It uses no locks: docs/decisions/0034-backup-repository.md.
@@ -32,22 +34,6 @@ public struct Repository {
 
     public var location: String { store.location }
 
-    public func completeBackups() throws -> Set<BackupID> { BackupID.all(in: try store.list(.backups)) }
-
-    /// The backups that are running or were interrupted.
-    public func unfinishedBackups() throws -> Set<BackupID> {
-        try BackupID.all(in: store.list(.indexes)).subtracting(completeBackups())
-    }
-
-    /// The manifests of those backups that still exist; `nil` for a corrupt one.
-    public func manifests(of backups: [BackupID]) throws -> [(id: BackupID, manifest: BackupManifest?)] {
-        var found: [(id: BackupID, manifest: BackupManifest?)] = []
-        try store.readListed(Listing(uniqueKeysWithValues: backups.map { ("\($0)", 0) }), in: .backups) { name, bytes in
-            if let id = BackupID(name) { found.append((id, try BackupManifest.decode(bytes, of: id))) }
-        }
-        return found.sorted { $0.id < $1.id }
-    }
-
     /// - Throws: ``DamagedObject``, or an error of the store.
     public func manifest(of id: BackupID) throws -> BackupManifest {
         try read(id, in: .backups) { try BackupManifest.decode($0.readAll(), of: id) }
@@ -61,11 +47,12 @@ public struct Repository {
     /// Decodes a backup's snapshot.
     /// - Parameter manifest: `nil` if it is damaged; the snapshot's own checksums are still verified.
     /// - Throws: ``DamagedObject``, or an error of the store.
-    public func state(of id: BackupID, _ manifest: BackupManifest?) throws -> StateMachine {
+    public func state(of id: BackupID, _ manifest: BackupManifest?, keepsOnlyHeaps: Bool = false) throws -> StateMachine
+    {
         progress("reading the snapshot of backup \(id.short)")
         return try read(id, in: .snapshots) { source in
             let hasher = SHA256.Hasher()
-            var decoder = SnapshotDecoder()
+            var decoder = SnapshotDecoder(keepsOnlyHeaps: keepsOnlyHeaps)
             var decoded: Result<Void, SnapshotFailure> = .success(())
             while let piece = try source.next() {
                 hasher.add(piece)
@@ -74,9 +61,17 @@ public struct Repository {
             if let manifest, Hex.encode(hasher.finish()) != manifest.snapshotDigest { return nil }
             switch decoded.flatMap({ Result { () throws(SnapshotFailure) in try decoder.finish().0 } }) {
             case .success(let state): return state
+            case .failure where manifest == nil: return nil
             case .failure(let failure): throw BackupFailure("\(location): \(Folder.snapshots)/\(id): \(failure)")
             }
         }
+    }
+
+    /// Calls `body` with a backup's snapshot, unverified.
+    /// - Throws: ``DamagedObject``, or an error of the store.
+    public func withSnapshot(of id: BackupID, _ body: (any ByteSource) throws -> Void) throws {
+        progress("reading the snapshot of backup \(id.short)")
+        try read(id, in: .snapshots, body)
     }
 
     /// Reads chunk objects, and calls `body` for each intact one.
@@ -91,10 +86,11 @@ public struct Repository {
         var damaged: [ChunkObject: DamagedObject] = [:]
         try store.read(sizes, in: .chunks) { name, source in
             guard let object = byName[name] else { return }
-            if let bytes = try source?.readAll(), object.chunk.matches(bytes) {
+            var failures: [DamagedObject] = []
+            if let source, let bytes = try Repository.noting(&failures, source.readAll), object.chunk.matches(bytes) {
                 try body(object.chunk, bytes)
             } else {
-                damaged[object] = DamagedObject(.chunks, name, source == nil ? .missing : .corrupt)
+                damaged[object] = failures.first ?? DamagedObject(.chunks, name, source == nil ? .missing : .corrupt)
             }
             done += UInt64(object.chunk.size)
             progress("\(Printable.size(done)) of \(total) read")
@@ -122,4 +118,7 @@ public struct Repository {
 
 extension BackupID {
     static func all(in listing: Listing) -> Set<BackupID> { Set(listing.keys.compactMap(BackupID.init)) }
+
+    /// The backups that have a manifest. An empty one is still being written.
+    static func finished(in manifests: Listing) -> Set<BackupID> { all(in: manifests.filter { $0.value > 0 }) }
 }

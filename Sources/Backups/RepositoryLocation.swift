@@ -44,12 +44,16 @@ public enum RepositoryLocation: Sendable, Equatable, CustomStringConvertible {
         return redacted
     }
 
+    /// As it was given, with any credentials.
+    public var root: String {
+        switch self {
+        case .folder(let text), .remote(let text): text
+        }
+    }
+
     /// The path of a folder within the repository.
     public func path(of folder: Folder) -> String {
-        switch self {
-        case .folder(let text), .remote(let text):
-            text + (text.hasSuffix(":") || text.hasSuffix("/") ? "" : "/") + folder.rawValue
-        }
+        root + (root.hasSuffix(":") || root.hasSuffix("/") ? "" : "/") + folder.rawValue
     }
 
     private static func parts(of remote: String) -> (name: String, path: String) {

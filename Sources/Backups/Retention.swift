@@ -5,22 +5,26 @@ public struct Retention: Sendable {
     private let count: Int
     private let days: UInt64
 
-    /// The newest backup is always kept.
+    /// The newest complete backup is always kept, and the newest partial one after it.
     public init(count: Int?, days: Int?) {
         self.count = max(1, count ?? 1)
         self.days = UInt64(clamping: days ?? 0)
     }
 
-    /// An unfinished backup expires when it would have if it were complete, so it does not matter whether it is still
-    /// running.
+    /// Only complete backups replace a complete one. An unfinished backup expires when it would have as a complete one,
+    /// so it does not matter whether it is still running.
     /// - Parameter now: Unix time in milliseconds.
-    func expired(complete: Set<BackupID>, unfinished: Set<BackupID>, now: UInt64) -> Set<BackupID> {
-        var newer: [ClusterID: Int] = [:]
+    func expired(in catalog: Catalog, now: UInt64) -> Set<BackupID> {
+        var newer: [ClusterID: (complete: Int, partial: Int)] = [:]
         var expired: Set<BackupID> = []
-        for id in complete.union(unfinished).sorted(by: >) {
-            let age: UInt64 = (now - min(now, id.time)) / 86_400_000
-            if newer[id.cluster, default: 0] >= count, age >= days { expired.insert(id) }
-            if complete.contains(id) { newer[id.cluster, default: 0] += 1 }
+        for backup in catalog.all.reversed() {
+            var seen = newer[backup.id.cluster] ?? (0, 0)
+            let age: UInt64 = (now - min(now, backup.id.time)) / 86_400_000
+            let successors = seen.complete + (backup.status == .partial ? seen.partial : 0)
+            if successors >= count, age >= days { expired.insert(backup.id) }
+            if backup.status == .complete { seen.complete += 1 }
+            if backup.status == .partial { seen.partial += 1 }
+            newer[backup.id.cluster] = seen
         }
         return expired
     }

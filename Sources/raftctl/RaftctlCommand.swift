@@ -42,7 +42,7 @@ struct RaftctlCommand: ParsableCommand {
                 name: "Backup",
                 subcommands: [
                     TakeBackupCommand.self, ListBackupsCommand.self, VerifyCommand.self, PruneCommand.self,
-                    RestoreCommand.self,
+                    RestoreCommand.self, ExportCommand.self, ImportCommand.self,
                 ]),
             CommandGroup(name: "Offline", subcommands: [InspectCommand.self]),
             CommandGroup(name: "Load", subcommands: [BenchCommand.self]),

@@ -79,7 +79,7 @@ private final class Command: @unchecked Sendable {
             prune.run()
             #expect(prune.failure == nil)
             #expect(
-                try test.repository.completeBackups().contains(id) && test.repository.damage == [], "after \(pause)")
+                try test.repository.finishedBackups().contains(id) && test.repository.damage == [], "after \(pause)")
             if wasDone { break }
         }
     }
@@ -115,14 +115,14 @@ private final class Command: @unchecked Sendable {
     }
 
     @Test func aBackupThatWasPrunedWhileItRanFailsAndLeavesNoManifest() throws {
-        for access in ["write chunks", "write snapshots", "write backups"] {
+        for access in ["write chunks", "write snapshots", "write backups", "finish backups"] {
             let slow = Command(bucket) { try source.backUp([UInt8(access.count)], to: $0) }
             slow.run(until: access)
             let id = try source.backUp([2], to: repository).manifest.id
             try repository.prune(keeping: 1)
             slow.run()
             #expect(
-                try slow.failure == nil ? repository.damage == [] : repository.completeBackups() == [id], "\(access)")
+                try slow.failure == nil ? repository.damage == [] : repository.finishedBackups() == [id], "\(access)")
         }
     }
 
@@ -134,7 +134,7 @@ private final class Command: @unchecked Sendable {
         var random = SeededRandom(seed: seed)
         let keep = Int.random(in: 1...2, using: &random)
         try prepare()
-        var everComplete = try repository.completeBackups()
+        var everComplete = try repository.finishedBackups()
         var running: [Command] = []
         defer { for command in running { command.kill() } }
         var toStart = 8
@@ -153,8 +153,8 @@ private final class Command: @unchecked Sendable {
             for _ in 0..<[1, 2, 5, 12, 40][Int.random(in: 0..<5, using: &random)] where !command.isDone {
                 let access = command.next
                 if Int.random(in: 0..<80, using: &random) == 0 { command.kill() } else { command.step() }
-                guard access.hasPrefix("remove") || access == "write backups" else { continue }
-                everComplete.formUnion(try repository.completeBackups())
+                guard access.hasPrefix("remove") || access == "finish backups" else { continue }
+                everComplete.formUnion(try repository.finishedBackups())
                 for id in everComplete.sorted().suffix(keep) {
                     try #require(try isIntact(id), "seed \(seed): \(id) after \(access)")
                 }

@@ -27,7 +27,7 @@ import Testing
     @Test func aWrongClockDoesNotDecideWhichBackupIsNewest() throws {
         try source.backUp([1], to: repository, time: 99 * Self.day)
         let newest = try source.backUp([2], to: repository, time: 5).manifest.id
-        #expect(try BackupSelection().newest(of: repository.completeBackups(), in: "") == newest)
+        #expect(try BackupSelection().newest(of: repository.catalog(), in: "").id == newest)
         #expect(try repository.prune(keeping: 1).kept == [newest])
     }
 
@@ -71,11 +71,11 @@ import Testing
         let first = try source.backUp([1], to: repository, time: 10).manifest.id
         let second = try source.backUp([1], to: repository, time: 20).manifest.id
         try Source(cluster: 2).backUp([1], to: repository, time: 30)
-        let all = try repository.completeBackups()
+        let all = try repository.catalog()
         #expect(throws: BackupFailure.self) { try BackupSelection(before: 25).newest(of: all, in: "") }
-        #expect(try BackupSelection(cluster: "1").newest(of: all, in: "") == second)
-        #expect(try BackupSelection(cluster: "1", before: 20).newest(of: all, in: "") == first)
-        #expect(try BackupSelection(backup: first.short.uppercased()).newest(of: all, in: "") == first)
+        #expect(try BackupSelection(cluster: "1").newest(of: all, in: "").id == second)
+        #expect(try BackupSelection(cluster: "1", before: 20).newest(of: all, in: "").id == first)
+        #expect(try BackupSelection(backup: first.short.uppercased()).newest(of: all, in: "").id == first)
         #expect(throws: BackupFailure.self) { try BackupSelection(cluster: "1", before: 10).newest(of: all, in: "") }
     }
 

@@ -42,7 +42,7 @@ final class Source {
     }
 
     @discardableResult
-    func backUp(_ numbers: [UInt8], to repository: Repository, time: UInt64 = 1000) throws -> (
+    func backUp(_ numbers: [UInt8], to repository: Repository, time: UInt64 = 1000, lost: [UInt8] = []) throws -> (
         manifest: BackupManifest, uploadedBytes: UInt64
     ) {
         try repository.backUp { sink in
@@ -51,11 +51,14 @@ final class Source {
             try receiver.add(snapshot)
             return try receiver.finish(time: time)
         } fetch: { chunks, body in
-            for chunk in chunks { try body(chunk, Source.bytes(UInt8(chunk.size - 10))) }
+            for chunk in chunks {
+                let number = UInt8(chunk.size - 10)
+                try body(chunk, lost.contains(number) ? nil : Source.bytes(number))
+            }
         }
     }
 
-    private func apply(_ operation: Operation) {
+    func apply(_ operation: Operation) {
         let payload = Command.payload(timestamp: 1, commandBytes: Command(operation).encode())
         state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
     }

@@ -42,10 +42,11 @@ import Testing
         "raftd": ["Node"],
         "Load": ["Bytes", "HTTP", "Reactor", "Transport"],
         "Backups": ["Bytes", "Raft", "StateMachine", "TLS"],
+        "Export": ["Bytes", "HTTP", "StateMachine"],
         "EtcdImport": ["Bytes", "StateMachine"],
         "raftctl": [
             "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",
-            "Glibc", "Console", "Etcd", "Load", "Backups", "EtcdImport", "Synchronization",
+            "Glibc", "Console", "Etcd", "Load", "Backups", "Export", "EtcdImport", "Synchronization",
         ],
         "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd", "HTTP", "API", "EtcdAPI"],
         "raftsim": ["Simulation", "Console", "Glibc"],

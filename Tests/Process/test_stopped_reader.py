@@ -26,7 +26,6 @@ def test_a_log_that_nobody_reads_stops_nothing(new_node, tmp_path, cleanup):
     node.start()
     eventually("the node to serve", lambda: node.is_ready)
     log = bytearray(os.read(pipe, 1 << 20))
-    # Only once: each signal queues a reload, and the shutdown waits for all of them.
     node.send_signal(SIGHUP)
 
     def goes_on():

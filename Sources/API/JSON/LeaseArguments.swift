@@ -34,7 +34,7 @@ extension Arguments {
         else {
             throw ArgumentFailure(name, "must be a duration of \(range.lowerBound) to \(range.upperBound) seconds")
         }
-        return UInt64(seconds * 1000)
+        return UInt64((seconds * 1000).rounded())
     }
 
     /// The token of a lease, which must be there.

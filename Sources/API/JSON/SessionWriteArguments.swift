@@ -5,11 +5,13 @@ extension SessionWrite {
     /// The range of a TTL, in seconds.
     public static let ttlSeconds: ClosedRange<UInt64> = 1...maximumTTL / 1000
 
-    /// Reads `truncate`, `staged`, `append`, `set`, `unset` and `ttl` from a client's request.
+    /// Reads `truncate`, `staged`, `changed_at`, `append`, `set`, `unset` and `ttl` from a client's request.
     public init(_ arguments: Arguments) throws(ArgumentFailure) {
         self.init()
         truncation = try arguments.index("truncate")
         if let value = arguments.value("staged") { staged = try StageReference(value) }
+        changedAt = try arguments.value("changed_at")?.timestamp(named: "changed_at")
+        guard changedAt == nil || staged != nil else { throw ArgumentFailure("changed_at", "needs `staged`") }
         for (place, value) in try arguments.list("append", maximum: Self.maximumMessages).enumerated() {
             messages.append(try SessionMessage(value, at: "append[\(place)]"))
         }

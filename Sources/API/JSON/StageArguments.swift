@@ -18,20 +18,25 @@ extension StageBatch {
     }
 }
 
-extension StageBatch.Entry {
+extension JSONValue {
     /// The end of the year 9999, which is the last of RFC 3339.
     private static let maximumTimestamp: UInt64 = 253_402_300_799_999
 
+    /// Unix time in milliseconds; `nil` for null.
+    func timestamp(named name: @autoclosure () -> String) throws(ArgumentFailure) -> UInt64? {
+        guard !isNull else { return nil }
+        guard let time = string.flatMap(UTCTime.milliseconds), time <= Self.maximumTimestamp else {
+            throw ArgumentFailure(name(), "must be a time since 1970, such as 2026-01-02T03:04:05Z")
+        }
+        return time
+    }
+}
+
+extension StageBatch.Entry {
     /// - Parameter place: names the value in errors.
     fileprivate init(_ value: JSONValue, at place: String) throws(ArgumentFailure) {
-        var timestamp: UInt64?
         let given = value.object?["timestamp"]
-        if let given, !given.isNull {
-            timestamp = given.string.flatMap(UTCTime.milliseconds)
-            guard let timestamp, timestamp <= Self.maximumTimestamp else {
-                throw ArgumentFailure("\(place).timestamp", "must be a time since 1970, such as 2026-01-02T03:04:05Z")
-            }
-        }
+        let timestamp = try given?.timestamp(named: "\(place).timestamp")
         guard let object = value.object, object["data"] == nil, object["data_text"] == nil else {
             let message = try SessionMessage(value, at: place, otherMembers: given == nil ? 0 : 1)
             self.init(SessionEntry(message), timestamp: timestamp)

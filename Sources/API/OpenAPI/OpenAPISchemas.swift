@@ -83,6 +83,7 @@ enum OpenAPISchemas {
             {"fields": {"name": "string", \(sessionFields), "state": "object"}}]}], "next": "string|null"}},
          "SessionWrite": {"fields": {"truncate?": "index|null",
             "staged?": {"anyOf": [{"fields": {"id": "Name", "count": "index"}}, "null"]},
+            "changed_at?": {"anyOf": ["time", "null"], "description": "With `staged`: the log's time of change."},
             "append?": {"type": ["array", "null"], "maxItems": \(SessionWrite.maximumMessages), "items": {"oneOf": [
                 {"fields": {"id?": "Name|null", "data": "any"}},
                 {"fields": {"id?": "Name|null", "data_text": "string"}}]}},

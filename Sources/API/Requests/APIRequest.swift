@@ -84,7 +84,7 @@ public struct APIRequest: Sendable {
             throw .badRequest(
                 "invalid_query", "\(name) must be a duration of \(range.lowerBound) to \(range.upperBound) seconds")
         }
-        return UInt64(seconds * 1000)
+        return UInt64((seconds * 1000).rounded())
     }
 
     // MARK: The body

@@ -11,6 +11,9 @@ final class ConfigurationReload {
     private let worker: DiskWorker
     private let onSignal: () -> Void
     private var watcher: SignalWatcher?
+    private var isReading: Bool = false
+    /// True if a signal arrived during the read. Any number of them cause one more read.
+    private var isOutdated: Bool = false
 
     /// - Parameter onSignal: called at each signal, for what else is read again.
     /// - Throws: if the signal cannot be watched.
@@ -27,7 +30,17 @@ final class ConfigurationReload {
 
     private func begin() {
         onSignal()
-        worker.submit(.side, { Options.launch(readFile: ConfigurationFile.readAgain) }) { [weak self] in self?.take($0)
+        if isReading { isOutdated = true } else { read() }
+    }
+
+    private func read() {
+        isReading = true
+        isOutdated = false
+        worker.submit(.side, { Options.launch(readFile: ConfigurationFile.readAgain) }) { [weak self] launch in
+            guard let self else { return }
+            isReading = false
+            take(launch)
+            if isOutdated, watcher != nil { read() }
         }
     }
 

@@ -3,7 +3,7 @@ import Bytes
 // A snapshot as bytes. Integers are little-endian; a count, a length, a revision and a number is a varint.
 //
 //     magic        8   RAFTDSNP
-//     version      4   4
+//     version      4   4, or 8 from disk format 8 on
 //     frames
 //
 //     frame
@@ -22,6 +22,8 @@ enum SnapshotFormat {
     static let magic = Array("RAFTDSNP".utf8)
     /// Versions 1 to 3 were never released; no number is used twice.
     static let version: UInt32 = 4
+    /// The same layout from disk format 8 on. An older raftctl then asks for an upgrade instead of reporting corruption.
+    static let versionOfFormat8: UInt32 = 8
     /// Magic and version.
     static let prologueSize = 12
     /// Length and checksum.
@@ -32,6 +34,35 @@ enum SnapshotFormat {
     /// The kinds of frames that are of no part.
     static let head: UInt8 = 1
     static let end: UInt8 = 8
+
+    static func checkPrologue(_ bytes: ArraySlice<UInt8>) throws(SnapshotFailure) {
+        guard bytes.starts(with: magic) else {
+            throw SnapshotFailure(offset: 0, reason: "this is not a raftd snapshot")
+        }
+        let found = bytes.suffix(4).reversed().reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
+        guard found == version || found == versionOfFormat8 else {
+            throw SnapshotFailure(
+                offset: UInt64(magic.count), reason: "unknown format version \(found): upgrade this binary")
+        }
+    }
+
+    /// The size of the frame at the start of `bytes`, with its header; `nil` if the header is incomplete.
+    static func frameSize(at bytes: ArraySlice<UInt8>) -> Int? {
+        guard bytes.count >= frameHeaderSize else { return nil }
+        return frameHeaderSize + bytes.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
+    }
+
+    /// Verifies a frame.
+    /// - Returns: a reader of its kind and items.
+    static func open(_ frame: ArraySlice<UInt8>) throws(ByteReader.Failure) -> ByteReader {
+        var header = ByteReader(frame)
+        let length = try header.readUInt32()
+        let content = frame.dropFirst(frameHeaderSize)
+        guard try header.readUInt32() == checksum(length: length, content: content) else {
+            throw .malformed("checksum mismatch: \(length) bytes are corrupt")
+        }
+        return ByteReader(content)
+    }
 
     /// The checksum in the header of a frame.
     static func checksum(length: UInt32, content: ArraySlice<UInt8>) -> UInt32 {

@@ -176,8 +176,7 @@ extension Leases {
         }
     }
 
-    /// - Parameter end: the index of the last entry applied.
-    mutating func restore(from reader: inout ByteReader, end: LogIndex) throws(ByteReader.Failure) {
+    static func readItem(from reader: inout ByteReader) throws(ByteReader.Failure) -> (name: [UInt8], Lease) {
         let name = try reader.readLeaseName()
         var lease = try Lease(reading: &reader, isOfEtcd: EtcdLease.id(name) != nil)
         for _ in 0..<(try reader.readCount(minimumSize: 3)) {
@@ -187,6 +186,12 @@ extension Leases {
             else { throw .malformed("the keys of a lease do not ascend, or are too many") }
             lease.add(key)
         }
+        return (name, lease)
+    }
+
+    /// - Parameter end: the index of the last entry applied.
+    mutating func restore(from reader: inout ByteReader, end: LogIndex) throws(ByteReader.Failure) {
+        let (name, lease) = try Leases.readItem(from: &reader)
         guard !leases.hasEntry(from: name), (1...max(end, 1)).contains(lease.token) else {
             throw .malformed("the leases do not ascend, or one was granted after \(end)")
         }

@@ -63,11 +63,13 @@ extension SessionLogs {
             }
             let entries: [[UInt8]] = write.messages.map { SessionEntry($0).encode(timestamp: moment.timestamp) }
             details += log.append(contentsOf: entries, sharing: &chunks)
-            if state != header.state || write.ttl ?? header.ttl != header.ttl || isCreated && details.isEmpty {
+            let needsEvent = details.isEmpty && (isCreated || write.changedAt != nil)
+            if state != header.state || write.ttl ?? header.ttl != header.ttl || needsEvent {
                 (header.state, header.ttl) = (state, write.ttl ?? header.ttl)
                 details.append(.update)
             }
             if details.isEmpty { header.renew(at: moment) } else { header.noteChange(at: moment) }
+            if let changedAt = write.changedAt { header.changedAt = changedAt }
             log.header = header
             for (place, detail) in details.enumerated() {
                 let kind: ResourceChange.Kind = isCreated && place == 0 ? .created : .updated

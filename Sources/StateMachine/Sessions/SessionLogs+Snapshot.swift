@@ -48,15 +48,14 @@ extension SessionLogs {
         return isOver
     }
 
-    /// Session logs as they come from a snapshot: each is put to the others when all its entries were read.
-    struct Loader: Sendable {
-        private var logs = SessionLogs()
-        private var last: (name: [UInt8], log: SessionLog, next: UInt64)?
+    /// An item of a snapshot.
+    enum Item {
+        /// A log without its entries, which follow up to the index `next`.
+        case log(name: [UInt8], SessionLog, next: UInt64)
+        case entry(encoded: ArraySlice<UInt8>)
 
         /// - Parameter end: the last index applied.
-        mutating func restore(
-            from reader: inout ByteReader, end: UInt64, isStage: Bool = false
-        ) throws(ByteReader.Failure) {
+        init(reading reader: inout ByteReader, end: UInt64, isStage: Bool) throws(ByteReader.Failure) {
             let kind = try reader.readUInt8()
             switch kind {
             case ItemKind.log, ItemKind.fork, ItemKind.withHeader:
@@ -69,23 +68,40 @@ extension SessionLogs {
                 guard appended / UInt64(hasHeader ? SessionWrite.maximumMessages : 1) <= end, next < 1 << 63 else {
                     throw .malformed("a session log ends at \(next) in a state at \(end)")
                 }
-                guard first <= next, last.map({ KeyOrder.precedes($0.name, name) }) ?? true else {
-                    throw .malformed("the session logs do not ascend, or one ends before it begins")
-                }
+                guard first <= next else { throw .malformed("a session log ends before it begins") }
                 let isFork: Bool = hasHeader ? try reader.readFlag() : kind == ItemKind.fork
                 let origin = isFork ? try SessionOrigin(reading: &reader, end: next) : nil
                 let header: SessionHeader? = hasHeader ? try SessionHeader(reading: &reader, end: end) : nil
+                self = .log(name: name, SessionLog(first: first, origin: origin, header: header), next: next)
+            case ItemKind.entry: self = .entry(encoded: try reader.readLengthPrefixedSlice(maxCount: reader.remaining))
+            default: throw .malformed("an item \(kind) of the session logs is unknown")
+            }
+        }
+    }
+
+    /// Session logs as they come from a snapshot: each is put to the others when all its entries were read.
+    struct Loader: Sendable {
+        private var logs = SessionLogs()
+        private var last: (name: [UInt8], log: SessionLog, next: UInt64)?
+
+        /// - Parameter end: the last index applied.
+        mutating func restore(
+            from reader: inout ByteReader, end: UInt64, isStage: Bool = false
+        ) throws(ByteReader.Failure) {
+            switch try Item(reading: &reader, end: end, isStage: isStage) {
+            case .log(let name, let log, let next):
+                guard last.map({ KeyOrder.precedes($0.name, name) }) ?? true else {
+                    throw .malformed("the session logs do not ascend")
+                }
                 try finishLast()
-                last = (name, SessionLog(first: first, origin: origin, header: header), next)
-            case ItemKind.entry:
+                last = (name, log, next)
+            case .entry(let encoded):
                 guard let last, last.log.next < last.next else {
                     throw .malformed("an entry belongs to no session log")
                 }
-                let encoded = try reader.readLengthPrefixedSlice(maxCount: reader.remaining)
                 // It must be one: whoever reads it later relies on that.
                 let entry = try LoggedSessionEntry(index: last.log.next, encoded)
                 self.last?.log.append(entry.entry.encode(timestamp: entry.timestamp))
-            default: throw .malformed("an item \(kind) of the session logs is unknown")
             }
         }
 

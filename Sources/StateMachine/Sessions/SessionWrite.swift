@@ -17,6 +17,8 @@ public struct SessionWrite: Sendable, Equatable {
     public var truncation: UInt64?
     /// The stage whose entries are moved to the end of the log, before `messages`.
     public var staged: StageReference?
+    /// Replaces the time of this write as the log's time of change; Unix milliseconds. Only with `staged`.
+    public var changedAt: UInt64?
     public var messages: [SessionMessage] = []
     /// Strictly ascending by name.
     public var stateChanges: [SessionState.Change] = []
@@ -63,7 +65,8 @@ public struct SessionWritten: Sendable, Equatable {
 }
 
 // The bytes of a write: condition; truncation and TTL, each u8 (0: none), then u64 if it is 1; count and messages; count
-// and state changes; the keys as a transaction that has only `then`.
+// and state changes; the keys as a transaction that has only `then`. With a stage, which the command's kind announces:
+// its reference; the time of change as the TTL.
 extension SessionWrite: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         condition.encode(into: &writer)
@@ -72,9 +75,12 @@ extension SessionWrite: ByteEncodable {
         Counted(messages).encode(into: &writer)
         Counted(stateChanges).encode(into: &writer)
         keyTransaction.encode(into: &writer)
+        guard let staged else { return }
+        staged.encode(into: &writer)
+        changedAt.encode(into: &writer)
     }
 
-    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
+    init(reading reader: inout ByteReader, hasStage: Bool) throws(ByteReader.Failure) {
         condition = try Condition(reading: &reader)
         truncation = try reader.readFlag() ? try reader.readUInt64() : nil
         ttl = try reader.readFlag() ? try reader.readUInt64() : nil
@@ -88,6 +94,9 @@ extension SessionWrite: ByteEncodable {
             ttl ?? 0 <= Self.maximumTTL, messages.count <= Self.maximumMessages,
             zip(stateChanges, stateChanges.dropFirst()).allSatisfy({ KeyOrder.precedes($0.name, $1.name) })
         else { throw .malformed("a write of a session log has invalid messages, state changes, keys or TTL") }
+        guard hasStage else { return }
+        staged = try StageReference(reading: &reader)
+        changedAt = try reader.readFlag() ? try reader.readUInt64() : nil
     }
 }
 

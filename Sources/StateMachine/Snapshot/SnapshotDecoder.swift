@@ -19,6 +19,7 @@ public struct SnapshotDecoder: Sendable {
     /// The size of the contents marker if it was read, else 0. The end frame does not count it.
     private var markerSize: UInt64 = 0
     fileprivate var keyCount: Int = 0
+    fileprivate var sessionCount: Int = 0
     /// The number of bytes after which only the outline is kept.
     fileprivate var outlineThreshold: UInt64 = .max
 
@@ -27,6 +28,12 @@ public struct SnapshotDecoder: Sendable {
     public var isBackup: Bool = false
 
     public init() { self.init(StateMachine()) }
+
+    /// - Parameter keepsOnlyHeaps: true to skip all but the heaps' lists of chunks, in bounded memory.
+    public init(keepsOnlyHeaps: Bool) {
+        self.init()
+        if keepsOnlyHeaps { outlineThreshold = 0 }
+    }
 
     /// - Parameter state: an empty one, whose limits hold.
     init(_ state: StateMachine) { loader = StateLoader(state) }
@@ -48,7 +55,7 @@ public struct SnapshotDecoder: Sendable {
                 if hasHead, offset > outlineThreshold, !loader.isOutline { loader.reduceToOutline() }
                 try take(frame, at: offset + UInt64(start))
             } else {
-                try checkPrologue(frame)
+                try SnapshotFormat.checkPrologue(frame)
                 hasPrologue = true
             }
             crc.update(frame)
@@ -97,34 +104,13 @@ public struct SnapshotDecoder: Sendable {
             throw SnapshotFailure(
                 offset: offset + UInt64(start), reason: "unexpected data after the end of the snapshot")
         }
-        guard available >= SnapshotFormat.frameHeaderSize else { return nil }
-        let length = pending[start..<start + 4].reversed().reduce(0) { $0 << 8 | Int($1) }
-        let size = SnapshotFormat.frameHeaderSize + length
+        guard let size = SnapshotFormat.frameSize(at: pending[start...]) else { return nil }
         return available >= size ? start + size : nil
     }
 
-    private mutating func checkPrologue(_ bytes: ArraySlice<UInt8>) throws(SnapshotFailure) {
-        guard bytes.starts(with: SnapshotFormat.magic) else {
-            throw SnapshotFailure(offset: 0, reason: "this is not a raftd snapshot")
-        }
-        let version = bytes.suffix(4).reversed().reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
-        guard version == SnapshotFormat.version else {
-            throw SnapshotFailure(
-                offset: UInt64(SnapshotFormat.magic.count),
-                reason: "unknown format version \(version): upgrade this binary")
-        }
-    }
-
     private mutating func take(_ frame: ArraySlice<UInt8>, at offset: UInt64) throws(SnapshotFailure) {
-        var header = ByteReader(frame)
         do throws(ByteReader.Failure) {
-            let length = try header.readUInt32()
-            let checksum = try header.readUInt32()
-            let bytes = frame.dropFirst(SnapshotFormat.frameHeaderSize)
-            guard checksum == SnapshotFormat.checksum(length: length, content: bytes) else {
-                throw .malformed("checksum mismatch: \(length) bytes are corrupt")
-            }
-            var reader = ByteReader(bytes)
+            var reader = try SnapshotFormat.open(frame)
             try take(kind: try reader.readUInt8(), &reader, at: offset)
             try reader.expectEnd()
         } catch {
@@ -143,6 +129,7 @@ public struct SnapshotDecoder: Sendable {
             try loader.restoreHead(from: &reader)
             hasHead = true
             keyCount = loader.keyCount
+            sessionCount = loader.sessionCount
         case SnapshotFormat.end:
             let size = try reader.readUInt64()
             let whole = try reader.readUInt32()
@@ -171,7 +158,7 @@ public struct SnapshotScanner: Sendable {
     public mutating func add(_ bytes: ArraySlice<UInt8>) throws(SnapshotFailure) { try decoder.add(bytes) }
 
     public mutating func finish() throws(SnapshotFailure) -> SnapshotOutline {
-        SnapshotOutline(try decoder.finish().0, keyCount: decoder.keyCount)
+        SnapshotOutline(try decoder.finish().0, keyCount: decoder.keyCount, sessionCount: decoder.sessionCount)
     }
 }
 

@@ -37,7 +37,7 @@ public struct SnapshotEncoder: Sendable {
         switch step {
         case .head:
             step = .parts(StateMachine.Part.allCases[...])
-            return SnapshotEncoder.prologue + frame(SnapshotFormat.head) { state.encodeHead(into: &$0) }
+            return prologue + frame(SnapshotFormat.head) { state.encodeHead(into: &$0) }
         case .parts(var parts):
             while let part = parts.first {
                 var isOver = false
@@ -61,10 +61,10 @@ public struct SnapshotEncoder: Sendable {
         }
     }
 
-    private static var prologue: [UInt8] {
+    private var prologue: [UInt8] {
         var writer = ByteWriter(reserving: SnapshotFormat.prologueSize)
         writer.append(bytes: SnapshotFormat.magic)
-        writer.append(SnapshotFormat.version)
+        writer.append(state.logContents >= .format8 ? SnapshotFormat.versionOfFormat8 : SnapshotFormat.version)
         return writer.bytes
     }
 

@@ -6,14 +6,21 @@ public struct SnapshotOutline: Sendable {
     public let clusterID: ClusterID
     public let revision: UInt64
     public let keyCount: Int
+    public let sessionCount: Int
+    /// The node IDs of the members, ascending.
+    public let members: [String]
     private let contents: HeapContents
 
-    public init(_ state: StateMachine) { self.init(state, keyCount: state.count) }
+    public init(_ state: StateMachine) {
+        self.init(state, keyCount: state.count, sessionCount: state.sessionLogs.count)
+    }
 
-    init(_ state: StateMachine, keyCount: Int) {
+    init(_ state: StateMachine, keyCount: Int, sessionCount: Int) {
         clusterID = state.configuration.clusterID
         revision = state.lastApplied
         self.keyCount = keyCount
+        self.sessionCount = sessionCount
+        members = state.configuration.members.compactMap(\.nodeID).sorted()
         contents = state.contents
     }
 
@@ -31,6 +38,9 @@ public struct SnapshotOutline: Sendable {
         }
         return chunks
     }
+
+    /// The chunks of a heap, in order; `nil` if it has no contents.
+    public func chunks(ofHeap name: [UInt8]) -> [Chunk]? { contents.heaps.get(name)?.manifest.chunks }
 
     /// The names of the heaps that have one of these chunks, ascending.
     public func heaps(with chunks: Set<Chunk.ID>) -> [[UInt8]] {

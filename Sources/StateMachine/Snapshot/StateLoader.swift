@@ -69,6 +69,7 @@ struct StateLoader: Sendable {
 
     /// The number of keys according to the head.
     var keyCount: Int { counts[1] }
+    var sessionCount: Int { counts[6] }
 
     /// Drops everything but what ``SnapshotOutline`` needs, and skips it from here on.
     mutating func reduceToOutline() {

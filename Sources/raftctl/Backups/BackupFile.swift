@@ -12,19 +12,20 @@ struct BackupFile {
     private let folder: ChunkFolder?
 
     /// Reads and verifies the snapshot.
-    init(_ path: String, contents: String?) throws {
+    init(_ path: String, contents: String?, keepsOnlyHeaps: Bool = false) throws {
         name = path == "-" ? "standard input" : path
         if path != "-", try EtcdFile(StandardIO.resolved(path)) != nil {
             throw ToolFailure("\(path) is an etcd file: check it with `raftctl restore \(path) DIR --dry-run`")
         }
         folder = try contents.map { try ChunkFolder(StandardIO.resolved($0)) }
         StandardIO.progress("reading the snapshot")
-        reader = try BackupFileReader(
-            path == "-" ? FileSource() : try FileSource(StandardIO.resolved(path)), name: name)
+        reader = try BackupFileReader(try FileSource.open(path), name: name, keepsOnlyHeaps: keepsOnlyHeaps)
         outline = SnapshotOutline(reader.state)
     }
 
     var state: StateMachine { reader.state }
+    /// After ``readContents(_:)``, the chunks that a partial backup lacks.
+    var missingChunks: Set<Chunk.ID> { reader.missingChunks }
 
     /// False if the file was made without contents and no folder was given.
     var suppliesContents: Bool { reader.hasContents || folder != nil }
@@ -39,7 +40,8 @@ struct BackupFile {
             StandardIO.progress("\(Printable.size(done)) of contents read")
             if let bytes = inFile ?? folder?.intactBytes(of: chunk) { return try body(chunk, bytes) }
             guard let path = folder.map({ "\($0.path)/\(chunk.id)" }), !reader.hasContents else {
-                return damaged.append((chunk, "chunk \(chunk.id) in \(name) is corrupt or truncated"))
+                let damage = missingChunks.contains(chunk.id) ? "was lost before the backup" : "is corrupt or truncated"
+                return damaged.append((chunk, "chunk \(chunk.id) in \(name) \(damage)"))
             }
             damaged.append((chunk, "\(path) is \(StandardIO.exists(path) ? "corrupt" : "missing")"))
         }

@@ -12,9 +12,11 @@ final class BackupHold {
     enum Start {
         case held(BackupHold)
         /// The cluster needs no scheduled backup now, for this reason.
-        case skipped(String)
+        case skipped(String, isRunning: Bool)
         /// The cluster did not register the backup, for this reason: it runs an older release, or cannot write.
         case unavailable(String)
+
+        var hold: BackupHold? { if case .held(let hold) = self { hold } else { nil } }
     }
 
     private static let renewalMilliseconds: Int32 = 20_000
@@ -43,7 +45,9 @@ final class BackupHold {
         try client.learnEndpoints()
         guard response.status == .ok else {
             let error = ServerError(response)
-            if ["not_due", "already_running"].contains(error.code) { return .skipped(error.message) }
+            if ["not_due", "already_running"].contains(error.code) {
+                return .skipped(error.message, isRunning: error.code == "already_running")
+            }
             return .unavailable(response.status == .notFound ? "it runs a release before 0.5" : error.message)
         }
         try hold.startRenewing(revision: nil)
@@ -70,10 +74,11 @@ final class BackupHold {
     }
 
     /// Releases the hold and records the backup.
-    func complete(revision: UInt64, size: UInt64, location: String) {
+    /// - Parameter meetsSchedule: false to leave a scheduled backup due.
+    func complete(revision: UInt64, size: UInt64, location: String, meetsSchedule: Bool) {
         stopRenewing()
         let body: JSONValue = [
-            "revision": JSONValue(revision), "size": JSONValue(size), "scheduled": .bool(isScheduled),
+            "revision": JSONValue(revision), "size": JSONValue(size), "scheduled": .bool(isScheduled && meetsSchedule),
             "location": .string(Printable.clipped(location, toBytes: BackupState.maximumLocationBytes - 3)),
         ]
         do throws(ToolFailure) {
@@ -85,7 +90,7 @@ final class BackupHold {
         }
     }
 
-    /// Releases the hold without a record.
+    /// Releases the hold without a record, unless it was released.
     func cancel() {
         guard renewer != nil else { return }
         stopRenewing()

@@ -44,11 +44,11 @@ extension ClusterClient {
         throw denial ?? ToolFailure("cannot get a backup from \(places): \(answer ?? reason)", ToolExit.unavailable)
     }
 
-    /// Calls `body` with the verified bytes of each chunk, in order.
-    /// - Throws: at the first chunk that no member has, with the heaps of `outline` that need it.
-    func download(_ chunks: [Chunk], of outline: SnapshotOutline, _ body: (Chunk, [UInt8]) throws -> Void) throws {
+    /// Calls `body` with the verified bytes of each chunk, in order; `nil` for one that no reachable member has.
+    func download(_ chunks: [Chunk], _ body: (Chunk, [UInt8]?) throws -> Void) throws {
         var remaining: ArraySlice<Chunk> = chunks[...]
         var failures: Int = 0
+        var hasLost: Bool = false
         while !remaining.isEmpty {
             var bytes: Int = 0
             let window: ArraySlice<Chunk> = remaining.prefix(ClusterClient.chunkWindow.count).prefix {
@@ -71,17 +71,20 @@ extension ClusterClient {
                     try body(chunk, response.body)
                 } else {
                     hasFailed = true
-                    try body(chunk, try retry(chunk, of: outline))
+                    let bytes = try retry(chunk, waits: !hasLost)
+                    hasLost = hasLost || bytes == nil
+                    try body(chunk, bytes)
                 }
             }
             if hasFailed { failures += 1 }
         }
     }
 
-    /// Asks all nodes for a chunk, for a few seconds if none has it: its holder may be restarting.
-    private func retry(_ chunk: Chunk, of outline: SnapshotOutline) throws -> [UInt8] {
-        for attempt in 0..<4 {
-            if attempt > 0 { nodes.pause(milliseconds: 1_000) }
+    /// Asks all nodes for a chunk.
+    /// - Parameter waits: true to retry for a few seconds if none has it: its holder may be restarting.
+    private func retry(_ chunk: Chunk, waits: Bool) throws -> [UInt8]? {
+        for attempt in 0..<(waits ? 4 : 2) {
+            if attempt > 0, waits { nodes.pause(milliseconds: 1_000) }
             let response: HTTPClientResponse
             do throws(ToolFailure) {
                 response = try send(chunk.request, effect: .none)
@@ -94,11 +97,7 @@ extension ClusterClient {
             guard response.status == .ok else { throw ServerError(response).failure }
             if chunk.matches(response.body) { return response.body }
         }
-        throw ToolFailure(
-            """
-            the backup failed: no reachable member has the contents of \(outline.describeHeaps(with: [chunk.id])). \
-            Check raftctl status, and try again
-            """)
+        return nil
     }
 }
 
@@ -106,11 +105,15 @@ extension Chunk {
     fileprivate var request: HTTPClientRequest { HTTPClientRequest(.get, "/v1/chunks/\(id)") }
 }
 
-extension SnapshotOutline {
-    /// Such as `2 heaps (a, b)`.
-    func describeHeaps(with chunks: Set<Chunk.ID>) -> String {
-        let heaps: [[UInt8]] = heaps(with: chunks)
-        let names: [String] = heaps.prefix(10).map { ShownText.shown($0) } + (heaps.count > 10 ? ["…"] : [])
-        return "\(ShownText.count(heaps.count, "heap")) (\(names.joined(separator: ", ")))"
+extension ShownText {
+    /// Such as `2 heaps (a, b)`, with at most ten names.
+    static func heaps(_ heaps: [[UInt8]]) -> String {
+        let names: [String] = heaps.prefix(10).map { shown($0, limit: Name.maximumCount) }
+        let rest: String = heaps.count > 10 ? ", …; --output json lists all" : ""
+        return "\(count(heaps.count, "heap")) (\(names.joined(separator: ", "))\(rest))"
     }
+}
+
+extension JSONValue {
+    init(names: [[UInt8]]) { self = .array(names.map { .string(String(decoding: $0, as: UTF8.self)) }) }
 }

@@ -19,8 +19,10 @@ struct ListBackupsCommand: ParsableCommand {
         try ToolFailure.reported {
             let repository: Repository = try repository.open()
             let includes: (BackupID) -> Bool = selection.selection.includes
-            let unfinished: [BackupID] = try repository.unfinishedBackups().filter(includes).sorted()
-            let backups = try repository.manifests(of: repository.completeBackups().filter(includes).sorted())
+            let catalog = try repository.catalog()
+            StandardIO.endProgress()
+            let unfinished: [BackupID] = catalog.unfinished.filter(includes)
+            let backups: [StoredBackup] = catalog.finished.filter { includes($0.id) }
             if output == .json {
                 let document: JSONValue = [
                     "repository": .string(repository.location),
@@ -29,7 +31,10 @@ struct ListBackupsCommand: ParsableCommand {
                 ]
                 Console.say(document.text)
             } else {
-                let head: [String] = ["BACKUP", "TIME", "CLUSTER", "REVISION", "KEYS", "HEAPS", "SIZE"]
+                let head: [String] = [
+                    "BACKUP", "TIME", "CLUSTER", "REVISION", "KEYS", "HEAPS", "SIZE", "CONVERSATIONS", "STATUS",
+                    "MEMBERS",
+                ]
                 Console.say(
                     backups.isEmpty
                         ? "no backups in \(repository.location)"
@@ -40,18 +45,29 @@ struct ListBackupsCommand: ParsableCommand {
                 }
             }
             if let corrupt = backups.first(where: { $0.manifest == nil }) {
-                throw ToolFailure("\(Folder.backups)/\(corrupt.id) is corrupt: run raftctl verify")
+                throw ToolFailure("\(Folder.backups)/\(corrupt.id) is corrupt or unreadable: run raftctl verify")
             }
         }
     }
 
-    private static func row(_ id: BackupID, _ manifest: BackupManifest?) -> [String] {
-        [id.short, UTCTime.text(milliseconds: id.time), "\(id.cluster)", "\(id.revision)"]
-            + (manifest.map { ["\($0.keyCount)", "\($0.heapCount)", Printable.size($0.size)] } ?? ["-", "-", "-"])
+    private static func row(_ backup: StoredBackup) -> [String] {
+        let id: BackupID = backup.id
+        let members: String = backup.manifest?.members.joined(separator: ",") ?? ""
+        let sizes: [String]? = backup.manifest.map { ["\($0.keyCount)", "\($0.heapCount)", Printable.size($0.size)] }
+        return [id.short, UTCTime.text(milliseconds: id.time), "\(id.cluster)", "\(id.revision)"]
+            + (sizes ?? ["-", "-", "-"])
+            + [
+                backup.manifest?.sessionCount?.description ?? "-", "\(backup.status)",
+                ShownText.shown(members.isEmpty ? nil : members),
+            ]
     }
 
-    private static func document(_ id: BackupID, _ manifest: BackupManifest?) -> JSONValue {
-        var fields: JSONObject = id.fields
+    private static func document(_ backup: StoredBackup) -> JSONValue {
+        let manifest: BackupManifest? = backup.manifest
+        var fields: JSONObject = backup.id.fields
+        fields["status"] = .string(backup.status.rawValue)
+        fields["members"] = .array((manifest?.members ?? []).map { .string($0) })
+        fields["conversations"] = manifest?.sessionCount.map { JSONValue($0) } ?? .null
         fields["keys"] = manifest.map { JSONValue($0.keyCount) } ?? .null
         fields["heaps"] = manifest.map { JSONValue($0.heapCount) } ?? .null
         fields["size"] = manifest.map { JSONValue($0.size) } ?? .null
@@ -65,7 +81,7 @@ struct PruneCommand: ParsableCommand {
         commandName: "prune",
         abstract: "Removes old backups from a repository, and the chunks that only they reference.",
         discussion:
-            "Each cluster's newest complete backup is always kept. Safe to run concurrently with backups and other prunes."
+            "Each cluster's newest complete backup is kept, and the newest partial one after it. Safe to run concurrently with backups and other prunes."
     )
 
     @OptionGroup var repository: RepositoryOptions
@@ -74,6 +90,12 @@ struct PruneCommand: ParsableCommand {
     @Option(help: ArgumentHelp("Only remove backups of the cluster whose ID has this prefix.", valueName: "id"))
     var cluster: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Remove all backups of a cluster that no longer exists, even its newest. Give at least 8 digits of its ID.",
+            valueName: "id"))
+    var removeCluster: String?
+
     @Flag(help: "Report what would be removed, without changing anything.")
     var dryRun: Bool = false
 
@@ -81,13 +103,19 @@ struct PruneCommand: ParsableCommand {
     var output: OutputFormat = .table
 
     func run() throws {
-        guard let retention = retention.retention else {
+        if let removeCluster {
+            guard removeCluster.count >= 8, retention.retention == nil, cluster == nil else {
+                throw ValidationError(
+                    "--remove-cluster needs at least 8 digits, and no --cluster, --keep-last or --keep-days")
+            }
+        } else if retention.retention == nil {
             throw ValidationError("give --keep-last, --keep-days or both")
         }
         guard cluster != "" else { throw ValidationError("--cluster cannot be empty") }
         try ToolFailure.reported {
             let result: PruneResult = try repository.open().prune(
-                retention, of: BackupSelection(cluster: cluster), now: Moment.unixMilliseconds, isDryRun: dryRun)
+                retention.retention, of: BackupSelection(cluster: removeCluster ?? cluster),
+                now: Moment.unixMilliseconds, isDryRun: dryRun)
             StandardIO.endProgress()
             var fields: JSONObject = result.fields
             fields["dry_run"] = .bool(dryRun)

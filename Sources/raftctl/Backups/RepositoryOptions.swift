@@ -10,6 +10,8 @@ struct RepositoryOptions: ParsableArguments {
             valueName: "location"))
     var repo: String?
 
+    @OptionGroup var rclone: RcloneOptions
+
     /// - Returns: `nil` if neither the flag nor the variable is set.
     func location() throws -> RepositoryLocation? {
         guard let text = repo ?? StandardIO.variable("RAFTCTL_REPO") else { return nil }
@@ -24,15 +26,30 @@ struct RepositoryOptions: ParsableArguments {
 
     /// - Parameter mayCreate: false to reject a local folder that does not exist.
     func open(mayCreate: Bool = false) throws -> Repository {
-        switch try location() {
-        case nil: throw ValidationError("give a repository with --repo or RAFTCTL_REPO")
-        case .folder(let path)?:
-            guard mayCreate || StandardIO.exists(path) else {
-                throw ToolFailure("the repository \(path) does not exist: check the path")
-            }
-            return Repository(FolderStore(path), progress: StandardIO.progress)
-        case let remote?: return Repository(try RcloneStore(remote), progress: StandardIO.progress)
+        guard let location = try location() else {
+            throw ValidationError("give a repository with --repo or RAFTCTL_REPO")
         }
+        if case .folder(let path) = location, !mayCreate, !StandardIO.exists(path) {
+            throw ToolFailure("the repository \(path) does not exist: check the path")
+        }
+        return try rclone.open(location)
+    }
+}
+
+/// `--stall-timeout`.
+struct RcloneOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Stop rclone and fail if it transfers nothing for this long. (default: RAFTCTL_STALL_TIMEOUT, or 3m)",
+            valueName: "time"))
+    var stallTimeout: TimeSpan?
+
+    func open(_ location: RepositoryLocation) throws -> Repository {
+        if case .folder(let path) = location { return Repository(FolderStore(path), progress: StandardIO.progress) }
+        guard let timeout = stallTimeout ?? TimeSpan(argument: StandardIO.variable("RAFTCTL_STALL_TIMEOUT") ?? "3m"),
+            1...86_400 ~= timeout.seconds
+        else { throw ValidationError("--stall-timeout and RAFTCTL_STALL_TIMEOUT must be 1s to 1d") }
+        return Repository(RcloneStore(location, stallSeconds: Int(timeout.seconds)), progress: StandardIO.progress)
     }
 }
 

@@ -131,21 +131,13 @@ struct RestoreCommand: ParsableCommand {
     private func openSource() throws -> any RestoreSource {
         guard paths.count == 1 else { return try BackupFile(paths[0], contents: contents) }
         let repository: Repository = try repository.open()
-        let id: BackupID = try selection.selection.newest(of: try repository.completeBackups(), in: repository.location)
-        let newer: Set<BackupID> = try repository.unfinishedBackups().filter {
-            $0.cluster == id.cluster && $0 > id && selection.selection.includes($0)
-        }
-        if let newest = newer.max() {
-            Console.complain(
-                "the newer backup \(newest.short) cannot be used: \(Folder.backups)/\(newest) is missing, so it has not finished"
-            )
-        }
-        return try RepositoryBackup(id, in: repository, salvages: allowMissingContents)
+        return try RepositoryBackup(
+            repository.choose(selection.selection), in: repository, salvages: allowMissingContents)
     }
 
     /// After a failure only the empty directory `unfinished` remains.
-    /// - Returns: the number of heaps without all their contents.
-    private func write(_ cluster: SuccessorCluster, from source: any RestoreSource) throws -> Int {
+    /// - Returns: the heaps without all their contents.
+    private func write(_ cluster: SuccessorCluster, from source: any RestoreSource) throws -> [[UInt8]] {
         try PrivateFolder.makeAll(dir)
         // Restores into one directory take turns.
         let lock: OpenFile = try OpenFile(dir, fullPath: dir, flags: O_RDONLY | O_DIRECTORY)
@@ -153,7 +145,7 @@ struct RestoreCommand: ParsableCommand {
         defer { withExtendedLifetime(lock) {} }
         try checkIsNew()
         do {
-            let incompleteHeaps: Int = try fill(try SuccessorCluster.prepare(unfinished), from: source)
+            let incompleteHeaps: [[UInt8]] = try fill(try SuccessorCluster.prepare(unfinished), from: source)
             try NewFile.write([], to: "\(unfinished)/\(NodeDirectory.restoreMarker)")
             try cluster.finish(unfinished)
             try PrivateFolder.rename(unfinished, to: path)
@@ -165,19 +157,19 @@ struct RestoreCommand: ParsableCommand {
         }
     }
 
-    /// - Returns: the number of heaps without all their contents.
-    private func fill(_ folder: ChunkFolder, from source: any RestoreSource) throws -> Int {
+    /// - Returns: the heaps without all their contents.
+    private func fill(_ folder: ChunkFolder, from source: any RestoreSource) throws -> [[UInt8]] {
         let outline = SnapshotOutline(source.state)
         var missing: Set<Chunk.ID> = Set(outline.chunks().map(\.id))
         let damage: [String] = try source.copyContents { chunk, bytes in
-            try folder.write(bytes, as: chunk)
+            try folder.writeDurably(bytes, as: chunk)
             missing.remove(chunk.id)
         }
         try folder.sync()
         StandardIO.endProgress()
         for line in damage.prefix(10) { Console.complain(line) }
         if damage.count > 10 { Console.complain("and \(damage.count - 10) more: list them with raftctl verify") }
-        let heaps: String = outline.describeHeaps(with: missing)
+        let heaps: String = ShownText.heaps(outline.heaps(with: missing))
         guard allowMissingContents || !source.suppliesContents || missing.isEmpty && damage.isEmpty else {
             let loss: String = missing.isEmpty ? "" : " and lacks the contents of \(heaps)"
             throw ToolFailure(
@@ -192,11 +184,12 @@ struct RestoreCommand: ParsableCommand {
                 "the contents of \(heaps) are not restored: \(reason). Their files can be copied into \(path)/contents later"
             )
         }
-        return outline.heaps(with: missing).count
+        return outline.heaps(with: missing)
     }
 
-    private func report(_ cluster: SuccessorCluster, _ source: any RestoreSource, incompleteHeaps: Int) {
+    private func report(_ cluster: SuccessorCluster, _ source: any RestoreSource, incompleteHeaps: [[UInt8]]) {
         let backup: StateMachine = source.state
+        let conversations: Int = SnapshotOutline(backup).sessionCount
         switch output {
         case .table:
             if let id = source.id {
@@ -208,6 +201,7 @@ struct RestoreCommand: ParsableCommand {
             Console.say(
                 "revisions go on after \(cluster.position.index); start raftd with --node-id \(nodeID) --advertise-addr \(address)"
             )
+            Console.say("restored \(ShownText.count(conversations, "conversation"))")
             // For people only: programs read the lines above.
             if isatty(STDERR_FILENO) == 1 {
                 Console.complain(
@@ -221,7 +215,9 @@ struct RestoreCommand: ParsableCommand {
             object["keys"] = JSONValue(UInt64(backup.count))
             object["revision"] = JSONValue(cluster.position.index)
             object["heaps"] = JSONValue(UInt64(backup.contents.heaps.count))
-            object["incomplete_heaps"] = JSONValue(UInt64(incompleteHeaps))
+            object["incomplete_heaps"] = JSONValue(UInt64(incompleteHeaps.count))
+            object["incomplete_heap_names"] = JSONValue(names: incompleteHeaps)
+            object["conversations"] = JSONValue(UInt64(conversations))
             object["source"] = source.id.map { .object($0.fields) }
             Console.say(JSONValue.object(object).text)
         }

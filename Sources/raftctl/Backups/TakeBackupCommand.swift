@@ -12,6 +12,7 @@ struct TakeBackupCommand: ClusterCommand {
         commandName: "backup", abstract: "Saves a consistent backup of all data to a file or a repository.",
         discussion: """
             The cluster keeps serving. The backup includes the contents of heaps, and every checksum is verified while it is taken. \
+            If contents are lost, everything else is saved as a partial backup (FILE.incomplete), and the exit status is 1. \
             With --keep-last or --keep-days, this cluster's backups in the repository are pruned afterwards. \
             See docs/operations/backup.md.
             """)
@@ -27,6 +28,9 @@ struct TakeBackupCommand: ClusterCommand {
 
     @Flag(help: "Omit heap contents from FILE.")
     var withoutContents: Bool = false
+
+    @Flag(help: "Succeed with a partial backup if the cluster has lost the contents of some heaps.")
+    var allowMissingContents: Bool = false
 
     @OptionGroup var repository: RepositoryOptions
     @OptionGroup var retention: RetentionOptions
@@ -73,39 +77,86 @@ struct TakeBackupCommand: ClusterCommand {
             guard response.status == .ok else { throw ServerError(response).failure }
             return reportDone("the cluster no longer expects scheduled backups")
         }
-        let destination: any BackupDestination =
-            try file.map { try FileDestination($0, contents: contents, omitsContents: withoutContents) }
-            ?? RepositoryDestination(try repository.open(mayCreate: true), retention: retention.retention)
-        var hold: BackupHold?
-        var warning: String?
-        switch try BackupHold.begin(client, interval: every?.seconds) {
-        case .held(let held): hold = held
-        case .skipped(let reason): return reportSkipped(reason)
-        case .unavailable(let reason):
-            if let every, try destination.hasBackup(youngerThan: every.seconds, client) {
-                return reportSkipped("the repository has a recent backup")
-            }
-            warning = "the cluster neither protects this backup from garbage collection nor records it: \(reason)"
+        guard let file else {
+            return try backUp(to: RepositoryDestination(try repository.open(mayCreate: true)), client)
         }
-        let source = BackupSource(client: client) { outline in
-            if let warning { Console.complain(warning) }
-            if outline.heapCount > 0 { try hold?.narrow(to: outline.revision) }
-        }
-        var report: BackupReport
+        let destination = try FileDestination(
+            file, contents: contents, omitsContents: withoutContents, acceptsPartial: allowMissingContents)
+        let start = try BackupHold.begin(client, interval: every?.seconds)
+        if case .skipped(let reason, _) = start { return reportSkipped(reason) }
+        let report = try take(destination, after: start, client, meetsSchedule: true)
+        if file != "-" { report.print(as: cluster.output) }
+        try judge(report)
+    }
+
+    private func backUp(to destination: RepositoryDestination, _ client: ClusterClient) throws {
+        var start = try BackupHold.begin(client, interval: every?.seconds)
+        if case .skipped(let reason, isRunning: true) = start { return reportSkipped(reason) }
+        let history: RepositoryDestination.History
         do {
-            report = try destination.write(from: source)
+            history = try destination.history(client, interval: every?.seconds)
         } catch {
-            hold?.cancel()
+            start.hold?.cancel()
             throw error
         }
+        if case .skipped(let reason, _) = start, !history.hasLostLast { return reportSkipped(reason) }
+        if let warning = history.warning { Console.complain(warning) }
+        if let recent = history.recent, destination.isPartial(recent) {
+            // The cluster does not record it, so every run of the timer would store another.
+            start.hold?.cancel()
+            let reason = "the backup \(recent.short) of this interval is partial"
+            guard allowMissingContents else {
+                throw ToolFailure("\(reason): see raftctl status. To take another one now, omit --every")
+            }
+            return reportSkipped(reason)
+        }
+        if case .unavailable = start, history.recent != nil {
+            return reportSkipped("the repository has a recent backup")
+        }
+        if case .skipped = start { start = try BackupHold.begin(client, interval: nil) }
+        // If the repository keeps losing backups, the schedule becomes overdue and the cluster reports it.
+        var report = try take(destination, after: start, client, meetsSchedule: !history.hasLostLast)
+        report.fields["last_backup_missing"] = .bool(history.hasLostLast)
+        let pruning = Result { if let retention = retention.retention { try destination.prune(retention, &report) } }
+        report.print(as: cluster.output)
+        guard case .failure(let error) = pruning else { return try judge(report) }
+        Console.complain("the backup is \(report.isComplete ? "complete" : "stored"), but pruning failed: \(error)")
+        try judge(report)
+        throw ExitCode.failure
+    }
+
+    /// Writes the backup, and releases its hold.
+    private func take(
+        _ destination: any BackupDestination, after start: BackupHold.Start, _ client: ClusterClient,
+        meetsSchedule: Bool
+    ) throws -> BackupReport {
+        let source = BackupSource(client: client) { outline in
+            if case .unavailable(let reason) = start {
+                Console.complain(
+                    "the cluster neither protects this backup from garbage collection nor records it: \(reason)")
+            }
+            if outline.heapCount > 0 { try start.hold?.narrow(to: outline.revision) }
+        }
+        defer { start.hold?.cancel() }
+        let report = try destination.write(from: source)
         StandardIO.endProgress()
         if report.isComplete {
-            hold?.complete(revision: report.outline.revision, size: report.size, location: report.location)
-        } else {
-            hold?.cancel()
+            start.hold?.complete(
+                revision: report.outline.revision, size: report.size, location: report.location,
+                meetsSchedule: meetsSchedule)
         }
-        defer { if file != "-" { report.print(as: cluster.output) } }
-        try destination.finish(&report)
+        return report
+    }
+
+    /// Reports a partial backup, as an error unless it is accepted.
+    private func judge(_ report: BackupReport) throws {
+        guard !report.incompleteHeaps.isEmpty else { return }
+        let loss =
+            "the backup is partial: no reachable member has the contents of \(ShownText.heaps(report.incompleteHeaps))"
+        guard !allowMissingContents else { return Console.complain(loss) }
+        throw ToolFailure(
+            "\(loss). Everything else was saved. Check raftctl status, or accept the loss with --allow-missing-contents"
+        )
     }
 
     private func reportSkipped(_ reason: String) {

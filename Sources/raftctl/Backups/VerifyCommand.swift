@@ -22,6 +22,9 @@ struct VerifyCommand: ParsableCommand {
     @Option(help: ArgumentHelp("The directory written by `raftctl backup --contents`.", valueName: "dir"))
     var contents: String?
 
+    @Flag(help: "Accept partial backups, which lack contents that the cluster had lost. Other damage still fails.")
+    var allowMissingContents: Bool = false
+
     @OptionGroup var repository: RepositoryOptions
     @OptionGroup var selection: SelectionOptions
 
@@ -52,54 +55,77 @@ struct VerifyCommand: ParsableCommand {
         let heaps: String = ShownText.count(outline.heapCount, "heap")
         let lacksContents: Bool = !file.suppliesContents && outline.heapCount > 0
         var fields = JSONObject()
-        fields["ok"] = .bool(damaged.isEmpty)
+        let lost: [[UInt8]] = outline.heaps(with: Set(damaged.map(\.chunk.id)))
+        let isIntact: Bool = damaged.count == file.missingChunks.count
+        let isAccepted: Bool = damaged.isEmpty || isIntact && allowMissingContents
+        fields["ok"] = .bool(isAccepted)
         fields["complete"] = .bool(damaged.isEmpty && !lacksContents)
         fields["cluster_id"] = .string(outline.clusterID.description)
         fields["revision"] = JSONValue(outline.revision)
         fields["keys"] = JSONValue(UInt64(outline.keyCount))
         fields["heaps"] = JSONValue(UInt64(outline.heapCount))
+        fields["conversations"] = JSONValue(UInt64(outline.sessionCount))
+        fields["incomplete_heap_names"] = JSONValue(names: lost)
         fields["damaged"] = .array(damaged.map { .string($0.damage) })
         let intact: String =
             "\(file.name) is intact: \(ShownText.count(outline.keyCount, "key"))\(lacksContents ? "" : " and \(heaps)") at revision \(outline.revision)"
-        let lines: [String] = damaged.isEmpty ? [intact] : damaged.map(\.damage)
+        let lines: [String] =
+            (damaged.isEmpty ? [intact] : damaged.map(\.damage)) + [
+                "the backup has \(ShownText.count(outline.sessionCount, "conversation"))"
+            ]
         Console.say(output == .json ? JSONValue.object(fields).text : lines.joined(separator: "\n"))
         if lacksContents {
             Console.complain(
                 "the contents of \(heaps) are not in this backup: if they were saved separately, give --contents DIR")
         }
-        guard damaged.isEmpty else {
-            let lost: String = outline.describeHeaps(with: Set(damaged.map(\.chunk.id)))
-            throw ToolFailure("the backup is damaged and lacks the contents of \(lost): take a new one")
-        }
+        guard !damaged.isEmpty else { return }
+        let loss =
+            "the backup is \(isIntact ? "partial" : "damaged") and lacks the contents of \(ShownText.heaps(lost))"
+        guard isAccepted else { throw ToolFailure("\(loss): take a new one") }
+        Console.complain(loss)
     }
 
     private func verify(_ repository: Repository) throws {
         let result: Verification = try repository.verify(selection.selection)
         StandardIO.endProgress()
         let damagedCount: Int = result.backups.count { !$0.damage.isEmpty }
+        let partialCount: Int = allowMissingContents ? 0 : result.backups.count { !$0.incompleteHeaps.isEmpty }
         if output == .json {
-            let backups: [JSONValue] = result.backups.map { id, damage in
-                var fields: JSONObject = id.fields
+            let backups: [JSONValue] = result.backups.map { backup in
+                var fields: JSONObject = backup.id.fields
+                fields["conversations"] = backup.sessionCount.map { JSONValue(UInt64($0)) } ?? .null
+                fields["incomplete_heap_names"] = JSONValue(names: backup.incompleteHeaps)
                 fields["damaged"] = .array(
-                    damage.map { ["object": .string($0.path), "reason": .string($0.reason.rawValue)] })
+                    backup.damage.map { ["object": .string($0.path), "reason": .string($0.reason.rawValue)] })
                 return .object(fields)
             }
             let document: JSONValue = [
-                "ok": .bool(damagedCount == 0), "verified_bytes": JSONValue(result.verifiedBytes),
+                "ok": .bool(damagedCount + partialCount == 0), "verified_bytes": JSONValue(result.verifiedBytes),
                 "backups": .array(backups),
             ]
             Console.say(document.text)
         } else {
-            for (id, damage) in result.backups {
-                Console.say(
-                    "\(id.short)  \(UTCTime.text(milliseconds: id.time))  \(damage.isEmpty ? "intact" : "DAMAGED")")
-                for object in damage { Console.say("  \(object)") }
+            for backup in result.backups {
+                let status = !backup.damage.isEmpty ? "DAMAGED" : backup.incompleteHeaps.isEmpty ? "intact" : "PARTIAL"
+                let count = backup.sessionCount.map { "  \(ShownText.count($0, "conversation"))" } ?? ""
+                Console.say("\(backup.id.short)  \(UTCTime.text(milliseconds: backup.id.time))  \(status)\(count)")
+                for object in backup.damage { Console.say("  \(object)") }
+                if !backup.incompleteHeaps.isEmpty {
+                    Console.say("  it lacks the contents of \(ShownText.heaps(backup.incompleteHeaps))")
+                }
             }
             Console.say("\(Printable.size(result.verifiedBytes)) verified")
         }
-        for id in try repository.unfinishedBackups().filter(selection.selection.includes).sorted() {
+        for id in result.unfinished {
             Console.complain(
                 "not verified: \(Folder.backups)/\(id) is missing, so that backup is running or was interrupted")
+        }
+        if damagedCount == 0, partialCount > 0 {
+            throw ToolFailure(
+                """
+                partial in \(repository.location): \(partialCount) of \(ShownText.count(result.backups.count, "backup")). \
+                Check raftctl status, or accept them with --allow-missing-contents
+                """)
         }
         guard damagedCount > 0 else { return }
         throw ToolFailure(

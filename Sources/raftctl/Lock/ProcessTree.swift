@@ -13,11 +13,13 @@ struct ProcessTree {
     private var told: Set<pid_t> = []
 
     /// The processes that have not ended.
-    static var members: [Member] {
+    static var members: [Member] { descendants(of: getpid()) }
+
+    static func descendants(of root: pid_t) -> [Member] {
         // discarded: the system has no descriptor left, and is asked again
         let names = (try? FileDirectoryImage(directory: "/proc").names(in: "")) ?? []
         let all = Dictionary(grouping: names.compactMap { pid_t($0) }.compactMap(member), by: \.parent)
-        var found = all[getpid()] ?? []
+        var found = all[root] ?? []
         var next = 0
         while next < found.count {
             found += all[found[next].id] ?? []
@@ -36,7 +38,8 @@ struct ProcessTree {
         return Member(id: id, parent: parent)
     }
 
-    private static func read(_ id: pid_t, _ name: String) -> [UInt8]? {
+    /// A file in the process's directory of /proc.
+    static func read(_ id: pid_t, _ name: String) -> [UInt8]? {
         // discarded: it has ended meanwhile
         try? StandardIO.read(file: "/proc/\(id)/\(name)")
     }

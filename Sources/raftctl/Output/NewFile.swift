@@ -31,11 +31,11 @@ final class NewFile: ByteSink {
         try NewFile.reporting { () throws(DiskFailure) in try partial.append(bytes) }
     }
 
-    /// Makes the file durable and gives it its name.
-    func finish() throws(ToolFailure) {
+    /// Makes the file durable and gives it its name, or another.
+    func finish(as name: String? = nil) throws(ToolFailure) {
         try NewFile.reporting(partial.sync)
         guard ownsPartialPath else { throw ToolFailure("another process has replaced \(partial.path): try again") }
-        try NewFile.reporting { () throws(DiskFailure) in try PrivateFolder.rename(partial.path, to: path) }
+        try NewFile.reporting { () throws(DiskFailure) in try PrivateFolder.rename(partial.path, to: name ?? path) }
     }
 
     /// Writes a whole file that only its owner can read.

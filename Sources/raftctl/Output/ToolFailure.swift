@@ -1,6 +1,7 @@
 import ArgumentParser
 import Backups
 import Console
+import Export
 import Storage
 
 /// The error of a command: a line for stderr and an exit code.
@@ -21,7 +22,10 @@ struct ToolFailure: Error {
         } catch let failure as ToolFailure {
             Console.complain(failure.message)
             throw failure.status
-        } catch let failure where failure is DiskFailure || failure is BackupFailure {
+        } catch let failure as ExportFailure {
+            Console.complain("\(failure)")
+            throw failure.isDenial ? ToolExit.accessDenied : .failure
+        } catch let failure where failure is DiskFailure || failure is BackupFailure || failure is DamagedObject {
             Console.complain("\(failure)")
             throw ExitCode.failure
         }

@@ -14,6 +14,7 @@ final class NodeClients {
     private struct Connection: Hashable {
         let endpoint: Endpoint
         let sendsToken: Bool
+        let number: Int
     }
 
     init(_ access: Access) throws(ReactorError) {
@@ -26,7 +27,9 @@ final class NodeClients {
     /// A client of its own for one node; the caller closes it.
     func client(at endpoint: Endpoint, _ configure: (inout HTTPClientOptions) -> Void = { _ in }) -> HTTPClient {
         var options = HTTPClientOptions()
-        options.limits.bodyBytes = 16 << 20
+        // An entry of 32 MiB, with escapes.
+        options.limits.bodyBytes = 256 << 20
+        options.maxBytes = 256 << 20
         access.configure(&options, for: endpoint)
         configure(&options)
         let address = endpoint.address
@@ -39,10 +42,11 @@ final class NodeClients {
     ///
     /// - Parameters:
     ///   - graceMilliseconds: how long to wait for others once it `isEnough`.
+    ///   - connections: to each node. A node executes the writes of one connection one at a time.
     ///   - isEnough: called after each response; true ends the wait, and the missing ones count as failures.
     func ask(
         _ requests: [(address: Endpoint, request: HTTPClientRequest)], timeoutMilliseconds: UInt64 = 3_000,
-        graceMilliseconds: UInt64 = 0, sendsToken: Bool = true,
+        graceMilliseconds: UInt64 = 0, sendsToken: Bool = true, connections: Int = 1,
         until isEnough: @escaping (Result<HTTPClientResponse, HTTPClientError>) -> Bool = { _ in false }
     ) -> [Result<HTTPClientResponse, HTTPClientError>] {
         let round = Round(count: requests.count)
@@ -52,7 +56,10 @@ final class NodeClients {
         }
         defer { grace.close() }
         for (place, (address, request)) in requests.enumerated() {
-            send(request, to: address, timeoutMilliseconds: timeoutMilliseconds, sendsToken: sendsToken) {
+            send(
+                request, to: address, timeoutMilliseconds: timeoutMilliseconds, sendsToken: sendsToken,
+                connection: place % connections
+            ) {
                 [loop] result in
                 // Ignore responses that come after the end of their round.
                 guard !round.isOver else { return }
@@ -69,9 +76,9 @@ final class NodeClients {
     /// Sends one request; the loop must run for `completion` to be called.
     func send(
         _ request: HTTPClientRequest, to address: Endpoint, timeoutMilliseconds: UInt64, sendsToken: Bool = true,
-        completion: @escaping HTTPClient.Completion
+        connection number: Int = 0, completion: @escaping HTTPClient.Completion
     ) {
-        let connection = Connection(endpoint: address, sendsToken: sendsToken && access.hasToken)
+        let connection = Connection(endpoint: address, sendsToken: sendsToken && access.hasToken, number: number)
         let client = clients[connection] ?? client(at: address) { if !sendsToken { $0.headers = [] } }
         clients[connection] = client
         client.send(request, timeoutMilliseconds: timeoutMilliseconds, completion: completion)

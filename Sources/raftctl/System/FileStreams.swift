@@ -1,4 +1,5 @@
 import Backups
+import Console
 import Glibc
 import Storage
 
@@ -18,21 +19,25 @@ final class FileSource: ByteSource {
         name = "standard input"
     }
 
-    /// - Returns: `nil` if the file does not exist.
-    static func existing(_ path: String) throws(DiskFailure) -> FileSource? {
-        do {
-            return try FileSource(path)
-        } catch {
-            guard error.code == ENOENT else { throw error }
-            return nil
-        }
+    /// - Parameter argument: a path as the user gave it; `-` for standard input.
+    static func open(_ argument: String) throws(DiskFailure) -> FileSource {
+        argument == "-" ? FileSource() : try FileSource(StandardIO.resolved(argument))
+    }
+
+    /// False for a pipe or a terminal, and once reading has begun.
+    var isAtStartOfFile: Bool { isatty(descriptor) == 0 && lseek(descriptor, 0, SEEK_CUR) == 0 }
+
+    private var descriptor: Int32 { file?.descriptor ?? STDIN_FILENO }
+
+    func rewind() throws {
+        guard lseek(descriptor, 0, SEEK_SET) == 0 else { throw DiskFailure(operation: "seek", path: name, code: errno) }
     }
 
     func next() throws -> [UInt8]? {
         let piece: [UInt8] = try [UInt8](unsafeUninitializedCapacity: 256 << 10) { buffer, count in
             var result: Int
             repeat {
-                result = read(file?.descriptor ?? STDIN_FILENO, buffer.baseAddress, buffer.count)
+                result = read(descriptor, buffer.baseAddress, buffer.count)
             } while result < 0 && errno == EINTR
             guard result >= 0 else { throw DiskFailure(operation: "read", path: name, code: errno) }
             count = result
@@ -67,7 +72,40 @@ final class FileSink: ByteSink {
         }
     }
 
+    /// Ends the writing, and makes the file durable.
     func sync() throws(DiskFailure) {
         guard fsync(file.descriptor) == 0 else { throw DiskFailure(operation: "sync", path: path, code: errno) }
+        try flush()
+    }
+
+    /// Ends the writing. NFS and FUSE may report a failed write only at a close, which can be that of a duplicate.
+    func flush() throws(DiskFailure) {
+        guard close(dup(file.descriptor)) == 0 else { throw DiskFailure(operation: "close", path: path, code: errno) }
+    }
+}
+
+/// Writes data to standard output. Unlike for text, a reader that closes the pipe is an error.
+final class StandardOutputSink: ByteSink {
+    private var hasBegun: Bool = false
+
+    func clear() throws {
+        if hasBegun { throw ToolFailure("the backup was interrupted: discard the incomplete data on standard output") }
+    }
+
+    func append(_ bytes: [UInt8]) throws {
+        hasBegun = true
+        let code = Console.write(bytes, to: STDOUT_FILENO)
+        guard code == 0 else { throw Self.failure(code) }
+    }
+
+    /// Makes the data durable if standard output is a file.
+    static func sync() throws {
+        guard fsync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS, close(dup(STDOUT_FILENO)) == 0 else {
+            throw failure(errno)
+        }
+    }
+
+    private static func failure(_ code: Int32) -> ToolFailure {
+        ToolFailure("cannot write to standard output: \(String(cString: strerror(code)))")
     }
 }

@@ -35,14 +35,13 @@ final class FolderStore: ObjectStore {
 
     func putChunk(_ bytes: [UInt8], as name: String) throws {
         if batch == nil { batch = try Batch(in: try stagingFolder()) }
-        try batch?.write(bytes, as: name)
+        try batch?.write(bytes, as: name, isDurable: true)
         if batch?.isFull == true { try flushChunks() }
     }
 
     func flushChunks() throws {
         guard let batch = batch.take() else { return }
         try PrivateFolder.make(path(.chunks))
-        try PrivateFolder.syncFileSystem(of: batch.folder)
         for name in batch.names where rename("\(batch.folder)/\(name)", path(.chunks, name)) != 0 {
             throw DiskFailure(operation: "create", path: path(.chunks, name), code: errno)
         }
@@ -50,7 +49,7 @@ final class FolderStore: ObjectStore {
     }
 
     func read(_ objects: Listing, in folder: Folder, _ body: (String, (any ByteSource)?) throws -> Void) throws {
-        for name in objects.keys { try body(name, try FileSource.existing(path(folder, name))) }
+        for name in objects.keys { try body(name, ObjectSource(path(folder, name), name, in: folder)) }
     }
 
     func remove(_ names: [String], in folder: Folder) throws {
@@ -60,6 +59,13 @@ final class FolderStore: ObjectStore {
         }
         try PrivateFolder.sync(path(folder))
     }
+
+    /// Creating a staging folder removes the abandoned ones.
+    func discardHiddenUploads() {
+        _ = try? stagingFolder()  // discarded: the next backup tries again
+    }
+
+    func checkIsEmpty() {}
 
     private func stagingFolder() throws -> StagingFolder {
         let folder: StagingFolder = try staging ?? StagingFolder(in: location)

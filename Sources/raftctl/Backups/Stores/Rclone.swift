@@ -1,8 +1,9 @@
 import Backups
+import Bytes
 import Console
 import Glibc
 
-/// One running `rclone` command. Its output goes to files, so it never waits for a reader.
+/// One running `rclone` command.
 final class Rclone {
     /// rclone's exit statuses for a directory and a file that do not exist.
     private static let notFound: Set<Int32> = [3, 4]
@@ -10,6 +11,8 @@ final class Rclone {
     private static let defaults: [String: String] = [
         "RCLONE_TRANSFERS": "16", "RCLONE_CHECKERS": "16", "RCLONE_RETRIES": "2", "RCLONE_LOW_LEVEL_RETRIES": "4",
         "RCLONE_CONTIMEOUT": "10s", "RCLONE_TIMEOUT": "2m", "RCLONE_BUFFER_SIZE": "1M",
+        // From rclone 1.63 on, the rest of a corrupt encrypted object is readable. raftctl verifies all data itself.
+        "RCLONE_CRYPT_PASS_BAD_BLOCKS": "true",
     ]
     /// Variables that would hide objects, skip work or change the output.
     private static let ignored: [String] = [
@@ -19,85 +22,102 @@ final class Rclone {
         "ERROR_ON_NO",
     ]
 
+    /// Stop rclone from creating the bucket before each upload, which needs another permission.
+    private static let bucketChecks: [String] = [
+        "S3_NO_CHECK_BUCKET", "GCS_NO_CHECK_BUCKET", "AZUREBLOB_NO_CHECK_CONTAINER",
+    ]
+    /// The messages of `crypt` about a corrupt or truncated object.
+    private static let corruptions: [String] = [
+        "failed to authenticate decrypted block", "bad magic string", "too short to be encrypted",
+        "truncated block header",
+    ]
+    /// The errors of S3 and Azure for an archived object.
+    private static let archivals: [String] = ["InvalidObjectState", "restore first", "archive tier"]
+    /// With other errors for this many objects the store is failing, and rclone would retry each of the rest.
+    private static let maximumFailures: Int = 16
+
+    /// Each object's last error.
+    private(set) var objectErrors: [String: String] = [:]
+    private(set) var corruptObjects: Set<String> = []
+    private(set) var end: ChildProcess.End?
     private let location: RepositoryLocation
     private let action: String
-    private let outputPath: String
-    private let errorPath: String
-    private var pid: pid_t?
+    private let stallSeconds: Int
+    private let totalSeconds: Int
+    private let process: ChildProcess
+    private var failedObjects: Set<String> = []
+    private var lastMessage: String?
 
     /// - Parameter action: what the command does, for messages, such as `list`.
-    init(_ arguments: [String], to action: String, _ location: RepositoryLocation, _ staging: StagingFolder) throws {
+    init(
+        _ arguments: [String], to action: String, _ location: RepositoryLocation, stallSeconds: Int, bucketExists: Bool
+    ) throws {
         self.location = location
         self.action = action
-        outputPath = staging.newPath()
-        errorPath = staging.newPath()
-        var files = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&files)
-        defer { posix_spawn_file_actions_destroy(&files) }
-        posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-        posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, outputPath, O_WRONLY | O_CREAT, 0o600)
-        posix_spawn_file_actions_addopen(&files, STDERR_FILENO, errorPath, O_WRONLY | O_CREAT, 0o600)
-        let words: [String] = ["rclone", "--ask-password=false", "--log-level=ERROR"] + arguments
-        let argv: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]
-        let environment: [UnsafeMutablePointer<CChar>?] = Rclone.environment.map { strdup($0) } + [nil]
-        defer { for text in argv + environment { free(text) } }
-        var child: pid_t = 0
-        let code: Int32 = posix_spawnp(&child, "rclone", &files, nil, argv, environment)
-        guard code == 0 else {
+        self.stallSeconds = stallSeconds
+        // A faulty server can repeat a page of a listing forever.
+        totalSeconds = ["lsf", "backend"].contains(arguments[0]) ? 20 * stallSeconds : .max
+        do {
+            process = try ChildProcess(
+                ["rclone", "--ask-password=false", "--log-level=ERROR", "--use-json-log"] + arguments,
+                environment: Rclone.environment(bucketExists: bucketExists))
+        } catch {
             let reason: String =
-                code == ENOENT ? "it is not installed, or not in PATH" : String(cString: strerror(code))
+                error.code == ENOENT ? "it is not installed, or not in PATH" : String(cString: strerror(error.code))
             throw BackupFailure(
                 "\(location) needs rclone, but \(reason): apt install rclone. For a local directory, start the path with ./"
             )
         }
-        pid = child
-    }
-
-    deinit {
-        if let pid {
-            kill(pid, SIGKILL)
-            waitpid(pid, nil, 0)
-        }
-        unlink(outputPath)
-        unlink(errorPath)
     }
 
     /// Waits for the command.
     /// - Parameter allowsMissing: true if a source that does not exist is not an error.
-    /// - Returns: its standard output.
+    /// - Returns: its standard output; `nil` for such a source.
     @discardableResult
-    func wait(allowsMissing: Bool = false) throws -> [UInt8] {
-        guard let pid = pid.take() else { preconditionFailure("rclone was already waited for") }
-        var status: Int32 = 0
-        while waitpid(pid, &status, 0) < 0 {
-            guard errno == EINTR else {
-                throw BackupFailure("cannot wait for rclone: \(String(cString: strerror(errno)))")
-            }
+    func wait(allowsMissing: Bool = false) throws -> [UInt8]? {
+        defer { process.stop() }
+        let reason: String
+        let end = process.wait(stallSeconds: stallSeconds, totalSeconds: totalSeconds, onErrorLine: take)
+        self.end = end
+        switch end {
+        case .exited(0): return process.output
+        case .exited(let status) where allowsMissing && Rclone.notFound.contains(status): return nil
+        case .exited(let status): reason = lastMessage ?? "exit status \(status)"
+        case .killed(let signal): reason = "killed by signal \(signal)"
+        case .abandoned: reason = lastMessage ?? ""
+        case .stalled:
+            reason = "no progress for \(stallSeconds) s (--stall-timeout)\(lastMessage.map { " after: \($0)" } ?? "")"
         }
-        if status == 0 { return try FileSource(outputPath).readAll() }
-        let signal: Int32 = status & 0x7F
-        if allowsMissing, signal == 0, Rclone.notFound.contains(status >> 8) { return [] }
-        let reason: String =
-            signal == 0 ? try lastMessage() ?? "exit status \(status >> 8)" : "killed by signal \(signal)"
         throw BackupFailure(
             "cannot \(action) \(location): check that it is reachable, and rclone's credentials. rclone: \(reason)")
     }
 
-    /// The last log entry, which may span lines, without its timestamp.
-    private func lastMessage() throws -> String? {
-        let text: String = String(decoding: try FileSource(errorPath).readAll(), as: UTF8.self)
-        let entry: Substring? = text.suffix(8192).split(separator: #/\d{4}/\d\d/\d\d \d\d:\d\d:\d\d\s/#).last
-        return entry.map {
-            ShownText.line(location.redacting($0.split(whereSeparator: \.isWhitespace).joined(separator: " ")))
+    /// Takes a line of the log. Fatal errors are not JSON, and may span lines.
+    private func take(_ line: [UInt8]) -> Bool {
+        let entry = JSONObject(reading: line)
+        let text: String = entry?["msg"]?.string ?? String(decoding: line, as: UTF8.self)
+        let stamp = text.prefixMatch(of: #/\d{4}/\d\d/\d\d \d\d:\d\d:\d\d\s/#)
+        let words = text.dropFirst(stamp?.count ?? 0).split(whereSeparator: \.isWhitespace)
+        let message = ShownText.line(location.redacting(words.joined(separator: " ")))
+        let earlier = entry == nil && stamp == nil ? lastMessage.map { "\($0.prefix(2048)) " } : nil
+        lastMessage = (earlier ?? "") + message
+        guard let object = entry?["object"]?.string, !object.isEmpty else { return true }
+        objectErrors[object] = message
+        if Rclone.corruptions.contains(where: { text.contains($0) }) {
+            corruptObjects.insert(object)
+        } else if !Rclone.archivals.contains(where: { text.contains($0) }) {
+            failedObjects.insert(object)
         }
+        return failedObjects.count < Rclone.maximumFailures
     }
 
-    private static var environment: [String] {
+    private static func environment(bucketExists: Bool) -> [String: String] {
         var variables: [String: String] = defaults
+        for name in bucketChecks where bucketExists { variables["RCLONE_\(name)"] = "true" }
         for name in Arguments.variableNames
         where name != "RAFTCTL_TOKEN" && !ignored.contains(where: { name.hasPrefix("RCLONE_\($0)") }) {
             variables[name] = getenv(name).map { String(cString: $0) }
         }
-        return variables.map { "\($0)=\($1)" }
+        return variables
     }
 }

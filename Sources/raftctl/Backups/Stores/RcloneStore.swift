@@ -1,27 +1,37 @@
 import Backups
+import Bytes
 import Storage
 
 /// A repository on an rclone remote. Objects pass through a temporary folder in batches, of which at most two exist at
 /// a time.
 final class RcloneStore: ObjectStore {
+    /// Up to this many chunks, each batch of a download lists them all. Above, it looks up each of its objects, which
+    /// deadlocks rclone before 1.63 if many lookups fail.
+    private static let maximumListedChunks: Int = 20_000
+
     private let remote: RepositoryLocation
-    private let staging: StagingFolder
+    private let stallSeconds: Int
+    private lazy var staging: Result<StagingFolder, any Error> = Result { try StagingFolder.temporary() }
+    private var bucketExists: Bool = false
     private var filling: Batch?
     private var uploading: (batch: Batch, command: Rclone)?
 
-    init(_ remote: RepositoryLocation) throws {
+    init(_ remote: RepositoryLocation, stallSeconds: Int) {
         self.remote = remote
-        // Not /tmp, which is often in memory.
-        staging = try StagingFolder(
-            in: StandardIO.variable("TMPDIR") ?? (StandardIO.exists("/var/tmp") ? "/var/tmp" : "/tmp"))
+        self.stallSeconds = stallSeconds
     }
+
+    /// rclone must end before its files are removed.
+    deinit { uploading = nil }
 
     var location: String { remote.description }
 
     func list(_ folder: Folder) throws -> Listing {
         let command: Rclone = try start(["lsf", "--files-only", "--format=sp"], [remote.path(of: folder)], to: "list")
+        guard let output = try command.wait(allowsMissing: true) else { return [:] }
+        bucketExists = true
         var listing: Listing = [:]
-        for line in String(decoding: try command.wait(allowsMissing: true), as: UTF8.self).utf8.split(separator: 0x0A) {
+        for line in String(decoding: output, as: UTF8.self).utf8.split(separator: 0x0A) {
             guard let end = line.firstIndex(of: UInt8(ascii: ";")) else { continue }
             // A backend that does not know a size reports -1.
             listing[String(Substring(line[end...].dropFirst()))] = UInt64(Substring(line[..<end])) ?? 0
@@ -29,19 +39,31 @@ final class RcloneStore: ObjectStore {
         return listing
     }
 
+    func checkIsEmpty() throws {
+        let features = try start(["backend", "features"], [remote.root], to: "list").wait()
+        // With a wrong password, crypt hides all names.
+        if JSONObject(reading: features ?? [])?["String"]?.string?.hasPrefix("Encrypted") == true {
+            throw BackupFailure(
+                "nothing in \(location) can be decrypted as a backup: check the encryption password, the salt and the path"
+            )
+        }
+        guard try bucketExists || start(["lsf"], [remote.root], to: "list").wait(allowsMissing: true) != nil else {
+            throw BackupFailure("the repository \(location) does not exist: check the bucket and the path")
+        }
+    }
+
     func newObject() throws -> any PendingObject {
-        try StagedObject(in: staging) { [self] file, name, folder in
-            let path: String = "\(remote.path(of: folder))/\(name)"
-            // Some backends show a file while it is written.
-            let first: String = folder == .backups ? path + Repository.partialSuffix : path
-            try start(["copyto", "--no-check-dest"], [file.path, first], to: "write to").wait()
-            if first != path { try start(["moveto", "--no-check-dest"], [first, path], to: "write to").wait() }
+        try StagedObject(in: staging.get()) { [self] file, name, folder in
+            try file.flush()
+            try start(
+                ["copyto", "--no-check-dest"], [file.path, "\(remote.path(of: folder))/\(name)"], to: "write to"
+            ).wait()
         }
     }
 
     func putChunk(_ bytes: [UInt8], as name: String) throws {
-        if filling == nil { filling = try Batch(in: staging) }
-        try filling?.write(bytes, as: name)
+        if filling == nil { filling = try Batch(in: staging.get()) }
+        try filling?.write(bytes, as: name, isDurable: false)
         if filling?.isFull == true { try startUpload() }
     }
 
@@ -51,12 +73,22 @@ final class RcloneStore: ObjectStore {
     }
 
     func read(_ objects: Listing, in folder: Folder, _ body: (String, (any ByteSource)?) throws -> Void) throws {
+        let lists = try objects.count > 16 && (folder != .chunks || list(folder).count <= Self.maximumListedChunks)
         var remaining: ArraySlice<(key: String, value: UInt64)> = ArraySlice(objects)
-        var next: (batch: Batch, command: Rclone)? = try startDownload(&remaining, in: folder)
+        func startNext() throws -> (batch: Batch, command: Rclone)? {
+            guard !remaining.isEmpty else { return nil }
+            var batch: Batch = try Batch(in: staging.get())
+            while !batch.isFull, let (name, size) = remaining.popFirst() { batch.add(name, size: size) }
+            return (batch, try download(batch.names, in: folder, to: batch, lists: lists))
+        }
+        var next = try startNext()
         while let (batch, command) = next {
-            try command.wait(allowsMissing: true)
-            next = try startDownload(&remaining, in: folder)
-            for name in batch.names { try body(name, try FileSource.existing("\(batch.folder)/\(name)")) }
+            let unreadable: [String: String] = try finishDownload(command, of: batch, in: folder)
+            next = try startNext()
+            for name in batch.names {
+                let failed = unreadable[name].map { ObjectSource(unreadable: name, in: folder, because: $0) }
+                try body(name, failed ?? ObjectSource("\(batch.folder)/\(name)", name, in: folder))
+            }
             try PrivateFolder.remove(batch.folder)
         }
     }
@@ -67,39 +99,88 @@ final class RcloneStore: ObjectStore {
             allowsMissing: true)
     }
 
+    /// Aborts multipart uploads that are older than a day. Only snapshots are large enough for those.
+    func discardHiddenUploads() {
+        // discarded: most backends have no such command, and the credentials may not allow it
+        _ = try? start(["backend", "cleanup", "--retries=1"], [remote.path(of: .snapshots)], to: "clean up").wait()
+    }
+
     private func startUpload() throws {
         try finishUpload()
         guard let batch = filling.take() else { return }
-        let options: [String] = ["copy", "--no-check-dest", "--no-traverse"]
-        uploading = (batch, try start(options, [batch.folder, remote.path(of: .chunks)], to: "write to"))
+        uploading = (batch, try upload(batch))
+    }
+
+    private func upload(_ batch: Batch) throws -> Rclone {
+        try start(
+            ["copy", "--no-check-dest", "--no-traverse"], [batch.folder, remote.path(of: .chunks)], to: "write to")
     }
 
     private func finishUpload() throws {
         guard let (batch, command) = uploading.take() else { return }
-        try command.wait()
+        do {
+            try command.wait()
+        } catch  where command.end == .abandoned {
+            // It was stopped before its own retry.
+            try upload(batch).wait()
+        }
         try PrivateFolder.remove(batch.folder)
     }
 
-    /// Starts to download the next batch; `nil` if no objects remain.
-    private func startDownload(_ objects: inout ArraySlice<(key: String, value: UInt64)>, in folder: Folder) throws
-        -> (batch: Batch, command: Rclone)?
-    {
-        guard !objects.isEmpty else { return nil }
-        var batch: Batch = try Batch(in: staging)
-        while !batch.isFull, let (name, size) = objects.popFirst() { batch.add(name, size: size) }
+    private func download(_ names: [String], in folder: Folder, to batch: Batch, lists: Bool) throws -> Rclone {
         // raftctl checks the digests itself, and must see a corrupt object to name it.
-        let options: [String] = ["copy", "--ignore-checksum"] + (try only(batch.names))
-        return (batch, try start(options, [remote.path(of: folder), batch.folder], to: "read from"))
+        let options =
+            ["copy", "--ignore-checksum", "--retries=1"] + (lists ? [] : ["--no-traverse"]) + (try only(names))
+        return try start(options, [remote.path(of: folder), batch.folder], to: "read from")
+    }
+
+    /// Waits for a download, and retries it once. An object that cannot be decrypted becomes an empty file.
+    /// - Returns: the reason for each object that is unreadable although the store works.
+    private func finishDownload(_ first: Rclone, of batch: Batch, in folder: Folder) throws -> [String: String] {
+        func exists(_ name: String) -> Bool { StandardIO.exists("\(batch.folder)/\(name)") }
+        do {
+            try first.wait(allowsMissing: true)
+            if first.objectErrors.isEmpty, batch.names.allSatisfy(exists) { return [:] }
+        } catch  where first.end != .stalled {
+            // Files may be incomplete.
+            try PrivateFolder.clear(batch.folder)
+        }
+        // A failed lookup can look like a missing object, so the listing decides.
+        let listing: Listing = try list(folder)
+        let names: [String] = batch.names.filter {
+            listing[$0] != nil && (!exists($0) || first.objectErrors[$0] != nil)
+        }
+        guard !names.isEmpty else { return [:] }
+        let retry: Rclone = try download(names, in: folder, to: batch, lists: true)
+        let result = Result { try retry.wait(allowsMissing: true) }
+        var errors: [String: String] = retry.objectErrors.filter { listing[$0.key] != nil }
+        if errors.values.contains(where: { $0.contains("no space left") || $0.contains("disk quota") }) {
+            throw BackupFailure(
+                "cannot read from \(location): there is no space in \(StagingFolder.temporaryDirectory). Free some, or set TMPDIR"
+            )
+        }
+        if case .failure(let failure) = result {
+            guard case .exited = retry.end, !errors.isEmpty, names.allSatisfy({ errors[$0] != nil || exists($0) })
+            else { throw failure }
+        }
+        for name in retry.corruptObjects where errors.removeValue(forKey: name) != nil && !exists(name) {
+            try FileSink("\(batch.folder)/\(name)").flush()
+        }
+        guard !errors.isEmpty else { return [:] }
+        // This fails if the store is down, and omits what a prune has deleted meanwhile.
+        let current: Listing = try list(folder)
+        return errors.filter { current[$0.key] != nil }
     }
 
     /// The options that restrict a command to these objects.
     private func only(_ names: [String]) throws -> [String] {
-        let file: FileSink = try FileSink(staging.newPath())
+        let file: FileSink = try FileSink(staging.get().newPath())
         try file.append(Array(names.joined(separator: "\n").utf8))
-        return ["--no-traverse", "--files-from-raw", file.path]
+        try file.flush()
+        return ["--files-from-raw", file.path]
     }
 
     private func start(_ command: [String], _ paths: [String], to action: String) throws -> Rclone {
-        try Rclone(command + ["--"] + paths, to: action, remote, staging)
+        try Rclone(command + ["--"] + paths, to: action, remote, stallSeconds: stallSeconds, bucketExists: bucketExists)
     }
 }

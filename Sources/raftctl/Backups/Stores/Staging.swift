@@ -25,6 +25,19 @@ final class StagingFolder {
         }
     }
 
+    /// In `TMPDIR`. The default is not /tmp, which is often in memory.
+    static func temporary() throws -> StagingFolder {
+        do {
+            return try StagingFolder(in: temporaryDirectory)
+        } catch {
+            throw BackupFailure("\(error). Free space in \(temporaryDirectory), or set TMPDIR to another directory")
+        }
+    }
+
+    static var temporaryDirectory: String {
+        StandardIO.variable("TMPDIR") ?? (StandardIO.exists("/var/tmp") ? "/var/tmp" : "/tmp")
+    }
+
     deinit {
         // discarded: the next run removes what is left
         try? PrivateFolder.remove(path)
@@ -91,8 +104,10 @@ struct Batch {
         bytes += size
     }
 
-    mutating func write(_ contents: [UInt8], as name: String) throws {
-        try FileSink("\(folder)/\(name)").append(contents)
+    mutating func write(_ contents: [UInt8], as name: String, isDurable: Bool) throws {
+        let file = try FileSink("\(folder)/\(name)")
+        try file.append(contents)
+        if isDurable { try file.sync() } else { try file.flush() }
         add(name, size: UInt64(contents.count))
     }
 }

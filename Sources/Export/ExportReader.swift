@@ -1,0 +1,181 @@
+import Bytes
+import StateMachine
+
+/// Reads and checks the lines of an export, and yields the selected records under their new names.
+public struct ExportReader {
+    enum Record {
+        case key(KeyRecord)
+        case session(SessionRecord)
+        case entry(EntryRecord)
+        /// The log is complete.
+        case endOfSession(lastTimestamp: UInt64?)
+    }
+
+    private struct OpenLog {
+        let record: SessionRecord
+        let line: Int
+        var count: UInt64 = 0
+        var lastIndex: UInt64?
+        var lastTimestamp: UInt64?
+    }
+
+    /// False if the input is marked as a partial export.
+    public private(set) var isComplete: Bool = true
+    private var lines: LineReader
+    private let selection: Selection
+    private let newPrefix: [UInt8]
+    private var log: OpenLog?
+    /// The line of a header whose end line has not come yet.
+    private var headerLine: Int?
+    private var isEmpty: Bool = true
+    private var records: [Record] = []
+
+    /// - Parameters:
+    ///   - newPrefix: replaces the selection's prefix in names.
+    ///   - read: returns the next piece; `nil` at the end.
+    public init(_ selection: Selection, newPrefix: [UInt8]?, read: @escaping () throws -> [UInt8]?) {
+        lines = LineReader(read)
+        self.selection = selection
+        self.newPrefix = newPrefix ?? selection.prefix
+    }
+
+    /// Reads all input only for its errors.
+    public mutating func check() throws { try forEach { _, _ in } }
+
+    mutating func forEach(_ body: (Record, _ line: Int) throws -> Void) throws {
+        var isAtEnd = false
+        while !isAtEnd {
+            do {
+                if let line = try lines.next() {
+                    try take(line)
+                } else {
+                    try endInput()
+                    isAtEnd = true
+                }
+            } catch let failure as ExportFailure {
+                throw failure.at(line: lines.number)
+            }
+            for record in records { try body(record, lines.number) }
+            records.removeAll(keepingCapacity: true)
+        }
+    }
+
+    private mutating func take(_ line: ArraySlice<UInt8>) throws {
+        var text = line
+        while text.starts(with: [0xEF, 0xBB, 0xBF]) { text.removeFirst(3) }
+        // 0x1A ends the files that Windows' `copy` joins.
+        guard text.contains(where: { $0 != 0x20 && $0 != 0x09 && $0 != 0x1A }) else { return }
+        guard UTF8Text.isValid(text) else { throw ExportFailure("it is not valid UTF-8: save the file as UTF-8") }
+        // discarded: the parser explains the error
+        guard let fields = try? Fields(text) else { throw Self.syntaxError(in: text) }
+        switch String(decoding: try fields.text(.type) ?? [], as: UTF8.self) {
+        case "entry": try takeEntry(fields)
+        case "session": try takeSession(fields)
+        case "key": try takeKey(fields)
+        case "header":
+            if !isEmpty { try endInput() }
+            guard try fields.text(.format) == Array(ExportFormat.name.utf8), let version = try fields.number(.version)
+            else { throw ExportFailure("a header needs the `format` \"\(ExportFormat.name)\" and a `version`") }
+            guard version == ExportFormat.version else {
+                throw ExportFailure("version \(version) of the format is unknown: upgrade raftctl")
+            }
+            headerLine = lines.number
+        case "end":
+            try endLog()
+            headerLine = nil
+            if fields[.complete]?.parsed?.bool == false { isComplete = false }
+        default: throw ExportFailure(#"`type` must be "header", "session", "entry", "key" or "end", in lower case"#)
+        }
+        isEmpty = false
+    }
+
+    private mutating func takeKey(_ fields: Fields) throws {
+        try endLog()
+        try fields.allow([.type, .key, .keyBase64, .value, .valueBase64, .ttl])
+        var record = try KeyRecord(fields)
+        guard selection.includes(key: record.key) else { return }
+        record.key = try renamed(record.key, "the key", maximum: Key.maximumEtcdCount)
+        records.append(.key(record))
+    }
+
+    private mutating func takeSession(_ fields: Fields) throws {
+        try endLog()
+        try fields.allow([.type, .session, .firstIndex, .entries, .changedAt, .ttl, .state])
+        guard let name = try fields.text(.session) else { throw ExportFailure("give the log's name in `session`") }
+        var record = try SessionRecord(name, fields)
+        _ = try fields.object(.state)  // discarded: it is sent as text
+        guard record.firstIndex <= StageBatch.maximumFirstIndex else {
+            throw ExportFailure("`first_index` must be at most \(StageBatch.maximumFirstIndex)")
+        }
+        log = OpenLog(record: record, line: lines.number)
+        guard selection.includes(session: name) else { return }
+        record.name = try renamed(name, "the name", maximum: Name.maximumCount)
+        records.append(.session(record))
+    }
+
+    private mutating func takeEntry(_ fields: Fields) throws {
+        guard let name = log?.record.name, try fields.text(.session) ?? name == name else {
+            throw ExportFailure(#"an entry must follow the "session" line or another entry of the same `session`"#)
+        }
+        let layout = EntryRecord.layout(of: fields)
+        try fields.allow([.type, .session, .index] + layout)
+        for field in [Field.id, .inputHeap, .outputHeap, .outputFS] {
+            guard let text = try fields.text(field), !(1...Name.maximumCount ~= text.count) else { continue }
+            throw ExportFailure("`\(field.rawValue)` has \(text.count) bytes: give 1 to \(Name.maximumCount)")
+        }
+        _ = try fields.object(.meta)  // discarded: it is sent as text
+        guard try layout.contains(.data) ? fields[.data] != nil : (fields.text(.dataText) ?? fields.text(.code)) != nil
+        else { throw ExportFailure("an entry needs `data`, `data_text`, or `output_heap` and `code`") }
+        if let index = try fields.number(.index) {
+            if let last = log?.lastIndex, index <= last {
+                throw ExportFailure("index \(index) follows index \(last): sort the entries, or remove their `index`")
+            }
+            log?.lastIndex = index
+        }
+        log?.lastTimestamp = try fields.time(.timestamp)
+        log?.count += 1
+        if selection.includes(session: name) { records.append(.entry(EntryRecord(fields))) }
+    }
+
+    private mutating func endLog() throws {
+        guard let log = log.take(), selection.includes(session: log.record.name) else { return }
+        if let expected = log.record.entryCount, expected != log.count {
+            throw ExportFailure(
+                """
+                the conversation \(log.record.name.shown) ends after \(log.count) entries, but line \(log.line) states \
+                \(expected). If you edited it, correct or remove `entries` there; otherwise export it again
+                """)
+        }
+        records.append(.endOfSession(lastTimestamp: log.lastTimestamp))
+    }
+
+    private mutating func endInput() throws {
+        guard !isEmpty else { throw ExportFailure("the input is empty: check the command that wrote it") }
+        if let headerLine {
+            throw ExportFailure(
+                """
+                the export that begins in line \(headerLine) is truncated: export it again. If you shortened it \
+                yourself, add the line {"type":"end"}
+                """)
+        }
+        try endLog()
+    }
+
+    private func renamed(_ name: [UInt8], _ subject: String, maximum: Int) throws -> [UInt8] {
+        let name = newPrefix + name.dropFirst(selection.prefix.count)
+        guard 1...maximum ~= name.count else {
+            throw ExportFailure("\(subject) would have \(name.count) bytes: give 1 to \(maximum)")
+        }
+        return name
+    }
+
+    private static func syntaxError(in text: ArraySlice<UInt8>) -> ExportFailure {
+        var reason = "it is not an object"
+        do {
+            _ = try SavedText.json(Array(text), maxValues: 1_000_000)  // discarded: only the error matters
+        } catch {
+            reason = error.description.replacing(" in line 1", with: "")
+        }
+        return ExportFailure("\(reason). Each line must be one whole JSON object, as jq -c writes it")
+    }
+}

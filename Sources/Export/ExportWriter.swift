@@ -1,0 +1,89 @@
+/// The destination of an export.
+public protocol ExportOutput: AnyObject {
+    func write(_ bytes: [UInt8]) throws
+    /// Adds to temporary storage, which holds a large log until it is complete.
+    func spool(_ bytes: [UInt8]) throws
+    /// Empties the temporary storage, into the output if `isKept`.
+    func endSpool(isKept: Bool) throws
+    func warn(_ message: String)
+}
+
+/// Writes the lines of an export. A log reaches the output only when all its entries were read.
+public final class ExportWriter {
+    private static let flushBytes: Int = 1 << 20
+
+    public private(set) var totals: Totals = Totals()
+    /// False if selected data is missing from the export.
+    public private(set) var isComplete: Bool = true
+    let output: any ExportOutput
+    private let spoolBytes: Int
+    private var ready: [UInt8]
+    /// The lines of the current log's entries, after those in the spool.
+    private var entries: [UInt8] = []
+    private var isSpooling: Bool = false
+    /// The beginning of each of those lines.
+    private var entryPrefix: [UInt8] = []
+
+    /// - Parameter spoolBytes: the most that is kept of one log in memory.
+    public init(_ output: any ExportOutput, spoolBytes: Int = 16 << 20) {
+        self.output = output
+        self.spoolBytes = spoolBytes
+        ready = #"{"type":"header","format":"\#(ExportFormat.name)","version":\#(ExportFormat.version)}"#.utf8 + [0x0A]
+    }
+
+    /// Discards the entries of a log that was not ended.
+    func beginLog(_ name: [UInt8]) throws {
+        if isSpooling { try output.endSpool(isKept: false) }
+        isSpooling = false
+        entries.removeAll(keepingCapacity: true)
+        entryPrefix = Array(#"{"type":"entry""#.utf8)
+        entryPrefix.append(.session, text: name)
+    }
+
+    func add(_ entry: EntryRecord, at index: UInt64) throws {
+        entries += entryPrefix
+        entries.append(.index, number: index)
+        entries += entry.members
+        entries += "}\n".utf8
+        guard entries.count >= spoolBytes else { return }
+        try output.spool(entries)
+        isSpooling = true
+        entries.removeAll(keepingCapacity: true)
+    }
+
+    func endLog(_ session: SessionRecord) throws {
+        session.write(to: &ready)
+        if isSpooling {
+            try flush(from: 0)
+            try output.endSpool(isKept: true)
+            isSpooling = false
+        }
+        ready += entries
+        totals.sessions += 1
+        totals.entries += session.entryCount ?? 0
+        try flush(from: Self.flushBytes)
+    }
+
+    func add(_ key: KeyRecord) throws {
+        key.write(to: &ready)
+        totals.keys += 1
+        try flush(from: Self.flushBytes)
+    }
+
+    /// Names what is missing, and marks the export as partial.
+    func omit(_ what: String) {
+        isComplete = false
+        output.warn("not exported: \(what)")
+    }
+
+    public func finish() throws {
+        ready += #"{"type":"end","complete":\#(isComplete)}"#.utf8 + [0x0A]
+        try flush(from: 0)
+    }
+
+    private func flush(from size: Int) throws {
+        guard ready.count >= size else { return }
+        try output.write(ready)
+        ready.removeAll(keepingCapacity: true)
+    }
+}

@@ -1,0 +1,170 @@
+import Bytes
+
+/// The names of the members of an export's lines, and of the responses that an export is made from.
+enum Field: String, CaseIterable {
+    case type, format, version, complete
+    case session, entries, state, ttl
+    case firstIndex = "first_index"
+    case changedAt = "changed_at"
+    case index, timestamp, id, data, code, meta
+    case dataText = "data_text"
+    case inputHeap = "input_heap"
+    case outputHeap = "output_heap"
+    case outputFS = "output_fs"
+    case key, value
+    case keyBase64 = "key_base64"
+    case valueBase64 = "value_base64"
+    case name, next, epoch, revision, sessions, leases, keys
+    case nextIndex = "next_index"
+
+    /// Grouped by length.
+    private static let names: [[(text: [UInt8], field: Field)]] = (0..<16).map { length in
+        allCases.map { (Array($0.rawValue.utf8), $0) }.filter { $0.0.count == length }
+    }
+
+    init?(_ text: ArraySlice<UInt8>) {
+        guard text.count < Self.names.count,
+            let found = Self.names[text.count].first(where: { $0.text.elementsEqual(text) })
+        else { return nil }
+        self = found.field
+    }
+}
+
+/// A JSON object whose values are still text. A null member counts as absent, except for `data`.
+struct Fields {
+    /// The objects of the array that was named as `list`.
+    private(set) var items: [Fields] = []
+    private var members: [(field: Field, text: ArraySlice<UInt8>)] = []
+    private var unknownName: ArraySlice<UInt8>?
+
+    init(_ text: ArraySlice<UInt8>, list: Field? = nil) throws {
+        self = try JSONScanner.scan(text) { try Fields(&$0, list: list) }
+    }
+
+    private init(_ scanner: inout JSONScanner, list: Field?) throws {
+        members.reserveCapacity(8)
+        try scanner.object { name, scanner in
+            let field = Field(name)
+            if list != nil, field == list { return try scanner.array { items.append(try Fields(&$0, list: nil)) } }
+            let text = try scanner.value()
+            guard !text.isNull || field == .data else { return }
+            if let field { members.append((field, text)) } else { unknownName = name }
+        }
+    }
+
+    subscript(field: Field) -> ArraySlice<UInt8>? { members.last { $0.field == field }?.text }
+
+    /// Rejects other members, since a misspelled one would be lost.
+    func allow(_ allowed: [Field]) throws {
+        let other = members.first { !allowed.contains($0.field) && !$0.text.isNull }?.field.rawValue
+        guard let name = unknownName ?? other.map({ ArraySlice($0.utf8) }) else { return }
+        let expected = allowed.map(\.rawValue).joined(separator: ", ")
+        throw ExportFailure("the field \(Array(name).shown) is unknown: expected \(expected)")
+    }
+
+    /// A string as UTF-8.
+    func text(_ field: Field) throws -> [UInt8]? {
+        try read(field, "a string without lone surrogates") { text in
+            guard text.first == UInt8(ascii: "\"") else { return nil }
+            let isPlain = text.indexOfControl(from: text.startIndex + 1, orQuoting: true) == text.endIndex - 1
+            return isPlain ? Array(text.dropFirst().dropLast()) : text.parsed?.string.map { Array($0.utf8) }
+        }
+    }
+
+    /// The bytes that are given either as text or in Base64.
+    func bytes(_ field: Field, or base64: Field) throws -> [UInt8] {
+        let decoded = try read(base64, "Base64 with padding") { $0.parsed?.string.flatMap(Base64.decode) }
+        guard decoded == nil || self[field] == nil, let bytes = try decoded ?? text(field) else {
+            throw ExportFailure("give either `\(field.rawValue)` or `\(base64.rawValue)`")
+        }
+        return bytes
+    }
+
+    func number(_ field: Field) throws -> UInt64? {
+        try read(field, "a whole number") { text in
+            UInt64(String(decoding: text, as: UTF8.self)) ?? text.parsed?.double.flatMap(UInt64.init(exactly:))
+        }
+    }
+
+    /// Unix time in milliseconds.
+    func time(_ field: Field) throws -> UInt64? {
+        try read(field, "a time since 1970, such as \"2026-01-02T03:04:05Z\"") { text in
+            UTCTime.milliseconds(String(decoding: text.dropFirst().dropLast(), as: UTF8.self))
+                ?? text.parsed?.string.flatMap(UTCTime.milliseconds)
+        }
+    }
+
+    /// `ttl` in milliseconds.
+    func ttl(maximumSeconds: UInt64 = 9_000_000_000) throws -> UInt64? {
+        try read(.ttl, "1 to \(maximumSeconds) seconds") { text in
+            guard let seconds = text.parsed?.double, 1...Double(maximumSeconds) ~= seconds else { return nil }
+            return UInt64((seconds * 1000).rounded())
+        }
+    }
+
+    func object(_ field: Field) throws -> JSONObject? {
+        try read(field, "an object without lone surrogates, duplicate names or NaN") { $0.parsed?.object }
+    }
+
+    private func read<Value>(
+        _ field: Field, _ expected: @autoclosure () -> String, _ decode: (ArraySlice<UInt8>) -> Value?
+    ) throws -> Value? {
+        guard let text = self[field] else { return nil }
+        guard let value = decode(text) else { throw ExportFailure("`\(field.rawValue)` must be \(expected())") }
+        return value
+    }
+}
+
+extension ArraySlice<UInt8> {
+    /// Of the text of a JSON value.
+    var isNull: Bool { first == UInt8(ascii: "n") }
+
+    /// `nil` unless the text is strict JSON.
+    var parsed: JSONValue? {
+        // discarded: the caller says what was expected
+        try? JSONParser.parse(self)
+    }
+}
+
+// Unlike `JSONWriter`, these append to a buffer that holds many documents.
+extension [UInt8] {
+    /// Appends a member after a comma; nothing for `nil`.
+    mutating func append(_ field: Field, json: ArraySlice<UInt8>?) {
+        guard let json else { return }
+        append(UInt8(ascii: ","))
+        append(UInt8(ascii: "\""))
+        append(contentsOf: field.rawValue.utf8)
+        append(UInt8(ascii: "\""))
+        append(UInt8(ascii: ":"))
+        append(contentsOf: json)
+    }
+
+    mutating func append(_ field: Field, text: [UInt8]?) { append(field, json: text?.quoted[...]) }
+
+    mutating func append(_ field: Field, number: UInt64?) {
+        append(field, json: number.map { ArraySlice(String($0).utf8) })
+    }
+
+    mutating func append(_ field: Field, time: UInt64?) {
+        append(field, text: time.map { Array(UTCTime.text(milliseconds: $0).utf8) })
+    }
+
+    /// UTF-8 as a JSON string.
+    var quoted: [UInt8] {
+        var json = JSONWriter(reserving: count + 2)
+        json.value(utf8: self)
+        return json.bytes
+    }
+
+    /// A name for messages: quoted, with control characters escaped.
+    var shown: String {
+        UTF8Text.isValid(self) ? String(decoding: quoted, as: UTF8.self) : "base64:" + Base64.encode(self)
+    }
+}
+
+extension JSONValue {
+    /// A duration as a number of seconds.
+    init(milliseconds: UInt64) {
+        self = milliseconds.isMultiple(of: 1000) ? JSONValue(milliseconds / 1000) : .number(Double(milliseconds) / 1000)
+    }
+}

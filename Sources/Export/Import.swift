@@ -1,0 +1,125 @@
+import HTTP
+
+/// Writes the records of an export to a cluster, a window of them at a time.
+public final class Import {
+    /// The treatment of a log or key that exists with other contents.
+    public enum Existing: Sendable { case report, skip, overwrite }
+
+    /// The end of one log or key.
+    enum Outcome {
+        case imported, unchanged, differs
+        case rejected(ExportFailure)
+    }
+
+    /// Bounds the memory and the requests in flight.
+    private static let window: (items: Int, bytes: Int) = (64, 8 << 20)
+
+    public private(set) var imported: Totals = Totals()
+    /// The numbers of logs and keys that existed with the same or other contents, or that the cluster rejected.
+    public private(set) var unchanged: UInt64 = 0
+    public private(set) var differing: UInt64 = 0
+    public private(set) var rejected: UInt64 = 0
+    /// The first line that may not have been imported yet.
+    public var pendingLine: Int? { (logs.map(\.line) + keys.map(\.line)).min() }
+
+    private let cluster: any Cluster
+    private let existing: Existing
+    private let runID: String
+    private let warn: (String) -> Void
+    /// Only the last one may be incomplete.
+    private var logs: [LogImport] = []
+    private var keys: [KeyImport] = []
+    private var byteCount: Int = 0
+
+    /// - Parameter runID: random; it names stages and idempotency keys.
+    public init(to cluster: any Cluster, existing: Existing, runID: String, warn: @escaping (String) -> Void) {
+        self.cluster = cluster
+        self.existing = existing
+        self.runID = runID
+        self.warn = warn
+    }
+
+    public func run(_ reader: inout ExportReader) throws {
+        do {
+            try reader.forEach(take)
+            try flush()
+        } catch let failure as ExportFailure {
+            // discarded: stages expire by themselves
+            _ = try? cluster.send(logs.compactMap(\.cleanup))
+            throw failure
+        }
+    }
+
+    private func take(_ record: ExportReader.Record, line: Int) throws {
+        switch record {
+        case .key(let key):
+            if keys.contains(where: { $0.record.key == key.key }) { try flush() }
+            keys.append(KeyImport(key, line: line, id: "\(runID)-\(line)", overwrites: existing == .overwrite))
+            byteCount += key.value.count
+        case .session(let session):
+            if logs.contains(where: { $0.record.name == session.name }) { try flush() }
+            logs.append(LogImport(session, line: line, id: "\(runID)-\(line)", overwrites: existing == .overwrite))
+            byteCount += session.state.count
+            return
+        case .entry(let entry):
+            logs.last?.add(entry, line: line)
+            byteCount += entry.members.capacity
+            guard byteCount >= Self.window.bytes else { return }
+        case .endOfSession(let lastTimestamp): logs.last?.end(lastTimestamp: lastTimestamp)
+        }
+        if logs.count + keys.count >= Self.window.items || byteCount >= Self.window.bytes { try flush() }
+    }
+
+    private func flush() throws {
+        var tasks: [any ImportTask] = logs + keys
+        while !tasks.isEmpty {
+            let round = tasks.compactMap { task in task.request().map { (task: task, request: $0) } }
+            tasks = round.map(\.task)
+            var failure: ExportFailure?
+            for (task, response) in zip(tasks, try cluster.send(round.map(\.request))) {
+                do { try task.take(response) } catch let error as ExportFailure {
+                    failure = failure ?? error.at(line: task.line)
+                }
+            }
+            countFinished()
+            if let failure { throw failure }
+        }
+        byteCount = 0
+    }
+
+    private func countFinished() {
+        for log in logs where count(log.outcome, "conversation", log.record.name, line: log.line) {
+            imported.sessions += 1
+            imported.entries += log.count
+        }
+        for key in keys where count(key.outcome, "key", key.record.key, line: key.line) { imported.keys += 1 }
+        logs.removeAll { $0.outcome != nil }
+        keys.removeAll { $0.outcome != nil }
+    }
+
+    /// - Returns: true if the item was imported.
+    private func count(_ outcome: Outcome?, _ kind: String, _ name: [UInt8], line: Int) -> Bool {
+        switch outcome {
+        case nil: break
+        case .imported: return true
+        case .unchanged: unchanged += 1
+        case .differs:
+            differing += 1
+            if existing != .skip { warn("line \(line): the \(kind) \(name.shown) exists with other contents") }
+        case .rejected(let failure):
+            rejected += 1
+            warn("\(failure); the \(kind) \(name.shown) was not imported")
+        }
+        return false
+    }
+}
+
+/// The import of one log or key, as a sequence of requests.
+protocol ImportTask: AnyObject {
+    var line: Int { get }
+
+    /// The next request; `nil` if the task has ended, or needs more input.
+    func request() -> HTTPClientRequest?
+    /// - Throws: if the whole import must stop.
+    func take(_ response: HTTPClientResponse) throws
+}

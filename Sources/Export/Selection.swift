@@ -1,0 +1,37 @@
+/// The session logs and keys that an export or import covers.
+public struct Selection: Sendable {
+    public var prefix: [UInt8] = []
+    /// True to select only the name that equals `prefix`.
+    public var isExact: Bool = false
+    public var includesSessions: Bool = true
+    public var includesKeys: Bool = true
+
+    /// Selects everything.
+    public init() {}
+
+    func includes(session name: [UInt8]) -> Bool { includesSessions && matches(name) }
+    func includes(key: [UInt8]) -> Bool { includesKeys && matches(key) }
+
+    private func matches(_ name: [UInt8]) -> Bool { isExact ? name == prefix : name.starts(with: prefix) }
+}
+
+/// The number of items that were exported or imported.
+public struct Totals: Sendable, Equatable {
+    public internal(set) var sessions: UInt64 = 0
+    public internal(set) var entries: UInt64 = 0
+    public internal(set) var keys: UInt64 = 0
+}
+
+/// An error of an export or import: what happened, to what, and what to do.
+public struct ExportFailure: Error, CustomStringConvertible {
+    public let description: String
+    /// True if the token lacks a permission.
+    public let isDenial: Bool
+
+    init(_ description: String, isDenial: Bool = false) {
+        self.description = description
+        self.isDenial = isDenial
+    }
+
+    func at(line: Int) -> ExportFailure { ExportFailure("line \(line): \(description)", isDenial: isDenial) }
+}

@@ -1,0 +1,93 @@
+import Bytes
+import StateMachine
+
+/// Exports from the snapshot of a backup, without loading it. Of a damaged snapshot it exports what is intact.
+public struct SnapshotExport {
+    private let selection: Selection
+    private let writer: ExportWriter
+    private var ttls: KeyTTLs = KeyTTLs()
+    /// The selected log whose entries are being read.
+    private var log: SessionRecord?
+    /// The last key or log before the current position.
+    private var previous: (kind: String, name: [UInt8])?
+    /// The damage since then.
+    private var damage: SnapshotFailure?
+
+    public init(_ selection: Selection, to writer: ExportWriter) {
+        self.selection = selection
+        self.writer = writer
+    }
+
+    /// Keys precede their leases in a snapshot, so they take a second pass, which ends after them.
+    /// - Parameters:
+    ///   - next: returns the next piece of the snapshot; `nil` at the end.
+    ///   - rewind: returns to its start.
+    public mutating func run(next: () throws -> [UInt8]?, rewind: () throws -> Void) throws {
+        var extractor = SnapshotExtractor { [selection] in selection.includes(session: $0) }
+        while !extractor.isFinished {
+            for item in try extractor.add(try next()) { try take(item) }
+        }
+        reportDamage(before: "the end")
+        guard selection.includesKeys else { return }
+        try rewind()
+        extractor = SnapshotExtractor { _ in false }
+        while !extractor.isFinished {
+            for item in try extractor.add(try next()) {
+                switch item {
+                case .key(let key, let value, let revision) where selection.includes(key: key):
+                    try writer.add(KeyRecord(key: key, value: value, ttl: ttls[key, revision]))
+                case .damage(let failure) where writer.isComplete: writer.omit("the keys \(failure)")
+                case .endOfKeys: return
+                default: break
+                }
+            }
+        }
+    }
+
+    private mutating func take(_ item: SnapshotExtractor.Item) throws {
+        switch item {
+        case .key(let key, _, _): pass("key", key)
+        case .endOfKeys: break
+        case .log(let name, let indexes, let changedAt, let ttl, let state):
+            pass("conversation", name)
+            guard selection.includes(session: name) else { return }
+            let record = SessionRecord(
+                name: name, firstIndex: indexes.lowerBound, entryCount: UInt64(indexes.count), changedAt: changedAt,
+                ttl: ttl, state: Self.text(of: state))
+            try writer.beginLog(name)
+            if indexes.isEmpty { try writer.endLog(record) } else { log = record }
+        case .entry(let entry):
+            guard var record = log else { return }
+            try writer.add(EntryRecord(entry), at: entry.index)
+            guard entry.index + 1 - record.firstIndex == record.entryCount else { return }
+            record.changedAt = record.changedAt ?? entry.timestamp
+            try writer.endLog(record)
+            log = nil
+        case .leasedKey(let key, let revision, let ttl): if selection.includes(key: key) { ttls[key, revision] = ttl }
+        case .damage(let failure): damage = damage ?? failure
+        }
+    }
+
+    private mutating func pass(_ kind: String, _ name: [UInt8]) {
+        reportDamage(before: "the \(kind) \(name.shown)")
+        previous = (kind, name)
+    }
+
+    private mutating func reportDamage(before following: @autoclosure () -> String) {
+        if let log = log.take() { writer.omit("the conversation \(log.name.shown) is damaged") }
+        guard let damage = damage.take() else { return }
+        let start = previous.map { "the \($0.kind) \($0.name.shown)" } ?? "the start"
+        writer.omit("anything between \(start) and \(following()), since the backup is damaged \(damage)")
+    }
+
+    private static func text(of state: SessionState) -> [UInt8] {
+        var json = JSONWriter()
+        json.beginObject()
+        state.forEach { name, value in
+            json.key(String(decoding: name, as: UTF8.self))
+            json.value(json: Array(value))
+        }
+        json.endObject()
+        return json.bytes
+    }
+}

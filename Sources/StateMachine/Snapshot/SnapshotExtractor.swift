@@ -1,0 +1,131 @@
+import Bytes
+
+/// Reads the keys, session logs and leases of a snapshot one by one, in the memory of one frame. It verifies all
+/// checksums, and continues after a corrupt frame.
+public struct SnapshotExtractor: Sendable {
+    public enum Item: Sendable {
+        case key([UInt8], value: [UInt8], revision: UInt64)
+        /// Follows the last key.
+        case endOfKeys
+        /// Its entries follow. Times are in milliseconds.
+        case log(name: [UInt8], indexes: Range<UInt64>, changedAt: UInt64?, ttl: UInt64?, state: SessionState)
+        case entry(LoggedSessionEntry)
+        /// A key that expires with a lease of `ttl` milliseconds, if it has this revision; `nil` for any.
+        case leasedKey([UInt8], revision: UInt64?, ttl: UInt64)
+        /// Items are missing here.
+        case damage(SnapshotFailure)
+    }
+
+    /// A larger length is corrupt: no value or entry exceeds 48 MiB.
+    private static let maximumFrameSize: Int = 128 << 20
+
+    /// True after the end frame, or after damage that hides the next frame.
+    public private(set) var isFinished: Bool = false
+    private let includesLog: @Sendable ([UInt8]) -> Bool
+    private var pending: [UInt8] = []
+    /// The number of bytes before `pending`.
+    private var offset: UInt64 = 0
+    private var crc: CRC32C = CRC32C()
+    private var isDamaged: Bool = false
+    private var isAfterKeys: Bool = false
+    /// The index of the next entry; `nil` while entries are skipped.
+    private var nextIndex: UInt64?
+    /// In milliseconds, by lease ID.
+    private var etcdTTLs: [Int64: UInt64] = [:]
+
+    /// - Parameter includesLog: false for the logs whose entries are skipped.
+    public init(includesLog: @escaping @Sendable ([UInt8]) -> Bool) { self.includesLog = includesLog }
+
+    /// - Parameter bytes: the next piece; `nil` at the end of the input.
+    /// - Throws: if the input is not a snapshot of a known version.
+    public mutating func add(_ bytes: [UInt8]?) throws(SnapshotFailure) -> [Item] {
+        pending += bytes ?? []
+        if offset == 0 {
+            guard pending.count >= SnapshotFormat.prologueSize || bytes == nil else { return [] }
+            let prologue = Array(pending.prefix(SnapshotFormat.prologueSize))
+            try SnapshotFormat.checkPrologue(prologue[...])
+            crc.update(prologue)
+            consume(prologue.count)
+        }
+        guard bytes != nil else { return [stop("the snapshot is truncated")] }
+        var items: [Item] = []
+        while !isFinished, let size = SnapshotFormat.frameSize(at: pending[...]) {
+            guard size > SnapshotFormat.frameHeaderSize, size <= Self.maximumFrameSize else {
+                return items + [stop("the length of a frame is corrupt")]
+            }
+            guard size <= pending.count else { break }
+            do {
+                try read(pending[..<size], into: &items)
+            } catch {
+                items.append(.damage(SnapshotFailure(offset: offset, reason: error.description)))
+                isDamaged = true
+                nextIndex = nil
+            }
+            consume(size)
+        }
+        return items
+    }
+
+    private mutating func consume(_ count: Int) {
+        pending.removeSubrange(..<count)
+        offset += UInt64(count)
+    }
+
+    private mutating func stop(_ reason: String) -> Item {
+        isFinished = true
+        return .damage(SnapshotFailure(offset: offset, reason: reason))
+    }
+
+    private mutating func read(_ frame: ArraySlice<UInt8>, into items: inout [Item]) throws(ByteReader.Failure) {
+        guard !frame.elementsEqual(BackupFraming.contentsMarker) else { return }
+        var reader = try SnapshotFormat.open(frame)
+        let kind = try reader.readUInt8()
+        if kind > StateMachine.Part.keys.rawValue, !isAfterKeys {
+            isAfterKeys = true
+            items.append(.endOfKeys)
+        }
+        if kind == SnapshotFormat.end {
+            isFinished = true
+            try reader.skip(8)
+            guard try reader.readUInt32() == crc.value || isDamaged else { throw .malformed("frames are missing") }
+            return
+        }
+        crc.update(frame)
+        while !reader.isAtEnd {
+            switch StateMachine.Part(rawValue: kind) {
+            case .keys:
+                let key = try reader.readStoredKey()
+                let revision = try reader.readVarint()
+                let value = try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
+                items.append(.key(key, value: value, revision: revision))
+            case .sessionLogs: if let item = try readSessionItem(&reader) { items.append(item) }
+            case .leases:
+                let (name, lease) = try Leases.readItem(from: &reader)
+                if let id = EtcdLease.id(name) { etcdTTLs[id] = lease.milliseconds }
+                items += lease.keys.map { .leasedKey($0.key, revision: $0.revision, ttl: lease.milliseconds) }
+            case .keyLives:
+                let key = try reader.readStoredKey()
+                guard let ttl = etcdTTLs[try KeyLife(reading: &reader).lease] else { continue }
+                items.append(.leasedKey(key, revision: nil, ttl: ttl))
+            case nil where kind != SnapshotFormat.head:
+                throw .unknown("unknown frame kind \(kind): upgrade this binary")
+            default: return
+            }
+        }
+    }
+
+    private mutating func readSessionItem(_ reader: inout ByteReader) throws(ByteReader.Failure) -> Item? {
+        switch try SessionLogs.Item(reading: &reader, end: .max, isStage: false) {
+        case .log(let name, let log, let next):
+            nextIndex = includesLog(name) ? log.first : nil
+            let header = log.header ?? .implied
+            return .log(
+                name: name, indexes: log.first..<next, changedAt: log.header?.changedAt,
+                ttl: header.ttl == 0 ? nil : header.ttl, state: header.state)
+        case .entry(let encoded):
+            guard let index = nextIndex else { return nil }
+            nextIndex = index + 1
+            return .entry(try LoggedSessionEntry(index: index, encoded))
+        }
+    }
+}

@@ -1,0 +1,94 @@
+import Backups
+import Bytes
+import HTTP
+import Raft
+import StateMachine
+
+/// A repository as the destination of one backup.
+final class RepositoryDestination: BackupDestination {
+    /// The state of a cluster's backups in the repository.
+    struct History {
+        /// Its latest backup within the interval.
+        var recent: BackupID?
+        /// True if the cluster has recorded a backup in this repository that is gone.
+        var hasLostLast: Bool = false
+        var warning: String?
+    }
+
+    private let repository: Repository
+    private var written: BackupID?
+
+    init(_ repository: Repository) { self.repository = repository }
+
+    /// For the cluster's record.
+    private var location: String {
+        repository.location.contains(":") ? repository.location : describeLocal(repository.location)
+    }
+
+    /// - Parameter interval: of scheduled backups, in seconds.
+    func history(_ client: ClusterClient, interval: UInt64?) throws -> History {
+        let cluster: String? = try client.status().document["cluster_id"]?.string
+        // Before the listing, which then includes the recorded backup.
+        // discarded: a cluster that cannot report its health must still be backed up
+        let health = try? client.send(HTTPClientRequest(.get, "/v1/cluster"), effect: .none).document()
+        let own: Set<BackupID> = try repository.finishedBackups().filter { $0.cluster.description == cluster }
+        let now: UInt64 = Moment.unixMilliseconds
+        var history = History()
+        // A twentieth early, as the cluster decides it.
+        history.recent = own.filter { $0.time <= now && now - $0.time < (interval ?? 0) * 950 }.max {
+            $0.time < $1.time
+        }
+        guard let last = health?["backups"]?.object?["last"]?.object, let revision = last["revision"]?.uint64,
+            !own.contains(where: { $0.revision >= revision })
+        else { return history }
+        history.hasLostLast = last["location"]?.string == location
+        if history.hasLostLast {
+            history.warning = """
+                the cluster's last backup (revision \(revision), \(ShownText.shown(last["time"]?.string))) is not in \
+                \(repository.location): check the encryption password, the mount, and what deletes objects there
+                """
+        } else if own.isEmpty {
+            history.warning = """
+                this is the cluster's first backup in \(repository.location); its last one is in \
+                \(ShownText.shown(last["location"]?.string))
+                """
+        }
+        return history
+    }
+
+    func isPartial(_ id: BackupID) -> Bool {
+        // discarded: a damaged backup must not prevent a new one
+        (try? repository.manifest(of: id))?.missingChunks.isEmpty == false
+    }
+
+    func write(from source: BackupSource) throws -> BackupReport {
+        var received: SnapshotOutline?
+        let (manifest, uploaded) = try repository.backUp { sink in
+            let snapshot: ReceivedSnapshot = try source.snapshot(into: sink)
+            received = snapshot.outline
+            return snapshot
+        } fetch: { chunks, body in
+            try source.client.download(chunks, body)
+        }
+        guard let outline = received else { preconditionFailure("a backup has no snapshot") }
+        written = manifest.id
+        var fields: JSONObject = manifest.id.fields
+        fields["repository"] = .string(repository.location)
+        fields["new_contents_bytes"] = JSONValue(uploaded)
+        let line: String = """
+            backup \(manifest.id.short) is in \(repository.location): \(manifest.summary); \(Printable.size(uploaded)) of contents were new
+            """
+        return BackupReport(
+            outline: outline, location: location, size: manifest.size, isComplete: manifest.missingChunks.isEmpty,
+            incompleteHeaps: outline.heaps(with: manifest.missingChunks), lines: [line], fields: fields)
+    }
+
+    /// Prunes the other backups of the report's cluster.
+    func prune(_ retention: Retention, _ report: inout BackupReport) throws {
+        defer { StandardIO.endProgress() }
+        let own = BackupSelection(cluster: report.outline.clusterID.description)
+        let result = try repository.prune(retention, of: own, sparing: written, now: Moment.unixMilliseconds)
+        report.lines.append(result.summary(isDryRun: false))
+        report.fields["pruned"] = .object(result.fields)
+    }
+}

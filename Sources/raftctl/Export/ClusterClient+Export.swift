@@ -1,0 +1,24 @@
+import Export
+import HTTP
+
+extension ClusterClient: Cluster {
+    func send(_ requests: [HTTPClientRequest]) throws -> [HTTPClientResponse] {
+        guard !requests.isEmpty else { return [] }
+        try learnEndpoints()
+        let results = try findClientAddresses().first.map { leader in
+            nodes.ask(
+                requests.map { (leader, $0) }, timeoutMilliseconds: timeoutMilliseconds,
+                connections: requests.allSatisfy { $0.method == .get } ? 1 : 32)
+        }
+        var hasFailed = false
+        return try requests.enumerated().map { place, request in
+            if case .success(let response)? = results?[place] {
+                if ![401, 502, 503, 504].contains(response.status.code) { return response }
+            } else if !hasFailed {
+                hasFailed = true
+                forgetClientAddresses()
+            }
+            return try send(request, effect: request.method == .get ? .none : .once)
+        }
+    }
+}

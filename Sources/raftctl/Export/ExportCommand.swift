@@ -1,0 +1,87 @@
+import ArgumentParser
+import Bytes
+import Console
+import Export
+import Reactor
+
+/// `raftctl export`: writes conversations and keys as JSON Lines.
+struct ExportCommand: ClusterCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "export", abstract: "Writes conversations and keys as JSON Lines, from the cluster or a backup.",
+        discussion: """
+            Each session log is exported as of one revision. Of a damaged backup, the intact data is exported, and the \
+            exit status is 1. Exit status 2 if nothing matches. See docs/operations/export.md.
+            """)
+
+    @Argument(help: "The output file, which must not exist; `-` for standard output.")
+    var file: String = "-"
+
+    @OptionGroup var data: DataSelectionOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "Read a backup instead of the cluster: a file, `-` for standard input, or the newest backup of a repository.",
+            valueName: "location"))
+    var from: String?
+
+    @Option(
+        help: ArgumentHelp("With --from, write the contents of this heap instead of JSON Lines.", valueName: "name"))
+    var heap: String?
+
+    @Option(help: ArgumentHelp("The directory written by `raftctl backup --contents`.", valueName: "dir"))
+    var contents: String?
+
+    @OptionGroup var backup: SelectionOptions
+    @OptionGroup var rclone: RcloneOptions
+    @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+        guard from != "" else { throw ValidationError("--from cannot be empty") }
+        guard from != nil || heap == nil && contents == nil && !backup.isGiven else {
+            throw ValidationError("--heap, --contents, --cluster, --backup and --before need --from")
+        }
+        guard heap == nil || data.name == nil && data.only == nil else {
+            throw ValidationError("--heap cannot be combined with --prefix, --session or --only")
+        }
+    }
+
+    func run() throws {
+        try ToolFailure.reported {
+            guard let from else { return try withClient(of: cluster.addresses(), run(on:)) }
+            // Temporary files are removed even if the reader of a pipe exits.
+            SignalWatcher.ignorePipe()
+            let output = try ExportFile(file)
+            let source = try ExportedBackup(from, contents: contents, backup, rclone)
+            guard let heap else {
+                return try export(source.name, to: output) { try source.export(data.selection, to: $0) }
+            }
+            try source.extract(heap: heap, to: output)
+            try output.finish()
+            if file != "-" { reportDone("\(ShownText.shown(heap)) saved to \(file)") }
+        }
+    }
+
+    func run(on client: ClusterClient) throws {
+        do {
+            try export("the cluster", to: try ExportFile(file)) {
+                try ClusterExport(data.selection, of: client, to: $0).run()
+            }
+        } catch let failure as ExportFailure where failure.isDenial {
+            throw ToolFailure(
+                "\(failure). Select what the token may read with --prefix, --session or --only", ToolExit.accessDenied)
+        }
+    }
+
+    private func export(_ source: String, to output: ExportFile, _ read: (ExportWriter) throws -> Void) throws {
+        let writer = ExportWriter(output)
+        try read(writer)
+        if writer.isComplete { try data.checkMatches(writer.totals.sessions + writer.totals.keys, in: source) }
+        try writer.finish()
+        try output.finish()
+        var fields = writer.totals.fields
+        fields["complete"] = .bool(writer.isComplete)
+        let summary = cluster.output == .json ? JSONValue.object(fields).text : "exported \(writer.totals.text)"
+        if file == "-" { Console.complain(summary) } else { Console.say(summary) }
+        guard writer.isComplete else { throw ToolFailure("the export is partial, but all that it contains is intact") }
+    }
+}

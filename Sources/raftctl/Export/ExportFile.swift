@@ -1,0 +1,57 @@
+import Backups
+import Bytes
+import Console
+import Export
+import Glibc
+
+/// The output of `raftctl export`: a new file, or standard output.
+final class ExportFile: ExportOutput {
+    /// `nil` for standard output.
+    private let file: NewFile?
+    private var spool: (folder: StagingFolder, file: FileSink)?
+    private var size: UInt64 = 0
+
+    init(_ path: String) throws { file = path == "-" ? nil : try NewFile(StandardIO.resolved(path)) }
+
+    deinit { file?.discard() }
+
+    func write(_ bytes: [UInt8]) throws {
+        // On a terminal, progress would mix with the data.
+        let showsProgress = file != nil || isatty(STDOUT_FILENO) == 0
+        if !showsProgress { StandardIO.endProgress() }
+        try (file ?? StandardOutputSink() as any ByteSink).append(bytes)
+        size += UInt64(bytes.count)
+        if showsProgress { StandardIO.progress("\(Printable.size(size)) exported") }
+    }
+
+    func spool(_ bytes: [UInt8]) throws {
+        if spool == nil {
+            let folder = try StagingFolder.temporary()
+            spool = (folder, try FileSink(folder.newPath()))
+        }
+        try spool?.file.append(bytes)
+    }
+
+    func endSpool(isKept: Bool) throws {
+        defer { spool = nil }
+        guard isKept, let spool else { return }
+        try spool.file.flush()
+        try write(contentsOf: spool.file.path)
+    }
+
+    func write(contentsOf path: String) throws {
+        let source = try FileSource(path)
+        while let piece = try source.next() { try write(piece) }
+    }
+
+    func warn(_ message: String) {
+        StandardIO.endProgress()
+        Console.complain(message)
+    }
+
+    /// Makes the output durable, and gives a file its name.
+    func finish() throws {
+        if let file { try file.finish() } else { try StandardOutputSink.sync() }
+        StandardIO.endProgress()
+    }
+}

@@ -1,0 +1,114 @@
+import ArgumentParser
+import Backups
+import Bytes
+import Console
+import Export
+import Raft
+import StateMachine
+
+/// The backup that `raftctl export --from` reads.
+enum ExportedBackup {
+    case file(String, contents: String?)
+    case stored(StoredBackup, Repository)
+
+    /// An existing file is a backup file, even if its name has a colon.
+    init(_ text: String, contents: String?, _ selection: SelectionOptions, _ rclone: RcloneOptions) throws {
+        let path = StandardIO.resolved(text)
+        let isDirectory = StandardIO.exists("\(path)/.")
+        let location = StandardIO.exists(path) ? .folder(path) : try RepositoryLocation(SavedText.trimmed(text))
+        if case .folder = location, !isDirectory {
+            guard !selection.isGiven else {
+                throw ValidationError("--cluster, --backup and --before need a repository, and \(text) is none")
+            }
+            self = .file(text, contents: contents)
+            return
+        }
+        guard contents == nil else { throw ValidationError("--contents needs a backup file, not a repository") }
+        let repository = try rclone.open(location)
+        let backup = try repository.choose(selection.selection)
+        Console.complain("reading backup \(backup.id.short), taken at \(UTCTime.text(milliseconds: backup.id.time))")
+        self = .stored(backup, repository)
+    }
+
+    var name: String {
+        switch self {
+        case .file(let path, _): path == "-" ? "standard input" : path
+        case .stored(let backup, _): "backup \(backup.id.short)"
+        }
+    }
+
+    func export(_ selection: Selection, to writer: ExportWriter) throws {
+        try withSnapshot(rewinds: selection.includesKeys) { source in
+            var export = SnapshotExport(selection, to: writer)
+            var size: UInt64 = 0
+            do {
+                try export.run(
+                    next: {
+                        let piece = try source.next()
+                        size += UInt64(piece?.count ?? 0)
+                        if !selection.prefix.isEmpty {
+                            StandardIO.progress("\(Printable.size(size)) of the backup read")
+                        }
+                        return piece
+                    }, rewind: source.rewind)
+            } catch let failure as SnapshotFailure {
+                throw ToolFailure("cannot read \(name): \(failure.reason). Check it with raftctl verify")
+            }
+        }
+    }
+
+    /// Writes the contents of a heap, after all its chunks were verified.
+    func extract(heap: String, to output: ExportFile) throws {
+        let staging = try StagingFolder.temporary()
+        var chunks: [Chunk] = []
+        var wanted: Set<Chunk> = []
+        var paths: [Chunk: String] = [:]
+        func find(in state: StateMachine) throws {
+            guard let found = SnapshotOutline(state).chunks(ofHeap: Array(heap.utf8)) else {
+                throw ToolFailure("\(name) has no heap \(ShownText.shown(heap))", ToolExit.keyAbsent)
+            }
+            chunks = found
+            wanted = Set(found)
+        }
+        func keep(_ chunk: Chunk, _ bytes: [UInt8]) throws {
+            guard wanted.remove(chunk) != nil else { return }
+            let file = try FileSink(staging.newPath())
+            try file.append(bytes)
+            try file.flush()
+            paths[chunk] = file.path
+        }
+        let damage: String?
+        switch self {
+        case .file(let path, let contents):
+            let file = try BackupFile(path, contents: contents, keepsOnlyHeaps: true)
+            try find(in: file.state)
+            damage = try file.readContents(keep).first { wanted.contains($0.chunk) }?.damage
+        case .stored(let stored, let repository):
+            let backup = try RepositoryBackup(stored, in: repository, salvages: true, keepsOnlyHeaps: true)
+            try find(in: backup.state)
+            damage = try backup.copy(wanted, keep).first
+        }
+        guard wanted.isEmpty else {
+            let reason =
+                damage.map { "\($0). Use another backup" } ?? "if they were saved separately, give --contents DIR"
+            throw ToolFailure("\(name) lacks the contents of \(ShownText.shown(heap)): \(reason)")
+        }
+        try withExtendedLifetime(staging) {
+            for path in chunks.compactMap({ paths[$0] }) { try output.write(contentsOf: path) }
+        }
+    }
+
+    /// - Parameter rewinds: true to copy a pipe to a temporary file first.
+    private func withSnapshot(rewinds: Bool, _ body: (any ByteSource) throws -> Void) throws {
+        switch self {
+        case .stored(let backup, let repository): try repository.withSnapshot(of: backup.id, body)
+        case .file(let path, _):
+            let source = try FileSource.open(path)
+            guard rewinds, !source.isAtStartOfFile else { return try body(source) }
+            let staging = try StagingFolder.temporary()
+            let copy = try FileSink(staging.newPath())
+            while let piece = try source.next() { try copy.append(piece) }
+            try withExtendedLifetime(staging) { try body(try FileSource(copy.path)) }
+        }
+    }
+}

@@ -1,0 +1,102 @@
+import ArgumentParser
+import Backups
+import Bytes
+import Console
+import Export
+
+/// `raftctl import`: writes an export to the cluster.
+struct ImportCommand: ClusterCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "import", abstract: "Writes conversations and keys from JSON Lines to the cluster.",
+        discussion: """
+            A file is checked before anything is written. Each session log appears whole or not at all, and an \
+            interrupted import can be run again. Exit status 2 if nothing matches, 3 if logs or keys exist with other \
+            contents. See docs/operations/export.md.
+            """)
+
+    @Argument(help: "A file in the format of raftctl export; `-` for standard input.")
+    var file: String
+
+    @OptionGroup var data: DataSelectionOptions
+
+    @Option(
+        help: ArgumentHelp(
+            "Put this text before each name. It replaces the text of --prefix or --session.", valueName: "text"))
+    var toPrefix: String?
+
+    @Flag(help: "Replace session logs and keys that exist.")
+    var overwrite: Bool = false
+
+    @Flag(help: "Keep session logs and keys that exist with other contents, and succeed.")
+    var skipExisting: Bool = false
+
+    @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+        guard !overwrite || !skipExisting else {
+            throw ValidationError("give --overwrite or --skip-existing, not both")
+        }
+    }
+
+    private var name: String { file == "-" ? "standard input" : file }
+
+    func run(on client: ClusterClient) throws {
+        let source = try FileSource.open(file)
+        if source.isAtStartOfFile {
+            var reader = reader(of: source, "checked")
+            do { try reader.check() } catch { throw ToolFailure("nothing was imported from \(name): \(error)") }
+            try source.rewind()
+        }
+        var reader = reader(of: source, "read")
+        let job = Import(
+            to: client, existing: overwrite ? .overwrite : skipExisting ? .skip : .report,
+            runID: "import-\(Hex.encode(UInt64.random(in: 0 ... .max)))"
+        ) { warning in
+            StandardIO.endProgress()
+            Console.complain(warning)
+        }
+        do {
+            try job.run(&reader)
+        } catch {
+            report(job, isComplete: false)
+            let line = job.pendingLine.map { " at line \($0)" } ?? ""
+            Console.complain("the import of \(name) stopped\(line). Run it again after fixing this error:")
+            throw error
+        }
+        let others = job.unchanged + job.differing + job.rejected
+        try data.checkMatches(job.imported.sessions + job.imported.keys + others, in: name)
+        report(job, isComplete: job.rejected == 0 && (job.differing == 0 || skipExisting))
+        if !reader.isComplete { Console.complain("\(name) is marked as a partial export: its source had more data") }
+        guard job.rejected == 0 else {
+            throw ToolFailure(
+                "the cluster rejected \(ShownText.count(job.rejected, "item")): fix the causes above, and run the import again"
+            )
+        }
+        guard job.differing == 0 || skipExisting else {
+            let advice = overwrite ? "stop its writers, and retry" : "use --overwrite, --skip-existing or --to-prefix"
+            throw ToolFailure("existing data differs, and was kept: \(advice)", ToolExit.compareFailed)
+        }
+    }
+
+    private func reader(of source: FileSource, _ verb: String) -> ExportReader {
+        var size: UInt64 = 0
+        return ExportReader(data.selection, newPrefix: toPrefix.map { Array($0.utf8) }) {
+            let piece = try source.next()
+            size += UInt64(piece?.count ?? 0)
+            StandardIO.progress("\(Printable.size(size)) \(verb)")
+            return piece
+        }
+    }
+
+    private func report(_ job: Import, isComplete: Bool) {
+        StandardIO.endProgress()
+        var fields = job.imported.fields
+        var line = "imported \(job.imported.text)"
+        for (label, count) in [("unchanged", job.unchanged), ("skipped", job.differing), ("rejected", job.rejected)] {
+            fields[label] = JSONValue(count)
+            if count > 0 { line += "; \(count) \(label)" }
+        }
+        fields["complete"] = .bool(isComplete)
+        Console.say(cluster.output == .json ? JSONValue.object(fields).text : line)
+    }
+}
