@@ -3,7 +3,7 @@
 import _thread
 import asyncio
 import signal
-from threading import Timer
+from threading import Thread, Timer
 
 import pytest
 from raftd import AsyncClient, Client, LeaseHeld, Unavailable
@@ -48,6 +48,18 @@ def test_an_interrupted_program_holds_nothing(urls: list[str], request: pytest.F
                     signal.pause()
             timer.join()
         assert list(client.holders("interrupted/")) == []
+
+
+def test_an_interrupt_before_the_renewals_start_releases_it(urls: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    class Interrupted(Thread):
+        def start(self) -> None:
+            raise KeyboardInterrupt
+
+    monkeypatch.setattr("raftd._sync.holding.Thread", Interrupted)
+    with Client(*urls) as client:
+        with pytest.raises(KeyboardInterrupt), client.lease("unrenewed", ttl=TTL):
+            pytest.fail("the body runs")
+        assert client.holder("unrenewed") is None
 
 
 def test_who_waits_for_another_is_free_at_once(urls: list[str]) -> None:

@@ -39,7 +39,8 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
     finally:
         if getpid() == process:
             is_over.set()
-            if keeper is not None:
+            # An interrupt may have come before the thread has started.
+            if keeper is not None and keeper.is_alive():
                 keeper.join()
             transport.release(asking)
 
