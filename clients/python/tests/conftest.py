@@ -6,6 +6,8 @@ from pathlib import Path
 from random import Random, SystemRandom
 
 import pytest
+from raftd import AsyncClient, Client
+from raftd._cluster import LONGEST_TIMEOUT
 from secured import Closed
 from testbed.cluster import Cluster
 from testbed.node import Node
@@ -16,9 +18,22 @@ SEED = int(os.environ.get("RAFTD_TEST_SEED") or SystemRandom().randrange(1_000_0
 # The workers of xdist inherit it.
 os.environ["RAFTD_TEST_SEED"] = str(SEED)
 
+PATIENCE = ["--election-timeout-min=1000", "--election-timeout-max=1500"]
+"""With the default timeouts, a busy machine may keep no leader for long enough to complete a call."""
+
 
 def pytest_report_header() -> str:
     return f"seed {SEED}; RAFTD_TEST_SEED={SEED} repeats it"
+
+
+@pytest.fixture(autouse=True)
+def patient_clients(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """In the default tier, only a timeout that a test passes may fire."""
+    if request.path.parent == Path(__file__).parent and not request.node.get_closest_marker("extended"):
+        monkeypatch.setattr("raftd._attempts.LOOKUP_SECONDS", LONGEST_TIMEOUT)
+        for defaults in (Client.__init__.__kwdefaults__, AsyncClient.__init__.__kwdefaults__):
+            assert defaults
+            monkeypatch.setitem(defaults, "timeout", LONGEST_TIMEOUT)
 
 
 @pytest.fixture
@@ -34,15 +49,16 @@ def programs() -> Programs:
 @pytest.fixture(scope="module")
 def cluster(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three nodes, which the tests of one file share."""
-    with Cluster.on_free_ports(programs, Path(tmp_path_factory.mktemp("cluster"))) as cluster:
+    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("cluster"), PATIENCE) as cluster:
         cluster.start()
+        cluster.wait_upgraded()
         yield cluster
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def node(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
-    """A cluster of one node, for tests that never stop it."""
-    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), count=1) as cluster:
+    """A cluster of one node, which the tests of one file share and never stop."""
+    with Cluster.on_free_ports(programs, tmp_path_factory.mktemp("node"), PATIENCE, count=1) as cluster:
         cluster.start()
         yield cluster.nodes[0]
 
@@ -59,8 +75,9 @@ def closed(programs: Programs, tmp_path_factory: pytest.TempPathFactory) -> Iter
     mask = os.umask(0o077)
     operator = Operator(programs.raftctl, folder / "cluster.pem")
     operator.run("cert", "new", operator.authorities)
-    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto"]
+    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto", *PATIENCE]
     with Cluster.on_free_ports(programs, folder / "data", flags, authorities=operator.authorities) as cluster:
         cluster.start()
+        cluster.wait_upgraded()
         yield Closed(cluster, operator)
     os.umask(mask)

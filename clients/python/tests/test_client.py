@@ -166,9 +166,9 @@ def test_a_watch_from_now_and_from_a_revision(urls: list[str]) -> None:
         with client.watch("watch/") as changes:
             revision = client.put("watch/a", b"\xff")
             client.put("other", "")
-            client.delete("watch/a")
+            deletion = client.transaction([], [Delete("watch/a")]).revision
             events = [next(changes), next(changes)]
-        assert events == [KeyChange("watch/a", b"\xff", revision), KeyChange("watch/a", None, revision + 2)]
+        assert events == [KeyChange("watch/a", b"\xff", revision), KeyChange("watch/a", None, deletion)]
         with client.watch("watch/", from_revision=revision) as changes:
             assert [next(changes), next(changes)] == events
 

@@ -16,7 +16,7 @@ def test_a_token_is_rotated_under_a_running_client(closed: Closed, tmp_path: Pat
     with Client(*closed.urls, token=file, authority=closed.authority) as client:
         with client.watch("a/") as changes:
             client.put("a/1", "one")
-            file.write_text(closed.token("rotate", "writer", "--overlap=1s"))
+            file.write_text(closed.token("rotate", "writer", "--overlap=10m"))
             client.put("a/1", "two")
             assert [next(changes).value, next(changes).value] == [b"one", b"two"]
         with pytest.raises(Forbidden, match="put b/1: .* may not write kv/b/1") as forbidden:

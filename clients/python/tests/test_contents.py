@@ -145,7 +145,7 @@ def test_a_refusal_before_the_body_is_heard(programs: Programs, tmp_path: Path) 
         async with AsyncClient(url) as client:
             await client.heaps["large"].write(bytes(64 * MIB))
 
-    with Cluster.on_free_ports(programs, tmp_path, ["--max-heap-size=1MiB"]) as cluster:
+    with Cluster.on_free_ports(programs, tmp_path, ["--max-heap-size=1MiB"], count=1) as cluster:
         cluster.start()
         with Client(cluster.nodes[0].url) as client, pytest.raises(InvalidRequest, match="max-heap-size"):
             client.heaps["large"].write(bytes(64 * MIB))

@@ -8,6 +8,8 @@ import pytest
 from load import PREFIX, SESSION, Load
 from raftd import Client, Unavailable
 from testbed.cluster import Cluster
+from testbed.ports import free_ports
+from virtual import hastened, ignoring_stalls
 
 STEPS = 30
 
@@ -62,7 +64,7 @@ def test_a_watch_begins_though_a_node_is_silent(cluster: Cluster, urls: list[str
 
 
 def test_a_silent_cluster_leaves_a_write_unknown(cluster: Cluster, urls: list[str]) -> None:
-    with Client(*urls, timeout=1.0) as client:
+    with ignoring_stalls(Client(*urls, timeout=1.0)) as client:
         for node in cluster.nodes:
             node.send_signal(signal.SIGSTOP)
         try:
@@ -77,8 +79,8 @@ def test_a_silent_cluster_leaves_a_write_unknown(cluster: Cluster, urls: list[st
         cluster.wait_ready()
 
 
-def test_a_dead_cluster_leaves_no_doubt(urls: list[str], cluster: Cluster) -> None:
-    cluster.stop()
-    with Client(*urls, timeout=1.0) as client, pytest.raises(Unavailable, match="Nothing was changed") as caught:
+def test_a_dead_cluster_leaves_no_doubt() -> None:
+    urls = [f"http://127.0.0.1:{port}" for port in free_ports(3)]
+    with hastened(Client(*urls)) as client, pytest.raises(Unavailable, match="Nothing was changed") as caught:
         client.put("dead", "")
     assert not caught.value.outcome_unknown

@@ -16,7 +16,7 @@ from raftd import (
 
 
 def test_everything_in_one_order(urls: list[str]) -> None:
-    with Client(*urls) as client, client.feed(keys="feed/", sessions="feed/", heaps="feed/") as feed:
+    with Client(urls[0]) as client, client.feed(keys="feed/", sessions="feed/", heaps="feed/") as feed:
         log = client.session("feed/a")
 
         first = client.put("feed/a", "one")

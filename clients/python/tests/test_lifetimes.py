@@ -14,10 +14,9 @@ def test_a_key_ends_with_time(urls: list[str]) -> None:
         client.transaction([], [Put("timed/b", "")], ttl=1)
         events = [next(changes) for _ in range(4)]
         assert events[0] == KeyChange("timed/a", b"", put)
-        assert {(event.key, event.value, event.expired) for event in events[2:]} == {
-            ("timed/a", None, True),
-            ("timed/b", None, True),
-        }
+        # The first key may expire before the second is written.
+        for key in ("timed/a", "timed/b"):
+            assert [(each.value, each.expired) for each in events if each.key == key] == [(b"", False), (None, True)]
 
 
 @pytest.mark.parametrize("lease_name", ["plain", "a/b", "50%;ü"])

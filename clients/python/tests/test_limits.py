@@ -11,11 +11,17 @@ from threading import Event, Thread
 
 import pytest
 from raftd import AsyncClient, Client, Unavailable
+from virtual import Clock, use_clock
 
 
 @pytest.fixture
-def dripping_url() -> Iterator[str]:
-    """A node whose answer never ends, a byte at a time."""
+def clock() -> Clock:
+    return Clock()
+
+
+@pytest.fixture
+def dripping_url(clock: Clock) -> Iterator[str]:
+    """A node whose answer never ends, a byte at a time. Each takes two seconds of the clock."""
     is_over = Event()
     with socket.create_server(("127.0.0.1", 0)) as server:
 
@@ -24,6 +30,7 @@ def dripping_url() -> Iterator[str]:
                 connection.recv(65536)
                 connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 1000000000\r\n\r\n")
                 while not is_over.wait(0.02):
+                    clock.now += 2
                     try:
                         connection.sendall(b"x")
                     except OSError:
@@ -45,11 +52,11 @@ def dripping_url() -> Iterator[str]:
         thread.join()
 
 
-def test_an_answer_that_drips_in_takes_no_longer(dripping_url: str) -> None:
-    with (
-        Client(dripping_url, timeout=0.5) as client,
-        pytest.raises(Unavailable, match="timed out waiting for a response"),
-    ):
+def test_an_answer_that_drips_in_takes_no_longer(
+    dripping_url: str, clock: Clock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with Client(dripping_url) as client, pytest.raises(Unavailable, match="timed out waiting for a response"):
+        use_clock(client, clock, monkeypatch)
         client.get("key")
 
 

@@ -16,10 +16,10 @@ from raftd._attempts import MOST_BROKEN_TRANSFERS, Failure, Reply, Send, attempt
 from raftd._contents import Download
 from raftd._nodes import Nodes
 from servers import passes_probe
-from virtual import Clock, carry_out
+from virtual import Clock, carry_out, use_clock
 
 CONTENT = b"twelve bytes"
-PAUSE_SECONDS = 0.3
+PAUSE_SECONDS = 0.4
 
 
 class Way(BaseHTTPRequestHandler):
@@ -44,8 +44,10 @@ class Way(BaseHTTPRequestHandler):
 
 
 class SlowFile(BytesIO):
+    clock = Clock()
+
     def seek(self, offset: int, whence: int = 0) -> int:
-        time.sleep(PAUSE_SECONDS)
+        self.clock.now += PAUSE_SECONDS
         return super().seek(offset, whence)
 
 
@@ -60,8 +62,9 @@ def client() -> Iterator[Client]:
 
 def test_bytes_that_move_outlast_the_timeout(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftd._files.PIECE_SIZE", 1)
-    assert client.heaps["slow"].write(SlowFile(CONTENT)).size == len(CONTENT)
     assert client.heaps["slow"].read() == CONTENT
+    use_clock(client, SlowFile.clock, monkeypatch)
+    assert client.heaps["slow"].write(SlowFile(CONTENT)).size == len(CONTENT)
 
 
 def test_only_checked_contents_replace_a_file(client: Client, tmp_path: Path) -> None:

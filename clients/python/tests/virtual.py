@@ -1,8 +1,11 @@
 """Time that is a number, and what a client does in it without a network."""
 
+import time
 from collections.abc import Callable
+from types import SimpleNamespace
 from typing import Any, TypeVar
 
+import pytest
 from raftd import AsyncClient, Client
 from raftd._addresses import PROBE
 from raftd._attempts import Attempts, Reply, Send
@@ -35,6 +38,33 @@ def hastened(client: C) -> C:
     cluster.timeout = LONGEST_TIMEOUT
     cluster.clock = lambda: clock() + skipped
     cluster._nodes.failed = fail  # type: ignore[method-assign, assignment]
+    return client
+
+
+def use_clock(client: Client, clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Calls and their attempts also count the time by which this clock is advanced."""
+
+    def now() -> float:
+        return time.monotonic() + clock.now
+
+    monkeypatch.setattr(client._transport.cluster, "clock", now)
+    monkeypatch.setattr("raftd._deadlines.time", SimpleNamespace(monotonic=now))
+
+
+def ignoring_stalls(client: C) -> C:
+    """The client's clock advances by at most a third of its timeout between two readings, so a call that is meant to
+    time out makes several attempts even if this process stalls."""
+    cluster = client._transport.cluster
+    real = cluster.clock
+    last = now = real()
+
+    def clock() -> float:
+        nonlocal last, now
+        before, last = last, real()
+        now += min(last - before, cluster.timeout / 3)
+        return now
+
+    cluster.clock = clock
     return client
 
 
