@@ -13,7 +13,8 @@ from .callers import api
 from .waiting import eventually
 
 MIB = 1 << 20
-QUICK_SWEEPS = "--sweep-interval=100"
+QUICK_SWEEPS = "--sweep-interval=1000"
+"""Each sweep restarts the unacknowledged chunks of an upload, so the interval must exceed the time to store a chunk."""
 
 
 def noise(seed, size=5 * MIB // 2):
