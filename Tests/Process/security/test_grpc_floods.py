@@ -22,9 +22,11 @@ def refusals(channel):
 
 
 def test_streams_of_strangers_do_not_crowd_out_callers(node, admin, connect):
-    strangers, refused = [connect(node) for _ in range(21)], Counter()
-    for stranger in strangers:
-        for path in [WATCH, PUT] * 250:
+    """A put without a body frees its slot after 30 s, so only the last connections have puts."""
+    strangers, refused = [], Counter()
+    for paths in [[WATCH] * 500] * 19 + [[WATCH, PUT] * 250] * 2:
+        strangers.append(stranger := connect(node))
+        for path in paths:
             stranger.start(path, ends=False)
         refused += refusals(stranger)
     assert refused == {TOO_MANY: 500}
