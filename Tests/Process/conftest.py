@@ -5,7 +5,7 @@ from contextlib import ExitStack, closing
 import pytest
 from support.commands import Command
 from support.grpc import Channel
-from support.nodes import PATIENCE, start
+from support.nodes import PATIENCE, STEADY, start
 from support.waiting import eventually
 from testbed.cluster import Cluster
 from testbed.node import Node
@@ -68,6 +68,7 @@ def started_cluster(new_cluster):
     def make(*flags, **more):
         cluster = new_cluster(*flags, **more)
         cluster.start(timeout=60)
+        cluster.wait_upgraded()
         return cluster
 
     return make
@@ -77,6 +78,12 @@ def started_cluster(new_cluster):
 def cluster(started_cluster):
     """Three nodes."""
     return started_cluster()
+
+
+@pytest.fixture
+def steady_cluster(started_cluster):
+    """Three nodes, for a test that an election would invalidate. They take longer to start."""
+    return started_cluster(*STEADY)
 
 
 @pytest.fixture

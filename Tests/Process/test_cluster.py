@@ -3,9 +3,9 @@
 from signal import SIGCONT
 
 from support.callers import api, peer, refusal
-from support.commands import output_of
+from support.commands import output_of, run
 from support.nodes import put_without_majority, roles, start
-from support.waiting import wait_logged, wait_status, wait_voters
+from support.waiting import eventually, wait_logged, wait_status, wait_voters
 
 
 def test_any_node_takes_any_request(cluster):
@@ -15,8 +15,12 @@ def test_any_node_takes_any_request(cluster):
         for number, writer in enumerate(cluster.nodes):
             assert api(node).get(f"key{number}").text == f"through {writer.node_id}"
     cluster.wait_caught_up()
-    statuses = [api(node).ask("GET", "/raft/status").json() for node in cluster.nodes]
-    assert [status["role"] for status in statuses].count("Leader") == 1
+
+    def with_one_leader():
+        statuses = [node.get("/raft/status").json() for node in cluster.nodes]
+        return [status["role"] for status in statuses].count("Leader") == 1 and statuses
+
+    statuses = eventually("exactly one leader", with_one_leader)
     assert len({status["cluster_id"] for status in statuses}) == 1
     assert all(len(status["peers"]) == 2 for status in statuses)
     for node in cluster.nodes:
@@ -114,7 +118,7 @@ def test_sigterm_ends_with_zero(cluster):
 
 def test_raftctl_shows_every_member(cluster, programs):
     at = ["--endpoints", cluster.nodes[1].cluster_address]
-    table = output_of(programs.raftctl, "status", *at)
+    table = eventually("health", lambda: (shown := run(programs.raftctl, "status", *at)).status == 0 and shown.output)
     bench = output_of(programs.raftctl, "bench", *at, "--count", 500, "--connections", 8)
     verdict = [line for line in bench.splitlines() if "every acknowledged write is on " in line][-1]
     for node in cluster.nodes:

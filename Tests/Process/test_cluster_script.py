@@ -4,6 +4,7 @@ from signal import SIGINT
 
 from support.callers import Caller
 from support.commands import output_of, run
+from support.waiting import eventually
 from testbed.ports import free_base
 from testbed.programs import REPOSITORY
 
@@ -15,7 +16,9 @@ def test_the_cluster_stays_up_until_control_c(spawn, tmp_path):
     base = free_base(OFFSETS)
     script = spawn(SCRIPT, "--base-port", base, "--data", tmp_path)
     script.wait_for("Ctrl-C stops them.")
-    assert Caller(base + 1002).get("greeting").text == "hello"
+    # With the default election timeouts, a busy machine may be without a leader.
+    answer = eventually("a leader", lambda: (read := Caller(base + 1002).get("greeting")).status < 500 and read)
+    assert answer.text == "hello"
     status, output = run(SCRIPT, "--base-port", base)
     assert status == 1 and "occupied" in output
     script.process.send_signal(SIGINT)

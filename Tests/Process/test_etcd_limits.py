@@ -6,7 +6,7 @@ from base64 import b64encode
 from support.callers import api
 from support.etcd import call
 from support.metrics import metric
-from support.nodes import start
+from support.nodes import STEADY, start
 from support.waiting import eventually
 
 
@@ -21,12 +21,12 @@ def count(node):
 
 
 def test_members_with_different_flags_agree(new_cluster):
-    cluster = new_cluster()
+    cluster = new_cluster(*STEADY)
     generous, strict, third = cluster.nodes
     generous.arguments += ["--max-txn-ops=10000", "--advertise-client-urls=HTTPS://a.example/, http://[::1]:2379"]
     strict.arguments += ["--max-history-size=64MiB"]
     start(*cluster.nodes)
-    cluster.wait_ready()
+    cluster.wait_upgraded()
 
     assert b"too many operations" in put_all(strict, [b"%d" % at for at in range(129)]).body
     for batch in range(3):

@@ -3,7 +3,7 @@
 import shutil
 
 from support.callers import api
-from support.nodes import put_without_majority, roles, start
+from support.nodes import STEADY, put_without_majority, roles, start
 from support.waiting import wait_logged
 
 
@@ -16,7 +16,7 @@ def lose_everything_from(text, node):
 
 def test_a_follower_that_lost_its_last_write_is_told_of_and_fed(started_cluster):
     # The log goes over to its second segment once that is prepared. A small one is, long before the last write.
-    cluster = started_cluster("--max-value-size=64KiB", "--segment-size=128KiB")
+    cluster = started_cluster("--max-value-size=64KiB", "--segment-size=128KiB", *STEADY)
     leader = cluster.wait_leader()
     for number in range(1, 21):
         api(leader).put(f"key{number}", f"tail-{number}-" + "x" * 40)

@@ -112,10 +112,9 @@ def test_a_burst_of_large_writes_waits_for_room(node, connect):
     assert set(map(channel.status, calls)) - {(14, "etcdserver: request timed out")} == {OK}
 
 
-def test_progress_on_request_covers_what_another_node_has_acknowledged(started_cluster, connect):
-    cluster = started_cluster("--election-timeout-min=3000", "--election-timeout-max=4000")
-    leader = cluster.wait_leader()
-    follower = next(node for node in cluster.nodes if node is not leader)
+def test_progress_on_request_covers_what_another_node_has_acknowledged(steady_cluster, connect):
+    leader = steady_cluster.wait_leader()
+    follower = next(node for node in steady_cluster.nodes if node is not leader)
     writer, watcher = connect(leader), connect(follower)
     watch = watcher.start(WATCH, request(message(b"key")), ends=False)
     watcher.wait(lambda: watcher.bodies.pop(watch, None))

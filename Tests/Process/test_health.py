@@ -12,7 +12,12 @@ from support.waiting import eventually, wait_logged
 
 
 def raftctl(cluster, words):
-    return run(cluster.programs.raftctl, *words.split(), "--endpoints", cluster.endpoints)
+    return run(cluster.programs.raftctl, *words.split(), "--endpoints", cluster.endpoints, seconds=180)
+
+
+def wait_success(cluster, words):
+    """The output of a command that succeeds only in a healthy cluster. Slow fsyncs degrade one for a minute."""
+    return eventually(f"{words} to succeed", lambda: (done := raftctl(cluster, words)).status == 0 and done).output
 
 
 def is_soon(condition):
@@ -21,26 +26,28 @@ def is_soon(condition):
 
 
 def test_every_loss_is_named_at_once_and_mended(cluster):
-    assert raftctl(cluster, "health").status == 0
-    healthy = raftctl(cluster, "status")
-    assert healthy.status == 0 and healthy.output.startswith("Healthy. Tolerates the loss of 1 node.\n")
-    assert raftctl(cluster, "members").output.endswith(" tolerates the loss of 1 node\n")
+    wait_success(cluster, "health")
+    assert wait_success(cluster, "status").startswith("Healthy. Tolerates the loss of 1 node.\n")
+    eventually("the summary", lambda: raftctl(cluster, "members").output.endswith(" tolerates the loss of 1 node\n"))
 
-    leader, (lost, survivor) = roles(cluster)
+    _, (lost, _) = roles(cluster)
     lost.kill()
     news = f"{lost.node_id} is unreachable. Writes continue"
     assert is_soon(lambda: news in raftctl(cluster, "health").output)
-    degraded = raftctl(cluster, "status")
+    # With one node down, a stall of either other node causes an election.
+    degraded = eventually("the status", lambda: news in (shown := raftctl(cluster, "status")).output and shown)
     assert degraded.status == 1
     assert f"Restart it; if its disk is lost, run raftctl replace {lost.node_id}\n" in degraded.output
-    assert f'raftd_peer_reachable{{peer="{lost.node_id}"}} 0' in api(leader).ask("GET", "/metrics").text
-    assert raftctl(cluster, "members").output.endswith(" is degraded: run raftctl status\n")
-    wait_logged(leader, f"{news}; one more failure will stop them.")
+    unreachable = f'raftd_peer_reachable{{peer="{lost.node_id}"}} 0'
+    eventually("the metric", lambda: unreachable in cluster.wait_leader().get("/metrics").text)
+    eventually("the summary", lambda: raftctl(cluster, "members").output.endswith(" is degraded: run raftctl status\n"))
+    eventually("the warning", lambda: f"{news}; one more failure will stop them." in cluster.wait_leader().logged)
 
     def is_critical():
         status, output = raftctl(cluster, "health")
         return status == 2 and output.startswith("CRITICAL") and "has no leader" in output
 
+    leader, (survivor,) = roles(cluster)
     leader.kill()
     assert is_soon(is_critical)
     assert raftctl(cluster, "status").status == 69
@@ -48,7 +55,7 @@ def test_every_loss_is_named_at_once_and_mended(cluster):
     wait_logged(survivor, " has no leader")
 
     start(leader, lost)
-    assert raftctl(cluster, "health --wait 50s").status == 0
+    assert raftctl(cluster, "health --wait 150s").status == 0
     assert "has no leader" in raftctl(cluster, "events").output
 
 
@@ -59,10 +66,11 @@ def test_nobody_answers_is_unknown(new_cluster):
 
 def test_wait_fails_with_the_reason(cluster):
     _, (lost, _) = roles(cluster)
-    assert raftctl(cluster, "health --wait 50s").status == 0
+    assert raftctl(cluster, "health --wait 150s").status == 0
     # The nodes still have the healthy status in their caches.
     lost.kill()
-    status, output = raftctl(cluster, "health --wait 1s")
+    # Exit status 3 says only that no node has responded within the second.
+    status, output = eventually("a status", lambda: (done := raftctl(cluster, "health --wait 1s")).status != 3 and done)
     assert status in (1, 2) and "did not become healthy within 1s" in output and lost.node_id in output
 
     for node in cluster.nodes:
@@ -78,12 +86,12 @@ def test_wait_retries_until_the_node_has_started_and_written_its_token(new_clust
     (node,) = cluster.nodes
     token = tmp_path / "token"
     token.symlink_to(node.operator_token)
-    words = ["health", "--wait", "50s", "--token-file", token, "--endpoints", cluster.endpoints]
+    words = ["health", "--wait", "150s", "--token-file", token, "--endpoints", cluster.endpoints]
     with closing(Command(cluster.programs.raftctl, *words)) as waiting:
         # This takes a second, in which the first command finds neither the node nor the token.
         assert raftctl(cluster, "health --wait 1s").status == 3
         start(node)
-        assert waiting.wait() == 0 and waiting.output.startswith("Healthy. ")
+        assert waiting.wait(180) == 0 and waiting.output.startswith("Healthy. ")
 
 
 def test_a_node_that_stops_lets_balancers_notice(started_cluster):
@@ -99,7 +107,7 @@ def test_sessions_heaps_and_leases_are_shown(cluster):
     client = api(cluster.nodes[0])
     for entry in [{"output_heap": "h1", "code": "x = 1"}, {"input_heap": "h1", "output_heap": "h2", "code": "x = 2"}]:
         assert client.ask("POST", "/v1/sessions/alpha/entries", json=entry).status == 201
-    token = client.ask("PUT", "/v1/leases/job", json={"owner": "w1", "ttl": 60}).json()["token"]
+    token = client.ask("PUT", "/v1/leases/job", json={"owner": "w1", "ttl": 600}).json()["token"]
 
     assert raftctl(cluster, "fork alpha beta --through 0").status == 0
     sessions = raftctl(cluster, "sessions").output

@@ -15,12 +15,12 @@ def remaining(node, name, more=""):
     return api(node).ask("GET", f"/v1/leases/{name}?remaining=true{more}").json()["expires_in"]
 
 
-def test_every_node_reports_the_timer_of_the_leader(cluster):
-    leader = cluster.wait_leader()
-    follower = next(node for node in cluster.nodes if node is not leader)
+def test_every_node_reports_the_timer_of_the_leader(steady_cluster):
+    leader = steady_cluster.wait_leader()
+    follower = next(node for node in steady_cluster.nodes if node is not leader)
     token = acquire(follower, "a")
     eventually("a follower to know the time", lambda: remaining(follower, "a"))
-    times = [remaining(node, "a") for node in cluster.nodes * 2]
+    times = [remaining(node, "a") for node in steady_cluster.nodes * 2]
     assert times == sorted(times, reverse=True)
     assert 0 < times[-1] <= times[0] <= TTL
 

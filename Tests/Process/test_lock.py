@@ -8,17 +8,20 @@ from signal import SIGKILL, SIGTERM
 import pytest
 from support.callers import api
 
+SHORT_TTL = 7
+"""For tests that wait for a renewal or the expiry. The lease survives a stall of 3 s."""
+
 
 @pytest.fixture
 def lock(programs, member, spawn):
     """Starts a line of shell under the lease `job`."""
-    command = [programs.raftctl, "lock", "job", "--endpoints", member.cluster_address, "--ttl", 5]
-    return lambda script, *flags: spawn(*command, *flags, "--", "sh", "-c", script)
+    command = [programs.raftctl, "lock", "job", "--endpoints", member.cluster_address]
+    return lambda script, *flags, ttl=600: spawn(*command, "--ttl", ttl, *flags, "--", "sh", "-c", script)
 
 
 def lock_with_child(lock):
     """A shell that waits for a process in the background, and the id of that process."""
-    command = lock('setsid sleep 300 & echo "child $!."; wait')
+    command = lock('setsid sleep 300 & echo "child $!."; wait', ttl=SHORT_TTL)
     command.wait_for(".")
     return command, int(re.match(r"child (\d+)", command.output)[1])
 
@@ -48,7 +51,7 @@ def test_one_command_runs_at_a_time(lock, member, tmp_path):
 
 
 def test_a_command_ends_with_its_lease(lock, member):
-    command = lock('echo "holds $RAFTCTL_LEASE."; exec sleep 60')
+    command = lock('echo "holds $RAFTCTL_LEASE."; exec sleep 60', ttl=SHORT_TTL)
     command.wait_for(".")
     late = lock("echo never", "--wait", 0)
     assert late.wait() == 3 and "never" not in late.output, late.output

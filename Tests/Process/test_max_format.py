@@ -23,8 +23,12 @@ def test_a_held_cluster_is_healthy_and_upgrades_once_the_setting_is_removed(new_
     holder, other = cluster.nodes
     holder.arguments.append("--max-format=7")
     grow(cluster)
-    eventually("a healthy cluster", lambda: other.get("/v1/cluster").json()["status"] == "healthy")
-    health = other.get("/v1/cluster").json()
+
+    def settled_health():
+        health = other.get("/v1/cluster").json()
+        return health["status"] == "healthy" and all(each["log_format"] >= 7 for each in health["members"]) and health
+
+    health = eventually("a healthy cluster", settled_health)
     assert "held at 7 by --max-format (RAFTD_MAX_FORMAT) on node1." in health["format_hold"]
     assert [(member["log_format"], member["held_format"]) for member in health["members"]] == [(7, 7), (7, None)]
     assert [node.status(timeout=60)["held_format"] for node in cluster.nodes] == [7, None]

@@ -44,25 +44,25 @@ def test_another_nodes_id_or_address_is_a_conflict(new_cluster):
     assert len(first.status(timeout=60)["peers"]) == 1
 
 
-def test_leadership_moves_where_it_is_asked(cluster):
-    _, (target, _) = roles(cluster)
-    other = next(node for node in cluster.nodes if node is not target)
+def test_leadership_moves_where_it_is_asked(steady_cluster):
+    _, (target, _) = roles(steady_cluster)
+    other = next(node for node in steady_cluster.nodes if node is not target)
     assert peer(other).change("transfer", to=target.node_id).status == 200
-    assert cluster.wait_leader() is target
+    assert steady_cluster.wait_leader() is target
     assert peer(other).change("transfer", to="node9").status == 409
 
 
-def test_a_leader_that_is_stopped_hands_over(cluster):
-    leader = cluster.wait_leader()
+def test_a_leader_that_is_stopped_hands_over(steady_cluster):
+    leader = steady_cluster.wait_leader()
     api(leader).put("key", "value")
     assert leader.stop() == 0
     assert "shutting down: transferring leadership to node" in leader.logged
-    assert api(cluster.wait_leader()).get("key").text == "value"
+    assert api(steady_cluster.wait_leader()).get("key").text == "value"
 
 
-def test_a_killed_leaders_port_tells_that_it_is_gone(cluster):
+def test_a_killed_leaders_port_tells_that_it_is_gone(steady_cluster):
     """Nobody waits for an election time-out."""
-    leader, others = roles(cluster)
+    leader, others = roles(steady_cluster)
     leader.kill()
     news = f"the leader {leader.node_id} is down: its port refuses connections"
     # The first to notice may be elected before the other has noticed anything.

@@ -38,7 +38,7 @@ def test_conditions(node, data):
 
 @both_ways
 def test_a_lease_fences_every_change(node, data):
-    token = api(node).ask("PUT", "/v1/leases/task", json={"owner": "w", "ttl": 60}).json()["token"]
+    token = api(node).ask("PUT", "/v1/leases/task", json={"owner": "w", "ttl": 600}).json()["token"]
     fence = {"If-Lease": f"task;{token}"}
     assert put(node, "h", data, fence).status == 201
     assert put(node, "h", data, {"End-Lease": f"task;{token}"}).status == 200

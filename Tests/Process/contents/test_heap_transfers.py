@@ -123,10 +123,11 @@ def test_a_node_that_is_stopped_finishes_its_transfers(cluster):
     long, data = store(leader, "long"), noise(1, MIB)
     with Transfer(leader, "GET", "long", is_narrow=True) as download, Transfer.upload(leader, "h", MIB) as upload:
         assert (download.first_status(), upload.first_status()) == (200, 100)
+        upload.send(data[:-1])
         leader.ask_to_stop()
         eventually("the node to be stopping", lambda: not leader.is_ready)
-        upload.send(data)
-        assert upload.answer().status == 201
+        upload.send(data[-1:])
         assert sha256(download.answer().body) == sha256(long)
+        assert upload.answer().status == 201
     assert leader.wait_stopped() == 0
     expect(other, "h", data)

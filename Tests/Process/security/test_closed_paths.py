@@ -6,6 +6,7 @@ from itertools import product
 from support.callers import api, peer, refusal
 from support.nodes import roles
 from support.tokens import new_caller, operator_token
+from support.waiting import eventually
 from testbed.programs import REPOSITORY
 
 METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"]
@@ -63,7 +64,7 @@ def test_what_health_checks_and_clients_of_mcp_ask_first_is_open(secure):
     node = secure.cluster.nodes[0]
     for client in (api(node), peer(node)):
         assert client.ask("GET", "/livez").status == 200
-        assert client.ask("GET", "/readyz").status == 200
+        eventually("readiness", lambda client=client: client.ask("GET", "/readyz").status == 200)
         assert refusal(client.ask("GET", "/.well-known/oauth-protected-resource/mcp")) == (404, "not_found")
 
 

@@ -31,7 +31,8 @@ def test_one_address_cannot_take_all_places_of_the_cluster_port(secure):
     assert refusal(neighbour.ask("GET", "/livez")) == (503, "overloaded")
     assert client.ask("GET", "/livez").status == 200
     closed.result()
-    assert neighbour.ask("GET", "/livez").status == 200
+    # The node counts a connection until its close has completed, which is after the client sees it.
+    eventually("the address to be admitted", lambda: neighbour.ask("GET", "/livez").status == 200)
 
 
 def test_the_body_of_a_stranger_is_not_waited_for(secure):

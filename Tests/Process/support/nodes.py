@@ -7,6 +7,8 @@ from .waiting import wait_logged, wait_voters
 
 PATIENCE = ["--election-timeout-min=1500", "--election-timeout-max=2000"]
 """Of all nodes from fixtures, so that a busy machine causes no election. Requests time out after thrice the maximum."""
+STEADY = ["--election-timeout-min=4000", "--election-timeout-max=4500"]
+"""A leader stays in office even if a process stalls for 3 s."""
 
 
 def start(*nodes):
@@ -22,6 +24,7 @@ def grow(cluster):
         start(node)
         cluster.wait_ready(cluster.running)
     wait_voters(cluster, len(cluster.nodes))
+    cluster.wait_upgraded()
     return cluster
 
 

@@ -41,7 +41,8 @@ def secure_cluster(programs, folder):
     flags = [f"--cluster-ca={authority.file}", "--http-cert=auto", *PATIENCE]
     with Cluster.on_free_ports(programs, folder, flags, authorities=authority.file) as cluster:
         cluster.poll_seconds = 0.1
-        cluster.start()
+        cluster.start(timeout=60)
+        cluster.wait_upgraded()
         token = require_tokens(cluster.wait_leader()).access.token
         cluster.wait_caught_up()
         yield Secure(cluster, authority, token)

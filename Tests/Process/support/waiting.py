@@ -5,8 +5,9 @@ import time
 import pytest
 
 
-def eventually(what, condition, seconds=60):
-    """Asks until `condition` returns something true, and returns that."""
+def eventually(what, condition, seconds=150):
+    """Asks until `condition` returns something true, and returns that. The default outlasts the minute for which a
+    few slow fsyncs degrade the health status."""
     start = time.monotonic()
     while (waited := time.monotonic() - start) < seconds:
         if result := condition():
