@@ -11,8 +11,8 @@ import Testing
 
     /// A cluster of fake nodes, in the order in which they are asked.
     private func send(
-        _ request: HTTPClientRequest, effect: ClusterClient.Effect, timeoutSeconds: Int = 10,
-        patienceMilliseconds: UInt64 = 3_000, to reactions: [FakeNode.Reaction]...
+        _ request: HTTPClientRequest, effect: ClusterClient.Effect, timeoutSeconds: Int = 60,
+        patienceMilliseconds: UInt64 = 60_000, to reactions: [FakeNode.Reaction]...
     ) throws -> (result: Result<HTTPClientResponse, ToolFailure>, asked: [Int]) {
         let nodes = try NodeClients(Access())
         let fakes = try reactions.map { try FakeNode(on: nodes.loop, $0) }
@@ -21,6 +21,8 @@ import Testing
         let client = ClusterClient(
             nodes, endpoints: [try fakes[0].address], timeoutSeconds: timeoutSeconds,
             patienceMilliseconds: patienceMilliseconds)
+        // discarded: the client caches them, so the lookup uses up none of a short timeout
+        _ = try client.findClientAddresses()
         let result = Result { () throws(ToolFailure) in try client.send(request, effect: effect) }
         for fake in fakes { fake.close() }
         nodes.close()
@@ -63,7 +65,7 @@ import Testing
 
     @Test func whatANodeSaysLaterIsToldWithADoubt() throws {
         let (result, _) = try send(
-            write, effect: .once, timeoutSeconds: 1,
+            write, effect: .once, timeoutSeconds: 4,
             to: [
                 .refusal(.gatewayTimeout, "outcome_unknown"),
                 .answer(.error(.serviceUnavailable, code: "unavailable", message: "no leader in term 7")),
@@ -75,7 +77,7 @@ import Testing
 
     @Test func withoutALeaderNothingHappened() throws {
         let (result, asked) = try send(
-            write, effect: .once, timeoutSeconds: 1, to: [.refusal(.serviceUnavailable, "unavailable")])
+            write, effect: .once, timeoutSeconds: 4, to: [.refusal(.serviceUnavailable, "unavailable")])
         #expect(status(result) == ToolExit.unavailable)
         #expect(asked[0] > 1, "it looks again until time is over")
     }
@@ -140,7 +142,7 @@ import Testing
 
     @Test func aDoubtOutlastsADenial() throws {
         let (result, _) = try send(
-            write, effect: .once, timeoutSeconds: 1,
+            write, effect: .once,
             to: [.refusal(.gatewayTimeout, "outcome_unknown")], [.refusal(.forbidden, "forbidden")])
         #expect(status(result) == ToolExit.outcomeUnknown)
     }
@@ -202,7 +204,7 @@ import Testing
         named.clientAddresses = [("n1", try told.address.description)]
         told.cluster = cluster
         let client = ClusterClient(
-            nodes, endpoints: Array([try named.address, try told.address].prefix(count)), timeoutSeconds: 1)
+            nodes, endpoints: Array([try named.address, try told.address].prefix(count)), timeoutSeconds: 60)
         let result = Result { () throws(ToolFailure) in try client.send(write, effect: .once) }
         for node in [named, told] { node.close() }
         nodes.close()

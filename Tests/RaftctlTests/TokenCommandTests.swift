@@ -18,7 +18,7 @@ import Testing
             nodes.close()
         }
         let command = try RaftctlCommand.parseAsRoot(words.split(separator: " ").map(String.init))
-        let client = ClusterClient(nodes, endpoints: [try node.address], timeoutSeconds: 10)
+        let client = ClusterClient(nodes, endpoints: [try node.address], timeoutSeconds: 60)
         try #require(command as? any ClusterCommand).run(on: client)
         #expect(node.requests.count == 1)
         return try #require(node.requests.last)

@@ -11,12 +11,11 @@ extension ReactorTests {
         @Test func timersFireByDeadlineAndNotAfterStopOrClose() throws {
             var fired: [String] = []
             try onLoop { loop in
+                let distant = Timer(on: loop) { fired.append("distant") }
+                distant.start(afterMilliseconds: 600_000)
                 let slow = Timer(on: loop) { fired.append("slow") }
-                slow.start(afterMilliseconds: 400)
                 let stopped = Timer(on: loop) { fired.append("stopped") }
-                stopped.start(afterMilliseconds: 300)
                 let closed = Timer(on: loop) { fired.append("closed") }
-                closed.start(afterMilliseconds: 300)
                 let fast = Timer(on: loop) {
                     fired.append("fast")
                     stopped.stop()
@@ -24,9 +23,13 @@ extension ReactorTests {
                     closed.close()
                     closed.start(afterMilliseconds: 1)
                 }
+                // In the order of their deadlines, which a stall between these lines cannot change.
                 fast.start(afterMilliseconds: 1)
+                stopped.start(afterMilliseconds: 300)
+                closed.start(afterMilliseconds: 300)
+                slow.start(afterMilliseconds: 400)
                 let last = Timer(on: loop) {
-                    for timer in [slow, stopped, fast] { timer.close() }
+                    for timer in [distant, slow, stopped, fast] { timer.close() }
                     loop.stop()
                 }
                 last.start(afterMilliseconds: 500)
@@ -109,7 +112,7 @@ extension ReactorTests {
                     if isFired && rounds >= 100 { loop.stop() } else { loop.defer(again) }
                 }
                 timer.start(afterMilliseconds: 1)
-                watchdog.start(afterMilliseconds: 20_000)
+                watchdog.start(afterMilliseconds: 150_000)
                 loop.defer(again)
                 loop.run()
                 timer.close()
@@ -169,7 +172,7 @@ extension ReactorTests {
                     watcher?.close()
                     limit.close()
                 }
-                limit.start(afterMilliseconds: 5_000)
+                limit.start(afterMilliseconds: 60_000)
                 pthread_kill(pthread_self(), SIGUSR1)
             }
             #expect(count == 1)

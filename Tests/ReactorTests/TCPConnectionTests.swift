@@ -133,7 +133,7 @@ extension ReactorTests {
                 let listener = try TCPListener(on: loop, address: anyPort) { _ in }
                 let address = listener.address
                 listener.close()
-                TCPConnection.connect(on: loop, to: address, timeoutMilliseconds: 10_000) { result in
+                TCPConnection.connect(on: loop, to: address, timeoutMilliseconds: 60_000) { result in
                     guard case .failure(let error) = result else {
                         Issue.record("connected to nobody")
                         return

@@ -29,7 +29,7 @@ extension ReactorTests {
                     listener?.close()
                 }
                 for _ in 0..<3 {
-                    TCPConnection.connect(on: loop, to: listener!.address, timeoutMilliseconds: 10_000) { result in
+                    TCPConnection.connect(on: loop, to: listener!.address, timeoutMilliseconds: 60_000) { result in
                         if case .success(let connection) = result { connection.close() }
                     }
                 }
@@ -52,7 +52,7 @@ extension ReactorTests {
                 let address = try #require(listener?.address)
                 let client = try deafClient(of: address)
                 listener?.refuseNewConnections()
-                TCPConnection.connect(on: loop, to: address, timeoutMilliseconds: 10_000) { result in
+                TCPConnection.connect(on: loop, to: address, timeoutMilliseconds: 60_000) { result in
                     switch result {
                     case .success(let connection): connection.close()
                     case .failure(let error): events.append(error.name)

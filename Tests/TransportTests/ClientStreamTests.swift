@@ -37,13 +37,13 @@ struct ClientStreamTests {
         var events: [String] = []
         var body: [UInt8] = []
         client.stream(
-            HTTPClientRequest(.get, "/stream"), timeoutMilliseconds: 10_000, silenceMilliseconds: 10_000,
+            HTTPClientRequest(.get, "/stream"), timeoutMilliseconds: 60_000, silenceMilliseconds: 60_000,
             to: ResponseReceiver(
                 onHead: { events.append("\($0.status.code) \($0.headers.first("content-type") ?? "")") },
                 onBody: { body += $0 },
                 onEnd: { result in
                     events.append(describe(result))
-                    client.send(HTTPClientRequest(.get, "/next"), timeoutMilliseconds: 10_000) {
+                    client.send(HTTPClientRequest(.get, "/next"), timeoutMilliseconds: 60_000) {
                         events.append(summary($0))
                         client.close()
                         server.close()
@@ -79,7 +79,7 @@ struct ClientStreamTests {
         var ended = ""
         var isPaused = false
         client.stream(
-            HTTPClientRequest(.get, "/stream"), timeoutMilliseconds: 10_000, silenceMilliseconds: 10_000,
+            HTTPClientRequest(.get, "/stream"), timeoutMilliseconds: 60_000, silenceMilliseconds: 60_000,
             to: ResponseReceiver(
                 onHead: { _ in },
                 onBody: { bytes in
@@ -114,24 +114,28 @@ struct ClientStreamTests {
     func silence() throws {
         let bench = try TestBench()
         let server = try bench.server { request, handle in
+            if request.pathIs("/") { handle.respond(echo(request)) }
             if request.pathIs("/silent") { handle.stream(head) { _ in }.write([65]) }
         }
         var events: [String] = []
-        for (path, timeout, silence) in [("/silent", 10_000, 30), ("/never", 30, 10_000)] as [(String, UInt64, UInt64)]
+        for (path, timeout, silence) in [("/silent", 60_000, 30), ("/never", 30, 60_000)] as [(String, UInt64, UInt64)]
         {
             let client = bench.client(server.address.port)
-            client.stream(
-                HTTPClientRequest(.get, path), timeoutMilliseconds: timeout, silenceMilliseconds: silence,
-                to: ResponseReceiver(
-                    onHead: { _ in events.append("\(path) head") },
-                    onBody: { _ in events.append("\(path) body") },
-                    onEnd: { result in
-                        events.append("\(path) \(describe(result))")
-                        client.close()
-                        guard events.count == 4 else { return }
-                        server.close()
-                        bench.finish()
-                    }))
+            // On an open connection a request is sent at once, so its timeout cannot come first.
+            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { _ in
+                client.stream(
+                    HTTPClientRequest(.get, path), timeoutMilliseconds: timeout, silenceMilliseconds: silence,
+                    to: ResponseReceiver(
+                        onHead: { _ in events.append("\(path) head") },
+                        onBody: { _ in events.append("\(path) body") },
+                        onEnd: { result in
+                            events.append("\(path) \(describe(result))")
+                            client.close()
+                            guard events.count == 4 else { return }
+                            server.close()
+                            bench.finish()
+                        }))
+            }
         }
         try bench.run()
         #expect(
@@ -150,7 +154,7 @@ struct ClientStreamTests {
         for path in ["/cut", "/given-up"] {
             let client = bench.client(server.address.port)
             client.stream(
-                HTTPClientRequest(.get, path), timeoutMilliseconds: 10_000, silenceMilliseconds: 10_000,
+                HTTPClientRequest(.get, path), timeoutMilliseconds: 60_000, silenceMilliseconds: 60_000,
                 to: ResponseReceiver(
                     onHead: { _ in if path == "/given-up" { client.close() } },
                     onBody: { _ in if path == "/given-up" { events.append("body") } },
@@ -176,7 +180,7 @@ struct ClientStreamTests {
         var events: [String] = []
         bench.loop.defer {
             client.stream(
-                HTTPClientRequest(.get, "/"), timeoutMilliseconds: 5_000, silenceMilliseconds: 5_000,
+                HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000, silenceMilliseconds: 60_000,
                 to: ResponseReceiver(
                     onHead: { _ in events.append("head") }, onBody: { _ in events.append("body") },
                     onEnd: {

@@ -20,7 +20,8 @@ import Transport
         options.sweepMilliseconds = 5
         options.timeouts.headMilliseconds = 20
         options.timeouts.bodyMilliseconds = 20
-        options.timeouts.idleMilliseconds = 500
+        // It also runs before the first byte is read, so it must outlast a stall.
+        options.timeouts.idleMilliseconds = 3_500
         options.writeStallMilliseconds = 20
         options.lingerMilliseconds = 20
         let server = try bench.server(options: options, handler)

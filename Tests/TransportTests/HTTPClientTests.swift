@@ -15,11 +15,11 @@ struct HTTPClientTests {
         var isSending = true
         for number in 0..<300 {
             let request = HTTPClientRequest(.put, "/\(number)", body: Array("!".utf8))
-            client.send(request, timeoutMilliseconds: 10_000) { result in
+            client.send(request, timeoutMilliseconds: 60_000) { result in
                 #expect(!isSending)
                 results.append(summary(result))
                 guard results.count == 300 else { return }
-                client.send(HTTPClientRequest(.head, "/head"), timeoutMilliseconds: 10_000) { result in
+                client.send(HTTPClientRequest(.head, "/head"), timeoutMilliseconds: 60_000) { result in
                     results.append(summary(result))
                     #expect(client.outstanding == 0 && client.isConnected)
                     client.close()
@@ -43,7 +43,7 @@ struct HTTPClientTests {
         let client = bench.client(port)
         var results: [String] = []
         bench.loop.defer {
-            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 5_000) { result in
+            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
                 results.append(summary(result))
                 if case .failure(let error) = result { #expect(!error.mayHaveBeenReceived) }
                 client.close()
@@ -60,12 +60,14 @@ struct HTTPClientTests {
         let server = try bench.server { request, handle in handle.respond(echo(request)) }
         let resolver = NameResolver(on: bench.loop, goodForMilliseconds: 3_600_000)
         resolver.remember("two.test", .success(["127.0.0.2", second].compactMap { SocketAddress(ip: $0, port: 0) }))
+        var options = HTTPClientOptions()
+        options.connectTimeoutMilliseconds = 60_000
         let client = HTTPClient(
             on: bench.loop, resolver: resolver, host: "two.test", port: server.address.port,
-            random: SeededRandom(seed: 1)
+            options: options, random: SeededRandom(seed: 1)
         )
         var results: [String] = []
-        client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 10_000) { result in
+        client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
             results.append(summary(result))
             client.close()
             server.close()
@@ -91,7 +93,7 @@ struct HTTPClientTests {
             bench.finish()
         }
         for path in ["/written", "/waiting"] {
-            client.send(HTTPClientRequest(.get, path), timeoutMilliseconds: 10_000) { result in
+            client.send(HTTPClientRequest(.get, path), timeoutMilliseconds: 60_000) { result in
                 if case .failure(let error) = result { #expect(error.mayHaveBeenReceived == (path == "/written")) }
                 results.append(path + " " + summary(result))
             }
@@ -104,16 +106,21 @@ struct HTTPClientTests {
     @Test("a silent server costs the connection, and what is behind the late request too")
     func silentServer() throws {
         let bench = try TestBench()
-        let server = try RawServer(on: bench.loop) { _ in }
-        let client = bench.client(server.port)
+        let server = try bench.server { request, handle in
+            if request.pathIs("/") { handle.respond(echo(request)) }
+        }
+        let client = bench.client(server.address.port)
         var results: [String] = []
         client.onDisconnect = { _ in
             client.close()
             server.close()
             bench.finish()
         }
-        client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 50) { results.append(summary($0)) }
-        client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { results.append(summary($0)) }
+        // On an open connection a request is sent at once, so its timeout cannot come first.
+        client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { _ in
+            client.send(HTTPClientRequest(.get, "/late"), timeoutMilliseconds: 50) { results.append(summary($0)) }
+            client.send(HTTPClientRequest(.get, "/late"), timeoutMilliseconds: 60_000) { results.append(summary($0)) }
+        }
         try bench.run()
         #expect(results == ["timed out, sent", "lost"])
     }
@@ -154,7 +161,7 @@ struct HTTPClientTests {
         var results: [String] = []
         func send(_ bytes: Int) {
             let request = HTTPClientRequest(.put, "/", body: [UInt8](repeating: 1, count: bytes))
-            client.send(request, timeoutMilliseconds: 5_000) { result in
+            client.send(request, timeoutMilliseconds: 60_000) { result in
                 results.append("\(bytes): \(summary(result))")
                 // When all are answered there is room again, to the byte.
                 if results.count == 4 { send(99) }
@@ -176,7 +183,7 @@ struct HTTPClientTests {
         let server = try RawServer(on: bench.loop) { $0.write(Array("SSH-2.0-x\r\n\r\n".utf8)) }
         let client = bench.client(server.port)
         var results: [String] = []
-        client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 5_000) { result in
+        client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
             results.append(summary(result))
             client.close()
             server.close()
@@ -195,7 +202,7 @@ struct HTTPClientTests {
         var second: HTTPServer?
         var results: [String] = []
         func send(_ path: String, _ then: @escaping () -> Void) {
-            client.send(HTTPClientRequest(.get, path), timeoutMilliseconds: 10_000) { result in
+            client.send(HTTPClientRequest(.get, path), timeoutMilliseconds: 60_000) { result in
                 results.append(summary(result))
                 then()
             }

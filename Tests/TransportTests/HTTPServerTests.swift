@@ -67,6 +67,7 @@ struct HTTPServerTests {
         let bench = try TestBench()
         var options = HTTPServerOptions()
         options.policy = { request, _ in RequestPolicy(bodyBytes: request.pathIs("/small") ? 10 : 1 << 20) }
+        options.lingerMilliseconds = 60_000
         let server = try bench.server(options: options) { request, handle in handle.respond(echo(request)) }
         let head = Array("PUT /small HTTP/1.1\r\nHost: a\r\nContent-Length: 300000\r\n\r\n".utf8)
         var output = ""
@@ -92,7 +93,7 @@ struct HTTPServerTests {
         var options = HTTPServerOptions()
         options.timeouts.headMilliseconds = 30
         options.timeouts.bodyMilliseconds = 30
-        options.timeouts.idleMilliseconds = 30
+        options.timeouts.idleMilliseconds = sends.isEmpty ? 30 : 60_000
         options.sweepMilliseconds = 10
         let server = try bench.server(options: options) { request, handle in handle.respond(echo(request)) }
         var output: String?
@@ -151,14 +152,14 @@ struct HTTPServerTests {
             events.append("idle closed")
             handle?.respond(HTTPResponse(.ok, body: Array("done".utf8)))
         }
-        idle.send(HTTPClientRequest(.get, "/idle"), timeoutMilliseconds: 5_000) { _ in
+        idle.send(HTTPClientRequest(.get, "/idle"), timeoutMilliseconds: 60_000) { _ in
             bench.exchange(self.get, with: server) { output in
                 events.append(
                     output.contains("Connection: close\r\n") && output.hasSuffix("done") ? "answered" : output)
             }
             let waiter = Waiter(bench.loop) { handle != nil }
             waiter.then {
-                server.drain(withinMilliseconds: 10_000) {
+                server.drain(withinMilliseconds: 60_000) {
                     events.append("drained")
                     idle.close()
                     bench.finish()
@@ -177,17 +178,17 @@ struct HTTPServerTests {
         var events: [String] = []
         let server = try bench.server { request, handle in handle.respond(echo(request)) }
         let idle = bench.client(server.address.port)
-        idle.send(HTTPClientRequest(.get, "/first"), timeoutMilliseconds: 5_000) { _ in
+        idle.send(HTTPClientRequest(.get, "/first"), timeoutMilliseconds: 60_000) { _ in
             // The kernel has accepted these, the server has not: it stops in the same turn.
             for _ in 0..<100 { connectAndAsk(server.address, self.get) }
-            server.drain(withinMilliseconds: 10_000, idleMilliseconds: 5_000) {
+            server.drain(withinMilliseconds: 60_000, idleMilliseconds: 5_000) {
                 events.append("drained")
                 idle.close()
                 bench.finish()
             }
-            TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 5_000) { result in
+            TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 60_000) { result in
                 if case .failure = result { events.append("refused") }
-                idle.send(HTTPClientRequest(.get, "/second"), timeoutMilliseconds: 5_000) { result in
+                idle.send(HTTPClientRequest(.get, "/second"), timeoutMilliseconds: 60_000) { result in
                     guard case .success(let response) = result else { return }
                     events.append(response.headers.first("connection") ?? "goes on")
                 }
@@ -232,7 +233,7 @@ struct HTTPServerTests {
         // Two that are answered or refused, and never close.
         let stayers = (0..<2).map { _ in SilentClient() }
         for stayer in stayers {
-            TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 5_000) { result in
+            TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 60_000) { result in
                 guard case .success(let tcp) = result else { return }
                 tcp.delegate = stayer
                 stayer.connection = tcp
@@ -264,7 +265,7 @@ struct HTTPServerTests {
             if request.pathIs("/last") { held = handle } else { handle.respond(HTTPResponse(.ok, body: body)) }
         }
         let silent = SilentClient()
-        TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 5_000) { result in
+        TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 60_000) { result in
             guard case .success(let tcp) = result else { return }
             tcp.delegate = silent
             silent.connection = tcp

@@ -63,7 +63,7 @@ struct IdleConnectionTests {
 
 /// Tells the answer, and what it says of its connection.
 private func ask(_ client: HTTPClient, _ path: String, then step: @escaping (String) -> Void) {
-    client.send(HTTPClientRequest(.get, path), timeoutMilliseconds: 10_000) { result in
+    client.send(HTTPClientRequest(.get, path), timeoutMilliseconds: 60_000) { result in
         guard case .success(let response) = result else { return step(summary(result)) }
         step("\(summary(result)), \(response.headers.first("connection") ?? "goes on")")
     }

@@ -11,7 +11,7 @@ final class SilentClient: TCPConnectionDelegate {
     /// Connects and writes `bytes`.
     static func connect(_ bench: TestBench, to server: HTTPServer, writing bytes: [UInt8]) -> SilentClient {
         let client = SilentClient()
-        TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 5_000) { result in
+        TCPConnection.connect(on: bench.loop, to: server.address, timeoutMilliseconds: 60_000) { result in
             guard case .success(let tcp) = result else { return }
             tcp.delegate = client
             client.connection = tcp

@@ -163,7 +163,7 @@ struct StreamTests {
                 stream?.end()
             }
             bench.loop.defer {
-                server?.drain(withinMilliseconds: 10_000) {
+                server?.drain(withinMilliseconds: 60_000) {
                     events.append("drained")
                     server = nil
                     bench.finish()

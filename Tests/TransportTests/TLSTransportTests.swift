@@ -53,7 +53,7 @@ import Transport
         server.tls = context
         let client = bench.client(server.address.port, options: options(tls))
         var answer: Result<HTTPClientResponse, HTTPClientError>?
-        client.send(HTTPClientRequest(.put, "/", body: body), timeoutMilliseconds: 10_000) { result in
+        client.send(HTTPClientRequest(.put, "/", body: body), timeoutMilliseconds: 60_000) { result in
             answer = result
             client.close()
             server.close()
@@ -125,7 +125,7 @@ import Transport
         let client = bench.client(server.address.port, options: options(try authority.client(mayFallBack: true)))
         var results: [String] = []
         func ask() {
-            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 10_000) { result in
+            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
                 results.append(summary(result))
                 if results.count < 3 { return ask() }
                 client.close()
@@ -150,12 +150,12 @@ import Transport
         let newServer = try new.server()
         var results: [String] = []
         for number in 0..<40 {
-            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 10_000) { result in
+            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
                 results.append(summary(result))
                 if number == 0 {
                     server.tls = newServer
                     client.tls = renewed
-                    client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 10_000) { result in
+                    client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { result in
                         results.append(summary(result))
                         client.close()
                         server.close()
@@ -216,7 +216,7 @@ import Transport
             let listener = try TCPListener(on: bench.loop, address: address) { server.accept($0) }
             let client = bench.client(listener.address.port, options: options(try authority.client()))
             var result = ""
-            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 10_000) { answer in
+            client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 60_000) { answer in
                 result = summary(answer)
                 client.close()
                 listener.close()

@@ -45,7 +45,9 @@ final class TestBench {
     }
 
     func client(_ port: UInt16, options: HTTPClientOptions = HTTPClientOptions()) -> HTTPClient {
-        HTTPClient(
+        var options = options
+        options.connectTimeoutMilliseconds = 60_000
+        return HTTPClient(
             on: loop, resolver: resolver, host: "127.0.0.1", port: port, options: options, random: SeededRandom(seed: 1)
         )
     }
@@ -55,7 +57,7 @@ final class TestBench {
     func exchange(
         _ bytes: [UInt8], with server: HTTPServer, tls: TLSContext? = nil, completion: @escaping (String) -> Void
     ) {
-        TCPConnection.connect(on: loop, to: server.address, timeoutMilliseconds: 5_000) { result in
+        TCPConnection.connect(on: loop, to: server.address, timeoutMilliseconds: 60_000) { result in
             guard case .success(let tcp) = result else { return completion("no connection: \(result)") }
             tcp.delegate = RawClient(completion)
             do { if let tls { try tcp.beginTLS(client: tls, serverName: nil) } } catch { Issue.record("\(error)") }

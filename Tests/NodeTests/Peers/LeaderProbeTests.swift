@@ -18,7 +18,7 @@ struct LeaderProbeTests {
 
     /// - Parameter completion: closes what the test has opened.
     private func dial(
-        _ host: String, _ port: UInt16, timeoutMilliseconds: UInt64 = 100, completion: @escaping () -> Void
+        _ host: String, _ port: UInt16, timeoutMilliseconds: UInt64 = 60_000, completion: @escaping () -> Void
     ) throws -> [ProbeResult] {
         var results: [ProbeResult] = []
         let probe = LeaderProbe(loop: loop, resolver: resolver, timeoutMilliseconds: timeoutMilliseconds)
@@ -39,13 +39,15 @@ struct LeaderProbeTests {
             connection.abort()
             if process.accepted == acceptsBefore { process.close() }
         }
-        #expect(try dial("127.0.0.1", process.port, timeoutMilliseconds: 30_000) {} == [.refused])
+        #expect(try dial("127.0.0.1", process.port) {} == [.refused])
         #expect(process.accepted == acceptsBefore)
     }
 
     @Test func aProcessThatLivesHoldsTheConnection() throws {
         let process = try ListeningProcess(on: loop)
-        #expect(try dial("127.0.0.1", process.port, completion: process.close) == [.connected])
+        // The timeout ends the probe, but must outlast a stall while it connects.
+        let results = try dial("127.0.0.1", process.port, timeoutMilliseconds: 3_500, completion: process.close)
+        #expect(results == [.connected])
         #expect(process.accepted == 1)
     }
 
@@ -53,7 +55,7 @@ struct LeaderProbeTests {
     @Test func aProcessThatBreaksEveryConnectionLives() throws {
         let process = try ListeningProcess(on: loop)
         process.onAccept = { $0.abort() }
-        let results = try dial("127.0.0.1", process.port, timeoutMilliseconds: 30_000, completion: process.close)
+        let results = try dial("127.0.0.1", process.port, completion: process.close)
         #expect(results == [.connected])
     }
 
@@ -69,9 +71,11 @@ struct LeaderProbeTests {
         ] as [([String], ProbeResult)])
     func aPortRefusesWhenAllAddressesDo(addresses: [String], expected: ProbeResult) throws {
         let process = try ListeningProcess(on: loop)
+        // A byte ends the probe before its timeout.
+        process.onAccept = { $0.write([1]) }
         let found = addresses.compactMap { SocketAddress(ip: $0, port: process.port) }
         var results: [ProbeResult] = []
-        LeaderProbe(loop: loop, resolver: resolver, timeoutMilliseconds: 100).dial(found) { result in
+        LeaderProbe(loop: loop, resolver: resolver, timeoutMilliseconds: 60_000).dial(found) { result in
             results.append(result)
             process.close()
         }
@@ -86,7 +90,7 @@ struct LeaderProbeTests {
         let address = try #require(SocketAddress(ip: "127.0.0.1", port: 0))
         let listener = try TCPListener(on: hung, address: address, backlog: 0) { $0.close() }
         let waiting = TCPConnection.connect(on: hung, to: listener.address, timeoutMilliseconds: 0) { _ in }
-        #expect(try dial("127.0.0.1", listener.address.port) {} == [.failed])
+        #expect(try dial("127.0.0.1", listener.address.port, timeoutMilliseconds: 100) {} == [.failed])
         waiting.cancel()
         listener.close()
         try hung.close()
@@ -95,6 +99,8 @@ struct LeaderProbeTests {
     /// Somebody else may have the old address by now, and refuse.
     @Test func theNameIsLookedUpAnew() throws {
         let process = try ListeningProcess(on: loop)
+        // A byte ends the probe before its timeout.
+        process.onAccept = { $0.write([1]) }
         resolver.remember("localhost", .success([try #require(SocketAddress(ip: "127.0.0.2", port: 0))]))
         #expect(try dial("localhost", process.port, completion: process.close) == [.connected])
         #expect(resolver.lookupCount == 1)

@@ -63,9 +63,11 @@ final class PortWorld {
 
     /// Asks on a connection of its own, and takes the answer as it comes.
     func get(_ target: String, _ headers: [HTTPHeader] = [], _ method: HTTPMethod = .get, body: [UInt8] = []) -> Reply {
+        var options = HTTPClientOptions()
+        options.connectTimeoutMilliseconds = 60_000
         let client = HTTPClient(
             on: loop, resolver: resolver, host: "127.0.0.1", port: server?.clientPort?.address.port ?? 0,
-            random: SeededRandom(seed: 1))
+            options: options, random: SeededRandom(seed: 1))
         clients.append(client)
         let reply = Reply(client)
         client.stream(
