@@ -67,7 +67,7 @@ def main() -> int:
     with Cluster.on_free_ports(Programs.find(), folder, flags) as cluster:
         cluster.start()
         stopping = threading.Event()
-        with Nginx(folder, cluster.nodes) as nginx:
+        with Nginx(folder, cluster.nodes, is_untimed=options.untimed) as nginx:
             callers = [Caller(number, nginx.port, stopping) for number in range(options.clients)]
             for caller in callers:
                 caller.start()

@@ -88,11 +88,11 @@ class Stream:
     """One stream of changes, as its client saw it."""
 
     node: str | None
-    began: float
-    """Acknowledged."""
+    requested: float
     caught_up: float | None = None
     """Everything was read after it began."""
     ended: float = math.inf
+    """When the listener noticed it, which is only after its pending reads."""
     how: str = ""
 
 
@@ -110,16 +110,15 @@ class Listener:
     is_told_of_ends: bool = True
     """Told of the ends of its streams by the SDK: not before 2026-07-28."""
     wire: Wire | None = None
-    is_reading: bool = False
 
     @property
     def who(self) -> str:
         return f"listener {self.number} ({self.mode})"
 
     def will_see(self, write: Write) -> bool:
-        """It has not read the write yet, but is reading, or reads everything whenever it renews its stream."""
+        """It has not read the write yet, and has a stream or will renew it."""
         has_seen = any(sight.uri == write.uri and sight.number >= write.number for sight in self.sights)
-        return not has_seen and bool(self.streams) and (self.is_reading or self.is_told_of_ends)
+        return not has_seen and bool(self.streams) and not (self.wire and self.wire.has_given_up)
 
     async def run(self) -> None:
         """Listens until it is cancelled."""
@@ -155,7 +154,7 @@ class Listener:
             wire.forget()
             try:
                 async with client.listen(resource_subscriptions=self.uris) as events:
-                    stream = Stream(wire.stream_node, time.monotonic())
+                    stream = Stream(wire.stream_node, tried)
                     self.streams.append(stream)
                     try:
                         await self._read_all(caller, stream)
@@ -184,7 +183,9 @@ class Listener:
         )
         for uri in self.uris:
             await subscriber.subscribe(uri)
-        stream = Stream(wire.stream_node, time.monotonic())
+        # The SDK opens the stream in the background, and earlier changes are not notified.
+        await wire.has_stream.wait()
+        stream = Stream(wire.stream_node, wire.stream_requests[0].sent)
         self.streams.append(stream)
         await self._read_all(caller, stream)
         while True:
@@ -197,7 +198,5 @@ class Listener:
         self.is_ready.set()
 
     async def _read(self, caller: Caller, uri: str) -> None:
-        self.is_reading = True
         numbers = NUMBER.findall(await caller.read(uri))
-        self.is_reading = False
         self.sights.append(Sight(time.monotonic(), uri, max(map(int, numbers))))

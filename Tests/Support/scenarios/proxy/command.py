@@ -43,7 +43,7 @@ def main() -> int:
     broken = check_repeats(folder)
     with Cluster.on_free_ports(programs, folder, election_flags(options)) as cluster:
         cluster.start()
-        with Nginx(folder, cluster.nodes) as nginx:
+        with Nginx(folder, cluster.nodes, is_untimed=options.untimed) as nginx:
             load = Load(
                 nginx.url,
                 options.clients,

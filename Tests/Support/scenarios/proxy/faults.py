@@ -32,6 +32,10 @@ class Fault:
     def address(self) -> str:
         return f"{self.node.site.host}:{self.node.client_port}"
 
+    def hits(self, node: str | None, requested: float, ended: float) -> bool:
+        """Whether the signalled process may have served such a stream, however late its client noticed the end."""
+        return node == self.address and requested <= self.gone and ended >= self.began
+
     def overlaps(self, began: float, ended: float) -> bool:
         return began <= self.ready + ECHO_SECONDS and ended >= self.began
 

@@ -13,7 +13,7 @@ from .wire import leaves
 
 CONNECTING_AT_ONCE = 20
 CONNECT_SECONDS = 120.0
-LISTENER_SECONDS = 30.0
+LISTENER_SECONDS = 60.0
 """With --untimed, how long the writer waits for a slow listener."""
 # After the last write, for its notification.
 LAST_WORD_SECONDS = RESOURCES * WRITE_SECONDS
@@ -33,6 +33,7 @@ class Load:
             Listener(number, modes[number % len(modes)], url, self.writer.uris, seed, self.tally)
             for number in range(listeners)
         ]
+        self.is_untimed = is_untimed
         self._patience = LISTENER_SECONDS if is_untimed else 0.0
         self._has_begun = threading.Event()
         self._shall_end = threading.Event()
@@ -86,7 +87,8 @@ class Load:
         await asyncio.gather(*working)
         no_more_writes.set()
         await writing
-        await asyncio.sleep(LAST_WORD_SECONDS)
+        if not self.is_untimed:
+            await asyncio.sleep(LAST_WORD_SECONDS)
         for write in self.writer.writes[-RESOURCES:]:
             await self._wait_read(write)
         for task in listening:

@@ -39,14 +39,18 @@ class Passage:
 class Nginx:
     """Started on entry to a `with`, stopped on exit; one process, with all its files in a folder of its own.
 
-    `timeout_seconds` replaces the timeouts of 60 s, including those that nginx has by default."""
+    `timeout_seconds` replaces the timeouts of 60 s, including those that nginx has by default. `is_untimed`
+    extends those for connecting to a node, which a pause of nginx could outlast."""
 
-    def __init__(self, folder: Path, nodes: list[Node], timeout_seconds: int = 60):
+    def __init__(self, folder: Path, nodes: list[Node], timeout_seconds: int = 60, is_untimed: bool = False):
         self.folder = folder / "nginx"
         self.port, self.grpc_port = free_ports(2)
         (self.folder / "temporary").mkdir(parents=True)
         self._file = self.folder / "nginx.conf"
-        self._file.write_text(_with_timeouts(self._configuration(nodes), timeout_seconds))
+        text = _with_timeouts(self._configuration(nodes), timeout_seconds)
+        if is_untimed:
+            text = re.sub(r"(proxy_(?:connect|next_upstream)_timeout) \d+s;", r"\1 60s;", text)
+        self._file.write_text(text)
 
     @property
     def url(self) -> str:

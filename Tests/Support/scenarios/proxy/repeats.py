@@ -55,9 +55,9 @@ def check_repeats(folder: Path) -> list[str]:
     try:
         for number, (method, path) in enumerate(WRITES):
             # A new one each time: nginx leaves the bad node out for a while.
-            with Nginx(folder / f"breaks-{number}", _nodes(bad.port, good.port, good.port)) as nginx:
+            with Nginx(folder / f"breaks-{number}", _nodes(bad.port, good.port, good.port), is_untimed=True) as nginx:
                 broken += _offer(nginx, bad, good, method, path)
-        with Nginx(folder / "refuses", _nodes(refused, good.port, good.port)) as nginx:
+        with Nginx(folder / "refuses", _nodes(refused, good.port, good.port), is_untimed=True) as nginx:
             statuses = [_ask(nginx, "POST", "/mcp") for _ in range(3)]
             if statuses != [200, 200, 200]:
                 broken.append(f"POST /mcp beside a node that refuses connections was answered {statuses}")

@@ -119,7 +119,7 @@ def _streams(load: Load, faults: list[Fault]) -> str:
         ended: list[tuple[Stream, Stream | None]] = []
         for listener in load.listeners:
             for stream, following in with_next(listener.streams):
-                if stream.how and stream.node == fault.address and fault.overlaps(stream.ended, stream.ended):
+                if stream.how and fault.hits(stream.node, stream.requested, stream.ended):
                     ended.append((stream, following))
         back = [following.caught_up - fault.began for _, following in ended if following and following.caught_up]
         heard = [stream.ended - fault.began for stream, _ in ended]

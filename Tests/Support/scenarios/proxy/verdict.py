@@ -50,7 +50,7 @@ def judge(load: Load, faults: list[Fault], passages: list[Passage], cluster: Clu
         for passage in passages
         if passage.method == "POST" and passage.was_sent_twice
     ]
-    broken += lost_streams(load.listeners, faults)
+    broken += lost_streams(load, faults)
     broken += [
         f"{miss.listener.who} missed write {miss.write.number} of {miss.write.uri}"
         for miss in misses(load, faults)
@@ -83,15 +83,17 @@ def _excuses(fault: Fault, kind: str, node: str | None) -> bool:
     return fault.kind == "SIGKILL" and (kind in WITHOUT_A_LEADER or kind in LOST_WITH_A_NODE and node == fault.address)
 
 
-def lost_streams(listeners: list[Listener], faults: list[Fault]) -> list[str]:
-    """Only a kill may break a stream, and only one on the killed node."""
+def lost_streams(load: Load, faults: list[Fault]) -> list[str]:
+    """Only a kill may break a stream, and only one on the killed node. In a timed run, its client notices promptly."""
     return [
         f"{listener.who}: its stream from {stream.node} was lost without a kill: {stream.how}"
-        for listener in listeners
+        for listener in load.listeners
         for stream in listener.streams
         if stream.how not in ("", ENDED_PROPERLY)
         and not any(
-            fault.kind == "SIGKILL" and fault.address == stream.node and fault.overlaps(stream.ended, stream.ended)
+            fault.kind == "SIGKILL"
+            and fault.hits(stream.node, stream.requested, stream.ended)
+            and (load.is_untimed or fault.overlaps(stream.ended, stream.ended))
             for fault in faults
         )
     ]
@@ -139,18 +141,13 @@ def wrong_log(node: Node, agent: Agent) -> list[str]:
 def given_up(listener: Listener, faults: list[Fault]) -> Fault | None:
     """The kill after which the SDK begins no stream any more. Before 2026-07-28 it does so for good when a stream
     breaks for the second time since one ended properly, whenever the first time was."""
-    if listener.wire is None:
+    if listener.wire is None or not listener.wire.has_given_up:
         return None
-    broken = 0
-    streams = listener.wire.streams
-    for (began, node), following in with_next(streams):
-        ended = following[0] if following else float("inf")
-        fault = next((fault for fault in faults if fault.address == node and began <= fault.began < ended), None)
-        if fault:
-            broken = broken + 1 if fault.kind == "SIGKILL" else 0
-        if broken == 2:
-            return fault
-    return None
+    kills = [
+        next((f for f in faults if f.kind == "SIGKILL" and f.hits(request.node, request.sent, request.ended)), None)
+        for request in listener.wire.stream_requests[-2:]
+    ]
+    return kills[-1] if len(kills) == 2 and all(kills) else None
 
 
 def _kill_for(listener: Listener, began: float, ended: float, faults: list[Fault]) -> Fault | None:

@@ -1,8 +1,11 @@
 """One SDK client on a connection of its own to nginx, and what HTTP said beneath it."""
 
+import asyncio
+import math
 import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from dataclasses import dataclass
 from typing import Any
 
 from mcp import Client
@@ -14,18 +17,32 @@ from mcp.shared.exceptions import MCPError
 ANSWER_SECONDS = 20
 
 
+@dataclass
+class StreamRequest:
+    """A GET, with which the SDK opens or resumes a session's stream."""
+
+    sent: float
+    node: str | None = None
+    ended: float = math.inf
+    """When the SDK sent the next one, or gave up."""
+
+
 class Wire:
     def __init__(self) -> None:
         self.http = create_mcp_http_client()
-        self.http.event_hooks = {"response": [self._seen]}
+        self.http.event_hooks = {"request": [self._sent], "response": [self._seen]}
         self.status: int | None = None
         """The status of the last answer since `forget`."""
         self.node: str | None = None
         """The node that gave it, or was asked last."""
         self.stream_node: str | None = None
         """The node that gave the last stream."""
-        self.streams: list[tuple[float, str]] = []
-        """The time at which each stream began, and the node that gave it."""
+        self.stream_requests: list[StreamRequest] = []
+        self.has_stream = asyncio.Event()
+        """Set once the first stream is established."""
+        self.has_given_up = False
+        """The SDK requests no further stream."""
+        self.is_closing = False
         self.passed_over = 0
         """The number of times that a node was passed over since it did not listen."""
         self.not_found: list[str] = []
@@ -34,6 +51,21 @@ class Wire:
     def forget(self) -> None:
         self.status = self.node = None
 
+    async def _sent(self, request: Any) -> None:
+        if request.method != "GET":
+            return
+        if self.stream_requests:
+            self.stream_requests[-1].ended = time.monotonic()
+        elif task := asyncio.current_task():
+            # One task of the SDK sends all of them.
+            task.add_done_callback(self._stream_task_ended)
+        self.stream_requests.append(StreamRequest(time.monotonic()))
+
+    def _stream_task_ended(self, _: asyncio.Task) -> None:
+        if not self.is_closing:
+            self.has_given_up = True
+            self.stream_requests[-1].ended = time.monotonic()
+
     async def _seen(self, response: Any) -> None:
         nodes = response.headers.get("x-raftd-node", "").split(", ")
         self.passed_over += len(nodes) - 1
@@ -41,7 +73,9 @@ class Wire:
             self.not_found.append(f"{response.request.method} {response.request.url} was answered 404 by {nodes[-1]}")
         if response.headers.get("content-type", "").startswith("text/event-stream"):
             self.stream_node = nodes[-1]
-            self.streams.append((time.monotonic(), nodes[-1]))
+            self.has_stream.set()
+        if response.request.method == "GET":
+            self.stream_requests[-1].node = nodes[-1]
         # The streams of GET come and go beside the calls.
         if response.request.method == "POST":
             self.status, self.node = response.status_code, nodes[-1]
@@ -57,7 +91,10 @@ async def connect(
         async with Client(
             transport, mode=mode, cache=None, read_timeout_seconds=ANSWER_SECONDS, message_handler=message_handler
         ) as client:
-            yield client
+            try:
+                yield client
+            finally:
+                wire.is_closing = True
 
 
 def is_modern(client: Client) -> bool:
