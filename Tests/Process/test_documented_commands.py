@@ -7,11 +7,30 @@ import sys
 
 import pytest
 from support.commands import output_of, run
+from support.waiting import eventually
 from testbed import manual
 from testbed.ports import free_base
 from testbed.programs import REPOSITORY
 
 PORTS = [1, 2, 3, 4, 1001, 1002, 1003, 1004]
+
+
+@pytest.fixture
+def patient(monkeypatch):
+    """The commands do not retry, so a stalled process must cause no election and no timeout."""
+    monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MIN", "6000")
+    monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MAX", "7000")
+    monkeypatch.setenv("ETCDCTL_DIAL_TIMEOUT", "60s")
+    monkeypatch.setenv("ETCDCTL_COMMAND_TIMEOUT", "60s")
+
+
+def start_cluster(spawn, script, data):
+    """Returns the base port, once the nodes accept heap contents and etcd's writes."""
+    base = free_base(PORTS)
+    spawn(REPOSITORY / script, "--base-port", base, "--data", data).wait_for("Ctrl-C stops them.")
+    urls = [f"http://127.0.0.1:{base + port}/health" for port in (1001, 1002, 1003)]
+    eventually("/health", lambda: run("curl", "-fs", "--fail-early", *urls).status == 0)
+    return base
 
 
 def on_ports(base, text):
@@ -20,7 +39,7 @@ def on_ports(base, text):
 
 def type_in(folder, commands):
     """With job control, as in a terminal."""
-    terminal = f"export TMPDIR={folder}; set -m; trap 'kill -9 $(jobs -p) || true' EXIT"
+    terminal = f"export TMPDIR={folder}; set -m; trap '{{ kill -9 $(jobs -p) || true; }} 2>/dev/null' EXIT"
     output_of("bash", "-c", f"{terminal}\n{manual.PRELUDE}\n{manual.checked(commands)}", cwd=folder, seconds=900)
 
 
@@ -32,18 +51,15 @@ def test_background_jobs_end_with_their_shell(spawn):
     assert all(select.select([job], [], [], 60)[0] for job in jobs)
 
 
-def test_the_readme_writes_and_reads(spawn, tmp_path):
+def test_the_readme_writes_and_reads(patient, spawn, tmp_path):
     start, tests, commands, _ = manual.blocks("README.md")
     assert tests == "scripts/test\n"
-    base = free_base(PORTS)
-    spawn(REPOSITORY / start.strip(), "--base-port", base, "--data", tmp_path).wait_for("Ctrl-C stops them.")
+    base = start_cluster(spawn, start.strip(), tmp_path)
     type_in(tmp_path, on_ports(base, commands))
 
 
-def test_the_readme_starts_administers_and_loads_a_cluster(programs, tmp_path, monkeypatch):
+def test_the_readme_starts_administers_and_loads_a_cluster(patient, programs, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(programs.raftd.parent), prepend=os.pathsep)
-    monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MIN", "1500")
-    monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MAX", "2000")
     type_in(tmp_path, on_ports(free_base(PORTS), manual.blocks("README.md")[-1]))
 
 
@@ -56,7 +72,7 @@ def test_the_agent_of_the_readme_survives_its_leader(programs, tmp_path):
 
 
 @pytest.mark.extended
-def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
+def test_every_command_of_the_guide_prints_what_it_says(patient, programs, tmp_path):
     build, _, commands = "".join(manual.blocks("docs/getting-started.md")).partition("\n")
     assert build == "scripts/build"
     (tmp_path / ".build").mkdir()
@@ -66,11 +82,8 @@ def test_every_command_of_the_guide_prints_what_it_says(programs, tmp_path):
 
 
 @pytest.mark.debian("etcd-client")
-def test_etcdctl_works(spawn, tmp_path):
-    base = free_base(PORTS)
-    spawn(REPOSITORY / "scripts/cluster", "--base-port", base, "--data", tmp_path / "new").wait_for(
-        "Ctrl-C stops them."
-    )
+def test_etcdctl_works(patient, spawn, tmp_path):
+    base = start_cluster(spawn, "scripts/cluster", tmp_path / "new")
     type_in(tmp_path, on_ports(base, manual.blocks("docs/etcd/compatibility.md")[0]))
 
 

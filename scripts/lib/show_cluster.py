@@ -16,6 +16,7 @@ from testbed.running import fresh_folder, run
 
 KEY = "/v1/kv/greeting"
 VALUE = b"hello"
+TIMEOUT_SECONDS = 30.0
 
 
 def main() -> int:
@@ -85,7 +86,7 @@ def write_and_read(cluster: Cluster, leader: Node) -> None:
     say(
         f"\nA write through {first.node_id}, a follower:\n  curl -X PUT --data-binary {VALUE.decode()} {first.url}{KEY}"
     )
-    with Client(first.client_port) as client:
+    with Client(first.client_port, TIMEOUT_SECONDS) as client:
         say(f"  {expect(client.put(KEY, VALUE), 200, 201).body.decode()}")
     say(f"A read through {second.node_id}, another:\n  curl {second.url}{KEY}")
     say(f"  {read(second).decode()}")
@@ -98,7 +99,7 @@ def expect(answer: Answer, *statuses: int) -> Answer:
 
 
 def read(node: Node) -> bytes:
-    with Client(node.client_port) as client:
+    with Client(node.client_port, TIMEOUT_SECONDS) as client:
         return expect(client.get(KEY), 200).body
 
 
@@ -124,7 +125,7 @@ def demonstrate_failover(cluster: Cluster, leader: Node) -> None:
 
 def write_until_taken(node: Node, started_at: float) -> None:
     """A node holds a write until there is a leader, or answers that it could not."""
-    with Client(node.client_port) as client:
+    with Client(node.client_port, TIMEOUT_SECONDS) as client:
         while time.monotonic() < started_at + 30:
             try:
                 if client.put("/v1/kv/after-the-kill", b"written").status in (200, 201):
