@@ -59,6 +59,8 @@ def run_tier(tier: str, parts: list[Part], is_short: bool) -> list[Result]:
     command = "scripts/test" + ("" if tier == "default" else f" --{tier}") + (" --short" if is_short else "")
     # Nightly jobs and extended tests run on the same binaries.
     os.environ["TEST_RERUN_COMMAND"] = "scripts/test" if tier == "default" else "scripts/test --extended"
+    # .ci/run runs the other two tiers concurrently.
+    is_shared = tier != "default"
     preparations = []
     if not os.environ.get("RAFTD_BIN_DIR") and any(part.needs_binaries for part in parts):
         build, binaries = builds.INCREMENTAL if tier == "default" else builds.OPTIMIZED
@@ -66,13 +68,15 @@ def run_tier(tier: str, parts: list[Part], is_short: bool) -> list[Result]:
         if tier == "default" and any(part.name == "swift" for part in parts):
             # The test targets fill the core that the longest chain of targets leaves idle.
             build += f" {builds.WITH_TESTS}"
-        preparations.append(Part("build", f"scripts/setup && env -u REPORT {build}", rerun=command))
+        preparations.append(
+            Part("build", f"scripts/setup && env -u REPORT {build}", rerun=command, is_cpu_bound=is_shared)
+        )
     elif os.environ.get("RAFTD_BIN_DIR"):
         os.environ["RAFTD_BIN_DIR"] = os.path.abspath(os.environ["RAFTD_BIN_DIR"])
     suites = [name for name in SUITES if any(f"scripts/prove/{name} " in part.command for part in parts)]
     if suites:
         install = " && ".join(f"scripts/prove/{name} --install" for name in suites)
-        preparations.append(Part("install", install, rerun=command))
+        preparations.append(Part("install", install, rerun=command, is_cpu_bound=is_shared))
     print(f"{tier} tier: {' '.join(part.name for part in preparations + parts)}", flush=True)
     results = run_parts(preparations, command, LOGS / tier, len(preparations), HANG_SECONDS[tier])
     if all(result.has_passed for result in results):

@@ -48,7 +48,8 @@ class Running:
         self._report.unlink(missing_ok=True)
         variables = os.environ | {"REPORT": str(self._report), "PYTHONUNBUFFERED": "1"}
         self._began = time.monotonic()
-        self.child = children.start(["bash", "-c", part.command], self._log, cwd=REPOSITORY, env=variables)
+        launcher = children.LOW_PRIORITY if part.is_cpu_bound else ()
+        self.child = children.start(["bash", "-c", part.command], self._log, launcher, cwd=REPOSITORY, env=variables)
 
     def poll(self, limit_seconds: float) -> Result | None:
         """The result, once it has ended. A part that exceeds the limit is interrupted."""

@@ -23,6 +23,8 @@ class Part:
     """Of a nightly job: the form that takes a few minutes, if the extended tier does not have one."""
     is_alone: bool = False
     """It starts after all other parts have ended."""
+    is_cpu_bound: bool = False
+    """It has no real nodes and no short timeouts, so it runs at a low priority."""
     needs_binaries: bool = True
     """False if it builds its own."""
     rerun: str | None = None
@@ -51,7 +53,10 @@ DEFAULT = [
 
 MUTANTS = "mkdir -p .build && flock .build/mutants.lock scripts/prove/mutants"
 EXTENDED = [
-    Part("scenarios", pytest("processes", "extended", 3, "--dist load --maxschedchunk 1 long")),
+    Part(
+        "scenarios",
+        pytest("processes", "extended", 3, "--dist load --maxschedchunk 1 long --ignore long/test_proofs.py"),
+    ),
     Part("processes", pytest("processes", "extended", 4, "--dist loadfile --ignore long")),
     Part("mutants", f"{MUTANTS} --rotate 2", needs_binaries=False),
     Part("langgraph", pytest("langgraph", None, 2)),
@@ -61,13 +66,15 @@ EXTENDED = [
     Part("javascript", pytest("javascript", None, 2, "--dist load")),
     Part("python-client", pytest("python-client", "extended", 2)),
     Part("python-frameworks", pytest("python-frameworks", None, 0)),
-    Part("swift", swift(f"--filter '{SLOW_SWIFT_TESTS}'"), needs_binaries=False),
+    Part("swift", swift(f"--filter '{SLOW_SWIFT_TESTS}'"), needs_binaries=False, is_cpu_bound=True),
+    Part("simulations", pytest("processes", "extended", 0, "long/test_proofs.py"), is_cpu_bound=True),
     Part("serial", pytest("processes", "serial", 0), is_alone=True),
 ]
 
 FUZZ = "scripts/prove/fuzz --all --seconds"
 FLEET = "scripts/prove/conversation-fleet"
-FROM_LAST_RELEASE = f'--from "$(scripts/build-release {LAST_RELEASE})/raftd"'
+# Above the mutants' builds, so that those still fill the cores while the upgrade waits for its nodes.
+FROM_LAST_RELEASE = f'--from "$(nice -n 7 scripts/build-release {LAST_RELEASE})/raftd"'
 UPGRADE = f"scripts/prove/upgrade {FROM_LAST_RELEASE}"
 ROLLBACK = f"scripts/prove/rollback {FROM_LAST_RELEASE}"
 FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-full", "verdict", "compactions"]
@@ -75,8 +82,8 @@ FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-f
 
 NIGHTLY = [
     Part("mutants", MUTANTS, f"{MUTANTS} --rotate 4", needs_binaries=False),
-    Part("crash-points", "scripts/prove/crash-points", "scripts/prove/crash-points --every 10"),
-    Part("seeds", "scripts/prove/sim --runs 1000", "scripts/prove/sim --seed 31 --runs 100"),
+    Part("crash-points", "scripts/prove/crash-points", "scripts/prove/crash-points --every 10", is_cpu_bound=True),
+    Part("seeds", "scripts/prove/sim --runs 1000", "scripts/prove/sim --seed 31 --runs 100", is_cpu_bound=True),
     Part("fuzz", f"{FUZZ} 600", f"{FUZZ} 2", needs_binaries=False),
     Part("sanitizers", "scripts/check address thread", "scripts/check --short address thread", needs_binaries=False),
     Part("fleets", f"{FLEET} && scripts/prove/langgraph-fleet", f"{FLEET} --seconds 30"),
@@ -84,7 +91,13 @@ NIGHTLY = [
     Part("kubernetes", "scripts/prove/processes --tier nightly", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
     Part("release-upgrade", f"{UPGRADE} && {ROLLBACK}", f"{UPGRADE} --rounds 1 --untimed && {ROLLBACK} --untimed"),
-    Part("coverage", "scripts/prove/sim-coverage", "scripts/prove/sim-coverage --runs 20", needs_binaries=False),
+    Part(
+        "coverage",
+        "scripts/prove/sim-coverage",
+        "scripts/prove/sim-coverage --runs 20",
+        needs_binaries=False,
+        is_cpu_bound=True,
+    ),
     Part("torture", "scripts/prove/torture --minutes 30"),
     Part("bounded", "scripts/prove/bounded --gib 10"),
     Part("openapi", "scripts/prove/openapi-check --examples 1000"),

@@ -10,6 +10,9 @@ from typing import Any, cast
 
 Child = subprocess.Popen[bytes]
 STOP_SECONDS = 15.0
+LOW_PRIORITY = ("nice", "-n", "10")
+"""Precedes pure CPU work, so that it yields to real nodes. With autogroup scheduling it counts only within a session,
+so `start` creates none."""
 
 
 def start(

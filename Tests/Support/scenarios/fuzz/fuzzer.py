@@ -8,6 +8,7 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
+from testbed.children import LOW_PRIORITY
 from testbed.programs import REPOSITORY
 
 CORPUS = REPOSITORY / "Tests" / "Fuzz" / "Corpus"
@@ -114,7 +115,7 @@ def compile_program() -> Path:
     ]
     settings = {**os.environ, "RAFTD_FUZZ": "1"}
     subprocess.run([REPOSITORY / "scripts" / "setup"], check=True, stdout=sys.stderr)
-    subprocess.run(build, check=True, stdout=sys.stderr, env=settings)
+    subprocess.run([*LOW_PRIORITY, *build], check=True, stdout=sys.stderr, env=settings)
     shown = subprocess.run([*build, "--show-bin-path"], check=True, capture_output=True, text=True, env=settings)
     return Path(shown.stdout.strip()) / "raftfuzz"
 

@@ -6,9 +6,11 @@ import subprocess
 import tarfile
 from pathlib import Path
 
+from testbed.children import LOW_PRIORITY
+
 from scenarios.mutants.repository import REPOSITORY, git
 
-BUILD_SECONDS = 1800
+BUILD_SECONDS = 3600
 CHOSEN_TARGETS = 'Context.environment["RAFTD_TARGETS"]'
 MANIFEST_TAIL = """
 if !package.targets.contains(where: { ["Node", "raftctl"].contains($0.name) }) { package.dependencies = [] }
@@ -95,7 +97,11 @@ def write_tree(tree: Path, wanted: dict[str, bytes]) -> None:
 def build_error(command: list[str], tree: Path) -> str | None:
     try:
         done = subprocess.run(
-            command, timeout=BUILD_SECONDS, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+            [*LOW_PRIORITY, *command],
+            timeout=BUILD_SECONDS,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
         )
     except subprocess.TimeoutExpired:
         return f"not built in {BUILD_SECONDS} s"

@@ -19,6 +19,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from testbed import manual
+from testbed.children import LOW_PRIORITY
 from testbed.node import NodeFailure
 from testbed.packages import require_debian
 from testbed.programs import REPOSITORY
@@ -166,7 +167,10 @@ def main() -> int:
 def build(folder: Path) -> Path:
     """Two revisions of the packages, each in a folder of its own."""
     for revision in ("1", "2"):
-        subprocess.run([PACKAGE, "--only", "debian", "--output", folder / revision, "--revision", revision], check=True)
+        subprocess.run(
+            [*LOW_PRIORITY, PACKAGE, "--only", "debian", "--output", folder / revision, "--revision", revision],
+            check=True,
+        )
     return folder
 
 
@@ -189,7 +193,7 @@ def bootstrap(system: Path, suite: str, packages: Path, preparation: str, *optio
 
 def try_portable_packages(folder: Path) -> None:
     packages = folder / "portable" / "packages"
-    subprocess.run([PACKAGE, "--only", "portable", "--output", packages], check=True)
+    subprocess.run([*LOW_PRIORITY, PACKAGE, "--only", "portable", "--output", packages], check=True)
     example = next(block for block in manual.blocks("README.md", "python") if "local(" in block)
     (packages / "example.py").write_text(example)
     (client,) = packages.glob("raftd-*.whl")
