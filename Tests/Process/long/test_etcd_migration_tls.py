@@ -12,7 +12,8 @@ def test_clients_keep_their_certificates_and_watches(programs, tmp_path, cleanup
     migration = SecureMigration(programs, tmp_path, cleanup, spawn)
     client = migration.client(APISERVER)
     etcdctl = {
-        member.url: ["etcdctl", "--command-timeout=30s", "--endpoints", member.url] for member in migration.members
+        member.url: ["etcdctl", "--dial-timeout=30s", "--command-timeout=30s", "--endpoints", member.url]
+        for member in migration.members
     }
     first = next(iter(etcdctl.values()))
     output_of(*first, "put", "key", "before", env=client)

@@ -21,7 +21,7 @@ from testbed.running import Arguments, conclude, fresh_folder
 from testbed.terms import doubled_terms, elections
 
 from scenarios.promises.load import Load
-from scenarios.timings import ELECTION_SECONDS, add_untimed, election_flags
+from scenarios.timings import STEADY_FLAGS, STEADY_SECONDS, add_untimed
 
 CLIENTS = 16
 RATE = 400
@@ -35,7 +35,7 @@ class Growth:
         self.seconds = options.seconds
         self.is_untimed = options.untimed
         # The longest election timeout, and another one should the votes split.
-        self.bound = 2 * (ELECTION_SECONDS if options.untimed else DEFAULT_ELECTION_SECONDS)
+        self.bound = 2 * (STEADY_SECONDS if options.untimed else DEFAULT_ELECTION_SECONDS)
         self.load = Load(cluster, cluster.nodes[:1], CLIENTS, RATE, options.seed)
         self.violations: list[str] = []
         self.rows = [["members", "change", "took", "elections", "longest time without a write"]]
@@ -100,7 +100,8 @@ def main() -> int:
     options = parse()
     print(f"seed {options.seed}", flush=True)
     folder = fresh_folder("grow")
-    with Cluster.on_free_ports(Programs.find(), folder, election_flags(options), count=5, founders=1) as cluster:
+    flags = STEADY_FLAGS if options.untimed else []
+    with Cluster.on_free_ports(Programs.find(), folder, flags, count=5, founders=1) as cluster:
         growth = Growth(cluster, options)
         violations = growth.run()
     print(f"{growth.load.summary}; a client may go without a write for {1000 * growth.bound:.0f} ms")

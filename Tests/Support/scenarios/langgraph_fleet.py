@@ -24,12 +24,14 @@ from testbed.packages import require
 from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
-from scenarios.timings import HANG_SECONDS
+from scenarios.timings import HANG_SECONDS, STEADY_FLAGS
 
 CLIENT = REPOSITORY / "clients" / "python"
 WORKERS = 20
 THREADS = 10
 TTL = 2.0
+TIMEOUT_SECONDS = 50.0
+"""Of a call. It outlasts a pause."""
 SECONDS_BETWEEN_STOPS = 5
 STEPS_OF_A_RUN = 10
 STEP_SECONDS = 0.2
@@ -51,7 +53,7 @@ def main() -> int:
 
     print(f"seed {options.seed}", flush=True)
     folder = fresh_folder("langgraph-fleet")
-    with Cluster.on_free_ports(Programs.find(), folder) as cluster:
+    with Cluster.on_free_ports(Programs.find(), folder, STEADY_FLAGS) as cluster:
         cluster.start()
         urls = [node.url for node in cluster.nodes]
         # Without a lock, which a stopped worker could hold.
@@ -87,7 +89,7 @@ def work(urls: Sequence[str], number: int, is_over: c_bool, is_fenced: bool) -> 
         time.sleep(STEP_SECONDS)
         return {"count": state.get("count", 0) + 1}
 
-    client, thread = Client(*urls), str(number % THREADS)
+    client, thread = Client(*urls, timeout=TIMEOUT_SECONDS), str(number % THREADS)
     # A claim is mere text: the cluster must refuse the write, not the worker's own clock.
     claims: dict[str, str] = {}
     builder = StateGraph(Count).add_node(step).add_edge(START, "step")
@@ -108,7 +110,7 @@ def stop_holders(urls: Sequence[str], count: int, random: Random, is_fenced: boo
     from raftd import Client
 
     stops = 0
-    with Client(*urls) as client:
+    with Client(*urls, timeout=TIMEOUT_SECONDS) as client:
         for turn in range(count + int(HANG_SECONDS / SECONDS_BETWEEN_STOPS)):
             if turn >= count and (not is_fenced or list(client.list("refused/"))):
                 break
@@ -128,7 +130,7 @@ def judge(urls: Sequence[str]) -> list[str]:
     from raftd import Client
     from raftd.langgraph import RaftdSaver
 
-    with Client(*urls) as client:
+    with Client(*urls, timeout=TIMEOUT_SECONDS) as client:
         last = client.put("held/end", "")
         ends = {}
         with client.watch("held/", from_revision=1) as changes:

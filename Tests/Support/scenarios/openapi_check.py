@@ -15,6 +15,8 @@ from testbed.packages import require
 from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
+from scenarios.timings import STEADY_FLAGS
+
 TESTS = REPOSITORY / "Tests" / "OpenAPI"
 SHORT_EXAMPLES = 5
 
@@ -29,7 +31,7 @@ def main() -> int:
     options = parser.parse_args()
     require("openapi-check", TESTS / "requirements.txt")
     folder = fresh_folder("openapi")
-    with Cluster.on_free_ports(Programs.find(), folder, count=1) as cluster:
+    with Cluster.on_free_ports(Programs.find(), folder, STEADY_FLAGS, count=1) as cluster:
         cluster.start()
         command = [
             str(Path(sys.executable).with_name("schemathesis")),

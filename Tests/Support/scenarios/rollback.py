@@ -17,7 +17,7 @@ from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
 from scenarios.promises.load import Load
-from scenarios.timings import HANG_SECONDS, add_untimed, election_flags
+from scenarios.timings import HANG_SECONDS, STEADY_FLAGS, add_untimed, election_flags
 from scenarios.torture.comparison import compare_hashes, contents
 from scenarios.upgrade import CONTENTS, HEAP, put_heap, refusal_of_directory, start_mixed_load
 
@@ -56,7 +56,9 @@ def roll_back_cluster(old: Programs, new: Programs, folder: Path, flags: list[st
             wait_snapshots(cluster)
             expect_format(cluster.nodes, held)
         wait_comparison(cluster)
-        cluster.wait_for("a healthy status", lambda: cluster.nodes[0].get("/v1/cluster").json()["status"] == "healthy")
+        cluster.wait_for(
+            "a healthy status", lambda: cluster.nodes[0].get("/v1/cluster").json()["status"] == "healthy", HANG_SECONDS
+        )
         check_backups(cluster.nodes[0], old, new, folder)
         restart_all(old, cluster.nodes)
         wait_comparison(cluster)
@@ -157,7 +159,7 @@ def check_backups(source: Node, old: Programs, new: Programs, folder: Path) -> N
     keys = contents(source).keys()
     for name, raftctl in (("old", old.raftctl), ("new", new.raftctl)):
         backup = folder / f"{name}.backup"
-        with Cluster.on_free_ports(old, folder / f"restored-by-{name}", count=1) as restored:
+        with Cluster.on_free_ports(old, folder / f"restored-by-{name}", STEADY_FLAGS, count=1) as restored:
             (node,) = restored.nodes
             run(raftctl, "backup", backup, "--endpoints", source.url)
             run(raftctl, "restore", backup, node.data, "--advertise-addr", node.cluster_address)

@@ -63,8 +63,9 @@ def report(urls: list[str], journal: Journal, is_fenced: bool) -> list[str]:
     from raftd import Client
 
     from scenarios.conversation_fleet.judge import judge, stored_logs
+    from scenarios.conversation_fleet.worker import TIMEOUT_SECONDS
 
-    with Client(*urls) as client:
+    with Client(*urls, timeout=TIMEOUT_SECONDS) as client:
         logs = stored_logs(client)
     findings = judge(logs, journal)
     stored = len({item.turn for items in logs.values() for item in items})

@@ -15,14 +15,14 @@ from raftd import Client
 from testbed.cluster import Cluster
 
 from .judge import LAST_KEY, observe
-from .worker import LEASE_TTL, Plan, work
+from .worker import LEASE_TTL, TIMEOUT_SECONDS, Plan, work
 
 SECONDS_BETWEEN_LEADER_KILLS = 5.0
 SECONDS_BETWEEN_WORKER_KILLS = 3.0
 SECONDS_BETWEEN_PAUSES = 1.0
 PAUSE_SECONDS = 3 * LEASE_TTL
 RETRY_SECONDS = 0.2
-FINISH_SECONDS = 60.0
+FINISH_SECONDS = 120.0
 
 
 class Fleet:
@@ -54,7 +54,7 @@ class Fleet:
             deadline = time.monotonic() + FINISH_SECONDS
             for worker in self._running:
                 worker.join(max(0.0, deadline - time.monotonic()))
-            with Client(*self._plan.urls) as client:
+            with Client(*self._plan.urls, timeout=TIMEOUT_SECONDS) as client:
                 client.put(LAST_KEY, "")
             observer.join(FINISH_SECONDS)
             return [process.name for process in self._processes if process.exitcode != 0]

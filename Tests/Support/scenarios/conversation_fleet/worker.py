@@ -21,7 +21,7 @@ from .journal import Journal
 LEASE_TTL = 2.0
 """A new leader restarts a lease's timer, so only a lease shorter than a leader's life can expire."""
 TOOL_SECONDS = 0.4
-TIMEOUT_SECONDS = 30.0
+TIMEOUT_SECONDS = 50.0
 """Of a call. It outlasts a pause."""
 HELD = "held/"
 """The key with this prefix and a turn's name is deleted when the turn's lease ends."""

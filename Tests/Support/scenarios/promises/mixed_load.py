@@ -170,10 +170,10 @@ class MixedLoad:
         self.stop_clients.set()
         for thread in self.client_threads:
             thread.join()
+        self._keep_alive()
         self.cluster.wait_caught_up()
         self._wait_watched(int(call(self.port, "kv/range", key=LEASED_KEY)["header"]["revision"]))
         self.stop_watchers.set()
-        # Keys first: nobody keeps the lease alive any longer.
         violations = [text for node in self.cluster.nodes for text in self._lost_keys(node)]
         call(self.port, "kv/deleterange", key=b"etcd/", range_end=b"etcd0")
         for thread in self.watcher_threads:
@@ -187,7 +187,12 @@ class MixedLoad:
                 violations.append(f"the watches on ports {watcher.port} and {self.port} differ")
         return self.violations + violations
 
+    def _keep_alive(self) -> None:
+        """In place of the clients, once they have stopped."""
+        call(self.port, "lease/keepalive", ID=LEASE)
+
     def _lost_keys(self, node: Node) -> list[str]:
+        self._keep_alive()
         pairs = list(every_key(node.client_port))
         held = {change.key: change for change in map(Change.of, pairs)}
         expected = {write.key: write for client in self.clients for write in client.writes}

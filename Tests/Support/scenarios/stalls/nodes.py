@@ -8,6 +8,8 @@ from testbed.cluster import Cluster
 from testbed.node import Node, NodeFailure, Site
 from testbed.programs import Programs
 
+from scenarios.timings import STEADY_FLAGS
+
 from . import state
 from .client import Client, Scope
 from .meters import TurnLog, cpu_seconds, is_runnable
@@ -29,6 +31,8 @@ class Nodes:
             f"--max-state-size={GIB + 2 * scale.state_bytes}",
             f"--sweep-interval={SWEEP_SECONDS * 1000}",
             f"--watch-progress-interval={PROGRESS_SECONDS * 1000:.0f}",
+            # The short run shares its machine, and the request timeout follows the election timeout.
+            *(STEADY_FLAGS if scale.is_short else []),
         ]
         capped = Site(launcher=("prlimit", f"--data={scale.memory_cap}", "--core=0", "--"))
         count = scale.nodes + 1

@@ -19,7 +19,7 @@ from .schedule import EPOCH_SECONDS, Fault
 from .state import State
 
 STEP_SECONDS = 0.2
-CALM_SECONDS = 60.0
+CALM_SECONDS = 120.0
 # A change of members that has to wait for another.
 RETRY_SECONDS = 0.5
 

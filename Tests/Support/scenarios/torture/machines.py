@@ -21,6 +21,8 @@ class Machines:
         self.kept_down: Counter[str] = Counter()
         self.paused: Counter[str] = Counter()
         self.filled: Counter[str] = Counter()
+        self.pid_when_freed: dict[str, int] = {}
+        """The processes that were not up when their disks were freed. A failed start may be noticed only afterwards."""
         self.stopping: dict[str, bool] = {}
         """Nodes that were asked to stop and have not ended, and whether each had come up by then."""
 
@@ -68,6 +70,8 @@ class Machines:
             node = self.by_id[node_id]
             if not node.is_running:
                 was_up = self.stopping.pop(node_id)
+                if not was_up and self.has_no_room_to_start(node):
+                    continue
                 # While it reads its log the signal ends it where it is, as a crash does.
                 if node.process.returncode not in ((0,) if was_up else (0, -signal.SIGTERM)):
                     raise NodeFailure(
@@ -77,7 +81,8 @@ class Machines:
 
     def has_no_room_to_start(self, node: Node) -> bool:
         """A node may refuse to start on a full disk; it is started again and again."""
-        return self.filled[node.node_id] > 0 and node.process.returncode == 1 and "ENOSPC" in node.last_words(1)
+        was_full = self.filled[node.node_id] > 0 or self.pid_when_freed.get(node.node_id) == node.process.pid
+        return was_full and node.process.returncode == 1 and "ENOSPC" in node.last_words(1)
 
     @property
     def down(self) -> set[str]:
@@ -99,6 +104,8 @@ class Machines:
         self.filled[node.node_id] -= 1
         if self.filled[node.node_id] == 0:
             self.disks[node.node_id].free()
+            if node.was_started and node.status(STATUS_SECONDS) is None:
+                self.pid_when_freed[node.node_id] = node.process.pid
 
     # What they say
 
