@@ -4,6 +4,7 @@ import subprocess
 from pathlib import Path
 
 from playwright.sync_api import Browser, expect
+from scenarios.timings import STEADY_FLAGS
 from testbed.cluster import Cluster
 from testbed.programs import Programs
 from world import World
@@ -12,7 +13,7 @@ from world import World
 def test_the_page_works_over_http2(browser: Browser, tmp_path: Path) -> None:
     programs, authority = Programs.find(), tmp_path / "cluster.pem"
     subprocess.run([programs.raftctl, "cert", "new", authority], capture_output=True, check=True)
-    flags = [f"--cluster-ca={authority}", "--http-cert=auto", "--peers="]
+    flags = [f"--cluster-ca={authority}", "--http-cert=auto", "--peers=", *STEADY_FLAGS]
     with Cluster.on_free_ports(programs, tmp_path, flags, count=1, authorities=authority) as cluster:
         cluster.start()
         world, (node,) = World(cluster, browser), cluster.nodes

@@ -4,6 +4,7 @@ import subprocess
 from pathlib import Path
 
 from playwright.sync_api import Browser, Page, expect
+from scenarios.timings import STEADY_FLAGS
 from testbed.cluster import Cluster
 from testbed.node import Node
 from testbed.programs import Programs
@@ -22,7 +23,7 @@ def sign_in(page: Page, token: str) -> None:
 
 
 def test_narrow_permissions_raise_no_alarm(browser: Browser, tmp_path: Path) -> None:
-    with Cluster.on_free_ports(Programs.find(), tmp_path, ["--peers="], count=1) as cluster:
+    with Cluster.on_free_ports(Programs.find(), tmp_path, ["--peers=", *STEADY_FLAGS], count=1) as cluster:
         cluster.start()
         world, (node,) = World(cluster, browser), cluster.nodes
         filler = Filler(node)

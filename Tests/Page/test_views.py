@@ -7,7 +7,10 @@ from world import LONG_NUMBER, Filler, World
 def test_verdict_and_members(world: World) -> None:
     page = world.open()
     expect(page.locator("h1")).to_contain_text("Healthy.")
-    expect(page.locator("h1")).to_have_text(world.cluster.nodes[0].get("/v1/cluster").json()["verdict"])
+    world.cluster.wait_for(
+        "the page to show the node's health status",
+        lambda: page.locator("h1").text_content() == world.cluster.nodes[0].get("/v1/cluster").json()["verdict"],
+    )
     rows = page.locator(".members tbody")
     expect(rows).to_have_count(3)
     for node in world.cluster.nodes:

@@ -10,6 +10,7 @@ from anyio import BrokenResourceError
 from mcp import Client, StdioServerParameters
 from mcp.client.sse import sse_client
 from mcp.shared.exceptions import MCPError
+from scenarios.timings import STEADY_FLAGS
 
 TOOLS = [
     "list_sessions",
@@ -93,7 +94,7 @@ async def over_sse(mode: str, port: int, **more: object) -> AsyncIterator[Client
 def over_stdio(mode: str, raftd: str, *flags: str, **more: object) -> Client:
     # A directory that exists is taken; what is left of it goes with the system's temporary files.
     server = StdioServerParameters(
-        command=raftd, args=["--session-db-path", tempfile.mkdtemp(prefix="raftd-stdio-"), *flags]
+        command=raftd, args=["--session-db-path", tempfile.mkdtemp(prefix="raftd-stdio-"), *STEADY_FLAGS, *flags]
     )
     return Client(server, mode=mode, cache=None, read_timeout_seconds=READ_SECONDS, **more)
 

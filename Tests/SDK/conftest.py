@@ -5,12 +5,12 @@ from dataclasses import replace
 
 import pytest
 from clients import Closed, World
+from scenarios.timings import HANG_SECONDS, STEADY_FLAGS
 from testbed.cluster import Cluster
 from testbed.operator import Operator
 from testbed.programs import Programs
 
 TEST_SECONDS = 600
-RARE_ELECTIONS = ["--election-timeout-min=2000", "--election-timeout-max=3000"]
 
 
 def pytest_pyfunc_call(pyfuncitem):
@@ -25,14 +25,16 @@ def world(tmp_path_factory):
     folder = tmp_path_factory.mktemp("nodes")
     operator = Operator(programs.raftctl, folder / "cluster.pem")
     operator.run("cert", "new", operator.authorities)
-    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto", *RARE_ELECTIONS]
+    flags = [f"--cluster-ca={operator.authorities}", "--http-cert=auto", *STEADY_FLAGS]
     with (
-        Cluster.on_free_ports(programs, folder / "http", RARE_ELECTIONS) as http,
-        Cluster.on_free_ports(programs, folder / "sse", RARE_ELECTIONS, transport="sse") as sse,
+        Cluster.on_free_ports(programs, folder / "http", STEADY_FLAGS) as http,
+        Cluster.on_free_ports(programs, folder / "sse", STEADY_FLAGS, transport="sse") as sse,
         Cluster.on_free_ports(programs, folder / "closed", flags, authorities=operator.authorities) as closed,
     ):
+        for node in http.nodes + sse.nodes + closed.nodes:
+            node.start()
         for cluster in (http, sse, closed):
-            cluster.start()
+            cluster.wait_ready(timeout=HANG_SECONDS)
         operator = replace(operator, token=closed.nodes[0].operator_token)
         endpoint = f"--endpoints={closed.nodes[0].cluster_address}"
         writer = operator.run("token", "create", "writer", "--write=sessions/*,heaps/*", endpoint)

@@ -117,7 +117,7 @@ test("a run that has lost its lease cannot write, and is aborted", async () => {
   await assert.rejects(stalled.delete(CHAT), { name: "LeaseLost" });
   assert.equal(stalled.abortController.signal.reason.name, "LeaseLost");
   assert.deepEqual([await store.load(CHAT), await store.listSubkeys(CHAT)], [said("a"), []]);
-  const idle = await store.exclusive(CHAT, { leaseTtl: 3 });
+  const idle = await store.exclusive(CHAT, { leaseTtl: 9 });
   await Promise.all([once(idle.abortController.signal, "abort"), revoke(idle)]);
 });
 

@@ -25,6 +25,9 @@ class Node {
       `--peers=${peers}`,
       `--session-db-path=${tmpdir()}/n${number}`,
       `--log-level=critical`,
+      // Requests time out after three times the maximum.
+      `--election-timeout-min=1500`,
+      `--election-timeout-max=2000`,
       ...flags,
     ];
     this.start();
@@ -35,8 +38,9 @@ class Node {
     this.process.unref();
   }
 
+  /** Unlike /readyz, /health also waits until a new cluster has enabled the current log format. */
   ready() {
-    return until(() => fetch(`${this.url}/readyz`, { method: "HEAD" }).then(({ ok }) => ok, () => false));
+    return until(() => fetch(`${this.url}/health`, { method: "HEAD" }).then(({ ok }) => ok, () => false));
   }
 
   /** Kills or stops the node while the action runs. */

@@ -59,8 +59,8 @@ test("the timeout ends every call, and tells whether a write may have happened",
     response.on("close", () => clearInterval(timer));
   });
   const fails = (url, outcomeUnknown, options) =>
-    assert.rejects(new Client(url, { timeout: 3, ...options }).put("k", ""), { name: "Unavailable", outcomeUnknown });
-  const busy = await serve((_, response) => response.writeHead(503, { "Retry-After": 5 }).end());
+    assert.rejects(new Client(url, { timeout: 6, ...options }).put("k", ""), { name: "Unavailable", outcomeUnknown });
+  const busy = await serve((_, response) => response.writeHead(503, { "Retry-After": 10 }).end());
   await Promise.all([
     fails(dripping, true),
     fails(await refusing(504), true),

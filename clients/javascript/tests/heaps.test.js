@@ -106,12 +106,12 @@ test("a source that fails, is used up or is too large stores nothing", async () 
 });
 
 test("bytes that move outlast the timeout", async () => {
-  const slow = new Blob(["x".repeat(12)]);
+  const slow = new Blob(["x".repeat(22)]);
   slow.stream = async function* () {
     for (let count = 0; count < slow.size; count++) yield await sleep(300, "x");
   };
   const url = await serve(async (request, response) => response.end(`{"size":${(await text(request)).length}}`));
-  assert.equal((await new Client(url, { timeout: 3 }).heap("slow").write(slow)).size, slow.size);
+  assert.equal((await new Client(url, { timeout: 6 }).heap("slow").write(slow)).size, slow.size);
 });
 
 test("an upload whose node is killed begins again at another", async (t) => {

@@ -68,7 +68,7 @@ test("releaseOn ends the wait, or the lease of a holder that never leaves its bl
 });
 
 test("its signal aborts when no node renews it", async () => {
-  const { signal } = await new Client(urls[0]).lease("silent", { ttl: 1 });
+  const { signal } = await new Client(urls[0]).lease("silent", { ttl: 6 });
   await nodes[0].without("SIGSTOP", () => once(signal, "abort"));
   assert.ok(signal.reason instanceof LeaseLost);
 });

@@ -44,7 +44,7 @@ async function mockNode() {
 
 test("calls share few connections, and time in the queue does not count while the cluster responds", async (t) => {
   const node = await mockNode();
-  const client = new Client(node.url);
+  const client = new Client(node.url, { timeout: 50 });
   const { signal } = new AbortController();
   let skipped = 0;
   for (const clock of [Date, performance]) {
@@ -57,7 +57,7 @@ test("calls share few connections, and time in the queue does not count while th
     assert.equal(node.held.length, CALLS);
     assert.equal(getEventListeners(signal, "abort").length, 1);
     // The clocks skip half a timeout in each round.
-    skipped += 5000;
+    skipped += 25_000;
     node.release();
   }
   await puts;

@@ -16,7 +16,7 @@ HANG_SECONDS = 300
 SERVER = """
 import os, sys
 from raftd import Client
-client = Client(*os.environ["URLS"].split(","))
+client = Client(*os.environ["URLS"].split(","), timeout=50)
 client.get("at the start")
 
 def application(environ, start_response):
@@ -30,7 +30,7 @@ JOBS = """
 import os
 from celery import Celery
 from raftd import Client
-client = Client(*os.environ["URLS"].split(","))
+client = Client(*os.environ["URLS"].split(","), timeout=50)
 client.get("at the start")
 folder = os.environ["FOLDER"]
 app = Celery("jobs", broker="filesystem://", backend=f"file://{folder}/results")

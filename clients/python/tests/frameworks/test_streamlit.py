@@ -13,7 +13,7 @@ def page(urls: list[str]) -> None:
     import streamlit
     from raftd import AsyncClient
 
-    client = streamlit.cache_resource(lambda: AsyncClient(*urls))()
+    client = streamlit.cache_resource(lambda: AsyncClient(*urls, timeout=50))()
     if streamlit.button("Add"):
         asyncio.run(client.session("clicks").append("click", "heap"))
 
@@ -23,5 +23,5 @@ def test_streamlit_runs_its_script_again_and_again(urls: list[str]) -> None:
     for _ in range(RUNS):
         app.button[0].click().run(timeout=300)
         assert not app.exception
-    with Client(*urls) as reader:
+    with Client(*urls, timeout=50) as reader:
         assert len(list(reader.session("clicks").entries())) == RUNS

@@ -35,7 +35,7 @@ async def count_while_the_leader_is_killed(cluster: Cluster) -> None:
             is_under_way.set()
         return {"steps": [len(state["steps"])]}
 
-    async with AsyncClient(*(node.url for node in cluster.nodes)) as client:
+    async with AsyncClient(*(node.url for node in cluster.nodes), timeout=50) as client:
         builder = StateGraph(Count).add_node("step", step).add_edge(START, "step")
         graph = builder.add_conditional_edges("step", following).compile(checkpointer=AsyncRaftdSaver(client))
 

@@ -3,6 +3,7 @@
 import pytest
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.checkpoint.serde.encrypted import EncryptedSerializer
+from langgraph.errors import EmptyInputError
 from langgraph.types import Command
 from raftd import Client
 from raftd.langgraph import RaftdSaver, RaftdStore
@@ -92,6 +93,7 @@ def test_random_runs_and_branches_end_as_with_langgraphs_own_saver(state, exclus
         action = random.choice(["input", "resume", "replay", "update", "copy"]) if ours else "input"
         update = random.choice([{"log": [str(number)]}, {"document": str(number) * 500}])
         durability = random.choice(["sync", "async", "exit"])
+        rejected = []
         for graph, history in zip(graphs, histories, strict=True):
             place = on() if back is None else history[back].config
             if action == "update":
@@ -100,4 +102,9 @@ def test_random_runs_and_branches_end_as_with_langgraphs_own_saver(state, exclus
                 graph.update_state(place, None, as_node="__copy__")
             else:
                 input = {"input": update, "resume": Command(resume="yes"), "replay": None}[action]
-                graph.invoke(input, place, durability=durability)
+                try:
+                    graph.invoke(input, place, durability=durability)
+                except EmptyInputError:
+                    # LangGraph cannot replay some checkpoints, with any saver.
+                    rejected.append(graph)
+        assert rejected in ([], graphs)
