@@ -103,6 +103,19 @@ def test_a_failure_names_the_command_that_reruns_it(runner):
     assert status == 1 and re.findall("rerun: (.*)", output) == [r"scripts/test --filter 'RaftTests.Votes/twice\(\)'"]
 
 
+def test_a_run_ends_with_the_reason_of_each_failure(runner, tmp_path):
+    output = run(*runner("seq 50; echo VIOLATED; echo a write is lost; seq 50; false")).output
+    summary = (tmp_path / "default.failures").read_text()
+    assert summary.startswith("rerun: scripts/test only\n    VIOLATED\n    a write is lost\n")
+    assert output.endswith(f"{summary}parts: 0 passed, 1 failed\n")
+
+
+@pytest.mark.parametrize("name, message", [("nope", "no tier has a part nope"), ("fuzz", "add --nightly")])
+def test_an_unknown_part_is_rejected(runner, name, message):
+    status, output = run(*runner("true"), name)
+    assert status == 64 and message in output
+
+
 @pytest.mark.parametrize("is_interrupted", [False, True])
 def test_no_process_is_left_behind(runner, spawn, tmp_path, is_interrupted):
     pid = tmp_path / "pid"

@@ -51,7 +51,7 @@ def main() -> int:
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         orphans.kill(0)
     if leftovers:
-        results.append(Result("processes left", "FAILED", 0, 0, "\n    ".join(["killed:", *leftovers]), []))
+        results.append(Result("processes left", "FAILED", 0, 0, "\n    ".join(["killed:", *leftovers]), {}))
     return report(tier, results, time.monotonic() - began)
 
 
@@ -86,12 +86,17 @@ def run_tier(tier: str, parts: list[Part], is_short: bool) -> list[Result]:
 
 
 def report(tier: str, results: list[Result], seconds: float) -> int:
-    """Prints the time of each part, and how to rerun each failure. Returns the exit status."""
+    """Prints the time of each part, and the rerun command and reason of each failure. Returns the exit status."""
     print(f"\n{tier} tier: {seconds:.0f} s", *results, sep="\n")
     failed = [result for result in results if not result.has_passed]
+    failures = ""
     for result in failed:
-        for rerun in result.reruns:
-            print(f"rerun: {rerun}")
+        for rerun, reason in result.failures.items():
+            failures += "\n    ".join([f"rerun: {rerun}", *reason]) + "\n"
+    print(failures, end="")
+    # .ci/run ends with these files.
+    others = "".join(f"{result}\n" for result in failed if result.verdict == "HANGS" or not result.failures)
+    (LOGS / f"{tier}.failures").write_text(failures + others)
     print(f"parts: {len(results) - len(failed)} passed, {len(failed)} failed")
     return 1 if failed else 0
 

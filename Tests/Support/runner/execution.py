@@ -12,6 +12,7 @@ from testbed import children
 from testbed.programs import REPOSITORY
 
 from . import orphans
+from .reasons import reason_in
 from .tiers import Part
 
 LOGS = REPOSITORY / ".build" / "test-logs"
@@ -26,8 +27,8 @@ class Result:
     seconds: float
     cpu_seconds: float
     summary: str
-    reruns: list[str]
-    """The commands that rerun what failed."""
+    failures: dict[str, list[str]]
+    """The lines that give the reason of each failure, by the command that reruns it."""
 
     @property
     def has_passed(self) -> bool:
@@ -63,22 +64,27 @@ class Running:
         cpu_seconds = _children_cpu_seconds() - cpu_before
         lines = self._log.read_text(errors="replace").strip().split("\n")
         if self.child.returncode == 0 and not hangs:
-            return Result(self.part.name, "passed", seconds, cpu_seconds, lines[-1].strip("= ")[:80], [])
+            return Result(self.part.name, "passed", seconds, cpu_seconds, lines[-1].strip("= ")[:80], {})
         # Swift Testing prints a line for each test that starts or passes.
-        print(*[line for line in lines if not line.startswith(("◇", "✔"))][-SHOWN_LINES:], sep="\n")
-        reruns = [line.removeprefix("rerun: ") for line in lines if line.startswith("rerun: ")]
-        reruns = reruns or self._swift_reruns() or [self.part.rerun or f"{self._command} {self.part.name}"]
+        shown = [line for line in lines if not line.startswith(("◇", "✔"))]
+        print(*shown[-SHOWN_LINES:], sep="\n")
+        rerun = self.part.rerun or f"{self._command} {self.part.name}"
+        failures = _pytest_failures(lines) or self._swift_failures() or {rerun: reason_in("\n".join(shown))}
         verdict = "HANGS" if hangs else "FAILED"
         summary = "no test matches" if "Test run with 0 tests" in lines[-1] else f"see {self._log}"
-        return Result(self.part.name, verdict, seconds, cpu_seconds, summary, reruns)
+        return Result(self.part.name, verdict, seconds, cpu_seconds, summary, failures)
 
-    def _swift_reruns(self) -> list[str]:
+    def _swift_failures(self) -> dict[str, list[str]]:
         try:
             cases = ElementTree.parse(self._report).findall(".//testcase[failure]")
         except (OSError, ElementTree.ParseError):
-            return []
-        names = [f"{case.get('classname')}/{re.escape(case.get('name', ''))}" for case in cases]
-        return [f"scripts/test --filter {shlex.quote(name)}" for name in names]
+            return {}
+        failures = {}
+        for case in cases:
+            name = f"{case.get('classname')}/{re.escape(case.get('name', ''))}"
+            messages = "\n".join(failure.get("message", "") for failure in case.findall("failure"))
+            failures[f"scripts/test --filter {shlex.quote(name)}"] = reason_in(messages)
+        return failures
 
 
 def run_parts(parts: list[Part], command: str, logs: Path, concurrency: int, limit_seconds: float) -> list[Result]:
@@ -100,6 +106,19 @@ def run_parts(parts: list[Part], command: str, logs: Path, concurrency: int, lim
     finally:
         children.interrupt(*(each.child for each in running))
     return results
+
+
+def _pytest_failures(lines: list[str]) -> dict[str, list[str]]:
+    """Reads what plugin.py has printed."""
+    failures: dict[str, list[str]] = {}
+    reason: list[str] = []
+    for line in lines:
+        label, _, text = line.partition(": ")
+        if label == "rerun":
+            reason = failures.setdefault(text, [])
+        elif label == "reason":
+            reason.append(text)
+    return failures
 
 
 def _children_cpu_seconds() -> float:

@@ -8,6 +8,8 @@ import pytest
 from testbed.packages import require_debian
 from testbed.programs import REPOSITORY
 
+from .reasons import reason_in, reason_of_test
+
 MARKERS = {
     "nightly": ("nightly", "runs in the nightly tier"),
     "serial": ("serial", "runs in the extended tier, while no other test runs"),
@@ -57,5 +59,10 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     command = os.environ.get("TEST_RERUN_COMMAND", "scripts/test")
     reports = terminalreporter.getreports("failed") + terminalreporter.getreports("error")
     for name in dict.fromkeys(report.nodeid for report in reports):
+        report = next(report for report in reports if report.nodeid == name)
         test = f"{Path(config.rootpath).relative_to(REPOSITORY)}/{name}"
         terminalreporter.write_line(f"rerun: {command} {shlex.quote(test)}")
+        crash = getattr(report.longrepr, "reprcrash", None)
+        output = f"{report.capstdout}\n{report.capstderr}"
+        for line in reason_of_test(crash.message, output) if crash else reason_in(report.longreprtext):
+            terminalreporter.write_line(f"reason: {line}")

@@ -35,8 +35,13 @@ def chosen_parts(options: argparse.Namespace) -> tuple[str, list[Part]]:
         known = SCENARIOS | known
     skippable = {*SCENARIOS, *(part.name for each in TIERS.values() for part in each)}
     if unknown := (set(names) - known.keys()) | (set(options.skip) - skippable):
-        flag = "" if tier == "default" else f" --{tier}"
-        raise ValueError(f"the {tier} tier has no part {', '.join(sorted(unknown))}: see scripts/test{flag} --list")
+        if not options.tier and (nowhere := unknown - skippable):
+            raise ValueError(
+                f"no tier has a part {', '.join(sorted(nowhere))}: see scripts/test [--extended | --nightly] --list"
+            )
+        if not options.tier:
+            raise ValueError(f"only the nightly tier has {', '.join(sorted(unknown))}: add --nightly")
+        raise ValueError(f"the {tier} tier has no part {', '.join(sorted(unknown))}: see scripts/test --{tier} --list")
     if tier == "extended" and not options.tier:
         parts += [
             replace(p, name=f"{p.name}-default", rerun=f"scripts/test {p.name}") for p in DEFAULT if p.name in names
