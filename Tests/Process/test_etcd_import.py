@@ -18,6 +18,7 @@ from testbed.etcd_server import EVERY_KEY, call, every_key, to_json, wait_servin
 from testbed.node import NodeFailure
 
 pytestmark = pytest.mark.debian("etcd-client", "etcd-server")
+ETCDCTL = ["etcdctl", "--dial-timeout=60s", "--command-timeout=60s"]
 
 
 @pytest.fixture
@@ -53,7 +54,7 @@ def serve(restore, new_cluster):
 
 def snapshot(etcd):
     file = etcd.data.with_suffix(".db")
-    output_of("etcdctl", "--endpoints", etcd.address, "snapshot", "save", file)
+    output_of(*ETCDCTL, "--endpoints", etcd.address, "snapshot", "save", file)
     return file
 
 
@@ -204,7 +205,7 @@ def test_a_db_that_lags_behind_its_wal_is_reported(etcd, restore):
 
 
 def test_authentication_is_never_dropped_by_accident(etcd, restore, new_cluster, programs, tmp_path):
-    etcdctl = ["etcdctl", "--endpoints", etcd.address]
+    etcdctl = [*ETCDCTL, "--endpoints", etcd.address]
     for command in ["put secret 1", "user add root:password", "user grant-role root root", "auth enable"]:
         output_of(*etcdctl, *command.split())
     etcd.stop()
@@ -219,7 +220,7 @@ def test_authentication_is_never_dropped_by_accident(etcd, restore, new_cluster,
     assert api(node).ask("POST", "/v3/kv/range", to_json({"key": b"secret"})).status != 200
     create = ["token", "create", "root", "--admin", "--output=json", f"--token-file={node.operator_token}"]
     token = json.loads(output_of(programs.raftctl, *create, f"--endpoints={node.url}"))["token"]
-    assert output_of("etcdctl", "--endpoints", node.url, f"--user=root:{token}", "get", "secret") == "secret\n1\n"
+    assert output_of(*ETCDCTL, "--endpoints", node.url, f"--user=root:{token}", "get", "secret") == "secret\n1\n"
 
 
 def test_the_manual_moves_three_members_over_and_back(programs, tmp_path, cleanup, spawn):

@@ -26,7 +26,7 @@ def proxy(node, tmp_path, cleanup):
 
     def make(*ports, **options):
         nodes = [replace(node, client_port=port) for port in ports] + [node] * 3
-        return cleanup.enter_context(Nginx(tmp_path, nodes[:3], **options))
+        return cleanup.enter_context(Nginx(tmp_path, nodes[:3], is_untimed=True, **options))
 
     return make
 

@@ -18,7 +18,7 @@ def proxy_before(node, tmp_path, cleanup):
     """Starts an nginx that tries this port first, and then the node. Returns the node as seen through it."""
 
     def make(port):
-        nginx = cleanup.enter_context(Nginx(tmp_path, [replace(node, client_port=port), node, node]))
+        nginx = cleanup.enter_context(Nginx(tmp_path, [replace(node, client_port=port), node, node], is_untimed=True))
         return replace(node, client_port=nginx.port)
 
     return make

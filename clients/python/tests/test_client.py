@@ -235,7 +235,7 @@ def test_both_clients_take_the_same(name: str) -> None:
 @pytest.mark.extended
 def test_a_watch_of_forgotten_changes_says_so(urls: list[str]) -> None:
     """Nodes keep 64 MiB of changes."""
-    with Client(*urls) as client:
+    with Client(*urls, timeout=50) as client:
         first = client.put("forgotten", "")
         for _ in range(65):
             latest = client.put("forgotten", bytes(1 << 20))

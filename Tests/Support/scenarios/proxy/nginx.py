@@ -40,7 +40,7 @@ class Nginx:
     """Started on entry to a `with`, stopped on exit; one process, with all its files in a folder of its own.
 
     `timeout_seconds` replaces the timeouts of 60 s, including those that nginx has by default. `is_untimed`
-    extends those for connecting to a node, which a pause of nginx could outlast."""
+    extends those for connecting to a node and probing it, which a stalled process could outlast."""
 
     def __init__(self, folder: Path, nodes: list[Node], timeout_seconds: int = 60, is_untimed: bool = False):
         self.folder = folder / "nginx"
@@ -49,7 +49,8 @@ class Nginx:
         self._file = self.folder / "nginx.conf"
         text = _with_timeouts(self._configuration(nodes), timeout_seconds)
         if is_untimed:
-            text = re.sub(r"(proxy_(?:connect|next_upstream)_timeout) \d+s;", r"\1 60s;", text)
+            text = re.sub(r"(_(?:connect|next_upstream)_timeout) \d+s;", r"\1 60s;", text)
+            text = text.replace("proxy_read_timeout 2s;", "proxy_read_timeout 60s;")
         self._file.write_text(text)
 
     @property
