@@ -6,7 +6,9 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import expect, sync_playwright
+from testbed import instant_fsync
 from testbed.cluster import Cluster
+from testbed.node import Site
 from testbed.programs import Programs
 from world import HANG_MILLISECONDS, World, fill
 
@@ -21,7 +23,9 @@ def pytest_addoption(parser):
 
 @pytest.fixture(scope="session")
 def cluster(tmp_path_factory):
-    with Cluster.on_free_ports(Programs.find(), tmp_path_factory.mktemp("nodes"), RARE_ELECTIONS) as cluster:
+    folder = tmp_path_factory.mktemp("nodes")
+    site = Site(launcher=("env", f"LD_PRELOAD={instant_fsync.library(folder)}"))
+    with Cluster.on_free_ports(Programs.find(), folder, RARE_ELECTIONS, sites=[site] * 3) as cluster:
         cluster.start()
         fill(cluster.nodes[0])
         yield cluster

@@ -8,7 +8,7 @@ import sys
 import pytest
 from support.commands import output_of, run
 from support.waiting import eventually
-from testbed import manual
+from testbed import instant_fsync, manual
 from testbed.ports import free_base
 from testbed.programs import REPOSITORY
 
@@ -16,8 +16,9 @@ PORTS = [1, 2, 3, 4, 1001, 1002, 1003, 1004]
 
 
 @pytest.fixture
-def patient(monkeypatch):
-    """The commands do not retry, so a stalled process must cause no election and no timeout."""
+def patient(monkeypatch, tmp_path):
+    """The commands do not retry, so a busy machine must cause no election, timeout or degraded status."""
+    monkeypatch.setenv("LD_PRELOAD", instant_fsync.library(tmp_path), prepend=":")
     monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MIN", "6000")
     monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MAX", "7000")
     monkeypatch.setenv("ETCDCTL_DIAL_TIMEOUT", "60s")
@@ -39,7 +40,9 @@ def on_ports(base, text):
 
 def type_in(folder, commands):
     """With job control, as in a terminal."""
-    terminal = f"export TMPDIR={folder}; set -m; trap '{{ kill -9 $(jobs -p) || true; }} 2>/dev/null' EXIT"
+    # The shell exits before it shows the output of a checked command that fails.
+    on_exit = """{ set +ex; kill -9 $(jobs -p); wait; } 2>/dev/null; sed -n "1,2s/^/last output: /p" $printed"""
+    terminal = f"export TMPDIR={folder}; set -m; trap '{on_exit}' EXIT"
     output_of("bash", "-c", f"{terminal}\n{manual.PRELUDE}\n{manual.checked(commands)}", cwd=folder, seconds=900)
 
 
