@@ -13,6 +13,17 @@ from testbed.ports import free_base
 from testbed.programs import REPOSITORY
 
 PORTS = [1, 2, 3, 4, 1001, 1002, 1003, 1004]
+PATIENT_REMOVALS = """
+raftctl() {
+    [[ $1 == replace || $1 == leave ]] || { command raftctl "$@"; return; }
+    for _ in {1..30}; do
+        said=$(command raftctl "$@" --timeout 60 2>&1) && echo "$said" && return
+        [[ $said == *"does not respond. Retry when"* ]] || break
+    done
+    return 1
+}
+"""
+"""A removal is rejected, and asks for a retry, if a remaining member does not confirm its heap contents within 2 s."""
 
 
 @pytest.fixture
@@ -38,11 +49,11 @@ def on_ports(base, text):
     return re.sub(r"[78]00[1-4]", lambda port: str(base + int(port[0]) - 7000), text)
 
 
-def type_in(folder, commands):
+def type_in(folder, commands, functions=""):
     """With job control, as in a terminal."""
     # The shell exits before it shows the output of a checked command that fails.
     on_exit = """{ set +ex; kill -9 $(jobs -p); wait; } 2>/dev/null; sed -n "1,2s/^/last output: /p" $printed"""
-    terminal = f"export TMPDIR={folder}; set -m; trap '{on_exit}' EXIT"
+    terminal = f"export TMPDIR={folder}; set -m; trap '{on_exit}' EXIT\n{functions}"
     output_of("bash", "-c", f"{terminal}\n{manual.PRELUDE}\n{manual.checked(commands)}", cwd=folder, seconds=900)
 
 
@@ -81,7 +92,7 @@ def test_every_command_of_the_guide_prints_what_it_says(patient, programs, tmp_p
     (tmp_path / ".build").mkdir()
     (tmp_path / ".build/release").symlink_to(programs.raftd.parent)
     (tmp_path / "scripts").symlink_to(REPOSITORY / "scripts")
-    type_in(tmp_path, on_ports(free_base(PORTS), commands))
+    type_in(tmp_path, on_ports(free_base(PORTS), commands), PATIENT_REMOVALS)
 
 
 @pytest.mark.debian("etcd-client")
