@@ -52,7 +52,7 @@ extension ClusterClient {
     func pollHealth() -> Result<ClusterHealth, ToolFailure> {
         let request = HTTPClientRequest(.get, "/v1/cluster")
         let answers = nodes.ask(
-            endpoints.map { ($0, request) }, timeoutMilliseconds: 1_000,
+            endpoints.map { ($0, request) }, timeoutMilliseconds: min(timeoutMilliseconds, 5_000),
             graceMilliseconds: NodeClients.graceMilliseconds
         ) { answer in
             guard case .success(let response) = answer else { return false }
