@@ -1,0 +1,152 @@
+"""The recipes of docs/operations/export.md: the frameworks read what raftctl has imported."""
+
+import json
+import os
+import re
+import sqlite3
+import subprocess
+import sys
+from contextlib import closing
+from uuid import uuid4
+
+import claude_agent_sdk as claude
+import duckdb
+import pytest
+from agents import SQLiteSession
+from raftd.claude_agent import RaftdSessionStore
+from raftd.google_adk import RaftdSessionService
+from raftd.openai_agents import RaftdSession
+from testbed import manual
+from testbed.cluster import Cluster
+from testbed.programs import REPOSITORY
+
+from .adk import event
+from .harness import with_client
+
+PAGE = REPOSITORY / "docs/operations/export.md"
+_, RECOVER, _, FROM_OPENAI, FROM_CLAUDE = manual.blocks(PAGE)
+ITEMS = [{"role": "user", "content": "é\u2028"}, {"role": "assistant", "content": "\ud83d", "n": 2**70}]
+
+
+@pytest.fixture
+def urls(programs, tmp_path):
+    """A node without the data of other tests, which a backup would include."""
+    with Cluster.on_free_ports(programs, tmp_path / "data", count=1) as cluster:
+        cluster.start(timeout=60)
+        yield [cluster.nodes[0].url]
+
+
+@pytest.fixture
+def shell(programs, urls, tmp_path):
+    """Runs commands beside the converters, and returns their errors. Its date is later than all backups."""
+    for name, program in zip(["from_openai.py", "from_claude.py"], manual.blocks(PAGE, "python"), strict=True):
+        (tmp_path / name).write_text(program)
+    prelude = f"""set -e
+        export HOME=$PWD RAFTCTL_ENDPOINTS={urls[0]} RAFTCTL_REPO=repo
+        raftctl() {{ "{programs.raftctl}" "$@" --timeout=90; }}
+        python3() {{ "{sys.executable}" "$@"; }}
+        date() {{ command date -d '2 days' "$@"; }}
+    """
+
+    def run(commands):
+        script = prelude + manual.checked(commands)
+        done = subprocess.run(["bash", "-c", script], cwd=tmp_path, capture_output=True, text=True)
+        assert done.returncode == 0, done.stderr
+        return done.stderr
+
+    return run
+
+
+def prompt(text):
+    message = {"role": "user", "content": text}
+    return {"type": "user", "uuid": str(uuid4()), "timestamp": "2026-01-02T03:04:05.678Z", "message": message}
+
+
+@with_client
+async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
+    key = {"project_key": "PROJECT", "session_id": "SESSION"}
+    keys = [key, key | {"subpath": "subagents/agent-a"}]
+    user = {"app_name": "APP", "user_id": "USER"}
+
+    async def read():
+        store = RaftdSessionStore(client)
+        session = await RaftdSessionService(client).get_session(**user, session_id="SESSION")
+        return [
+            await RaftdSession(client, "SESSION").get_items(),
+            *[await store.load(each) for each in keys],
+            await store.list_session_summaries("PROJECT"),
+            session and session.model_dump(),
+            (await RaftdSessionService(client).list_sessions(**user)).model_dump()["sessions"],
+            await RaftdSessionService(client).get_user_state(**user),
+        ]
+
+    await RaftdSession(client, "SESSION").add_items(ITEMS)
+    for each in keys:
+        await RaftdSessionStore(client).append(each, [prompt("Hello")])
+    service = RaftdSessionService(client)
+    session = await service.create_session(**user, session_id="SESSION")
+    await service.append_event(session, event("Hello", **{"own": 1, "user:name": "Ada", "app:open": True}))
+    before = await read()
+    shell("raftctl backup --repo repo")
+    await RaftdSession(client, "SESSION").clear_session()
+    await RaftdSessionStore(client).delete(key)
+    await service.user(**user).delete()
+    assert all(before) and not any(await read())
+
+    for selection in re.findall(r"(?m)\| `(--.*)` \|$", PAGE.read_text()):
+        shell(re.sub(r"--session \S+", selection, RECOVER) + "rm lost.jsonl")
+    assert await read() == before
+    await service.append_event(await service.get_session(**user, session_id="SESSION"), event("Again"))
+
+
+@with_client
+async def test_sqlite_sessions_are_migrated_and_queried(client, shell, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    days = {"eve/b é": 3, "eve/c": 2, "eve/a": 1}
+    for name, day in days.items():
+        with closing(SQLiteSession(name, "conversations.db")) as session:
+            await session.add_items(ITEMS * day)
+        with closing(sqlite3.connect("conversations.db")) as db, db:
+            db.execute(f"UPDATE agent_sessions SET updated_at = '2026-01-0{day} 23:00:00' WHERE session_id = ?", [name])
+            db.execute("INSERT INTO agent_messages (session_id, message_data) VALUES (?, '{')", [name])
+    assert shell(FROM_OPENAI).count("skipped") == 3
+    for name, day in days.items():
+        assert await RaftdSession(client, name).get_items() == ITEMS * day
+    page = await RaftdSession.user(client, "eve").conversations()
+    assert {each.session_id: each.changed_at.day for each in page.conversations} == days
+
+    shell("raftctl export all.jsonl --prefix openai/eve")
+    (query,) = manual.blocks(PAGE, "sql")
+    assert [row[1:3] for row in duckdb.sql(query).fetchall()] == [(6, 3), (4, 2), (2, 1)]
+
+
+@with_client
+async def test_local_transcripts_are_migrated_as_the_sdk_stores_them(client, shell, tmp_path, monkeypatch):
+    monkeypatch.setenv("CLAUDE_CONFIG_DIR", str(tmp_path / ".claude"))
+    project = claude.project_key_for_directory(tmp_path)
+    folder = tmp_path / ".claude/projects" / project
+    ids = [f"{digit * 8}-0000-4000-8000-000000000000" for digit in "231"]
+    subpath = "subagents/workflows/run-1/agent-a"
+    expected = claude.InMemorySessionStore()
+    for age, session in enumerate(ids):
+        main, agent = folder / f"{session}.jsonl", folder / session / f"{subpath}.jsonl"
+        agent.parent.mkdir(parents=True)
+        agent.write_text(json.dumps(prompt("Search\u2028"), ensure_ascii=False), "utf-8")
+        agent.with_suffix(".meta.json").write_text('{\n"agentType": "Explore"\n}')
+        entries = [prompt("Hello"), prompt("\ud83d"), {"type": "custom-title", "customTitle": str(age)}]
+        main.write_text("".join(json.dumps(entry) + "\n\n" for entry in entries))
+        await claude.import_session_to_store(session, expected)
+        main.write_bytes(main.read_bytes() + b'{"type":"user","text":"\xc3')
+        os.utime(main, (0, 1_780_000_000.25 - age))
+    assert shell(FROM_CLAUDE).count("skipped") == 3
+
+    store = RaftdSessionStore(client)
+    listed = await claude.list_sessions_from_store(store, str(tmp_path))
+    assert [(each.session_id, each.summary) for each in listed] == list(zip(ids, "012", strict=True))
+    assert sorted(each.title for each in (await store.user(project).conversations()).conversations) == list("012")
+    key = {"project_key": project, "session_id": ids[0]}
+    assert await store.list_subkeys(key) == [subpath]
+    for each in (key, key | {"subpath": subpath}):
+        entries, new = await expected.load(each), prompt("Again")
+        await store.append(each, [entries[0], new])
+        assert await store.load(each) == [*entries, new]
