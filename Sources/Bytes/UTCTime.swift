@@ -6,8 +6,24 @@ public enum UTCTime {
     /// - Parameter milliseconds: since 1970, without leap seconds.
     public static func text(milliseconds: UInt64) -> String {
         let (year, month, day) = date(daysSince1970: milliseconds / 1000 / secondsADay)
-        return "\(padded(year, 4))-\(padded(month, 2))-\(padded(day, 2))T\(clock(milliseconds / 1000))"
-            + ".\(padded(milliseconds % 1000, 3))Z"
+        var text: [UInt8] = []
+        text.reserveCapacity(24)
+        func append(_ number: UInt64, width: Int) {
+            if number >= 10 || width > 1 { append(number / 10, width: width - 1) }
+            text.append(0x30 + UInt8(number % 10))
+        }
+        func field(_ number: UInt64, width: Int, before separator: Unicode.Scalar) {
+            append(number, width: width)
+            text.append(UInt8(ascii: separator))
+        }
+        field(year, width: 4, before: "-")
+        field(month, width: 2, before: "-")
+        field(day, width: 2, before: "T")
+        field(milliseconds / 3_600_000 % 24, width: 2, before: ":")
+        field(milliseconds / 60_000 % 60, width: 2, before: ":")
+        field(milliseconds / 1000 % 60, width: 2, before: ".")
+        field(milliseconds % 1000, width: 3, before: "Z")
+        return String(decoding: text, as: UTF8.self)
     }
 
     /// The form of HTTP's `Date` (RFC 9110, section 5.6.7), such as `Fri, 02 Jan 2026 03:04:05 GMT`.

@@ -88,7 +88,7 @@ struct Fields {
 
     /// Unix time in milliseconds.
     func time(_ field: Field) throws -> UInt64? {
-        try read(field, "a time since 1970, such as \"2026-01-02T03:04:05Z\"") { text in
+        try read(field, "a valid time since 1970, such as \"2026-01-02T03:04:05Z\"") { text in
             UTCTime.milliseconds(String(decoding: text.dropFirst().dropLast(), as: UTF8.self))
                 ?? text.parsed?.string.flatMap(UTCTime.milliseconds)
         }

@@ -54,7 +54,7 @@ public final class Import {
         switch record {
         case .key(let key):
             if keys.contains(where: { $0.record.key == key.key }) { try flush() }
-            keys.append(KeyImport(key, line: line, id: "\(runID)-\(line)", overwrites: existing == .overwrite))
+            keys.append(KeyImport(key, line: line, overwrites: existing == .overwrite))
             byteCount += key.value.count
         case .session(let session):
             if logs.contains(where: { $0.record.name == session.name }) { try flush() }

@@ -89,11 +89,11 @@ struct JSONScanner {
             switch Unicode.Scalar(next) {
             case "\"", "\\", "/", "b", "f", "n", "r", "t": position += 1
             case "u":
-                for _ in 0..<4 {
-                    position += 1
-                    guard isAtDigit || 0x61...0x66 ~= next | 0x20 else { throw Invalid() }
+                let digits = text[(position + 1)...].prefix(4)
+                guard digits.count(where: { 0x30...0x39 ~= $0 || 0x61...0x66 ~= $0 | 0x20 }) == 4 else {
+                    throw Invalid()
                 }
-                position += 1
+                position += 5
             default: throw Invalid()
             }
         }
@@ -132,17 +132,22 @@ extension ArraySlice<UInt8> {
     func indexOfControl(from start: Int, orQuoting: Bool) -> Int {
         let ones: UInt64 = 0x0101_0101_0101_0101
         func below(_ word: UInt64, _ limit: UInt64) -> UInt64 { (word &- ones &* limit) & ~word & (ones << 7) }
-        let bytes = span
-        var offset = start - startIndex
-        while offset + 8 <= bytes.count {
-            // Safe: the span checks its bounds, and any eight bytes are a number.
-            let word = unsafe bytes.bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: UInt64.self).littleEndian
-            var found = below(word, 0x20)
-            if orQuoting { found |= below(word ^ ones &* 0x22, 1) | below(word ^ ones &* 0x5C, 1) }
-            if found != 0 { return startIndex + offset + found.trailingZeroBitCount / 8 }
-            offset += 8
+        // Safe: every load ends within the buffer, which does not leave the closure.
+        let skipped: Int = unsafe withUnsafeBytes { bytes in
+            var offset = start - startIndex
+            while offset + 8 <= bytes.count {
+                let word = unsafe bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self).littleEndian
+                var found = below(word, 0x20)
+                if orQuoting { found |= below(word ^ ones &* 0x22, 1) | below(word ^ ones &* 0x5C, 1) }
+                if found != 0 { return offset + found.trailingZeroBitCount / 8 }
+                offset += 8
+            }
+            return offset
         }
-        return self[(startIndex + offset)...].firstIndex { $0 < 0x20 || orQuoting && ($0 == 0x22 || $0 == 0x5C) }
-            ?? endIndex
+        var index = startIndex + skipped
+        while index < endIndex, self[index] >= 0x20, !orQuoting || self[index] != 0x22 && self[index] != 0x5C {
+            index += 1
+        }
+        return index
     }
 }

@@ -9,17 +9,15 @@ final class KeyImport: ImportTask {
     let line: Int
     let record: KeyRecord
     private(set) var outcome: Import.Outcome?
-    private let id: String
     private let overwrites: Bool
     private var step: Step = .put
     private var etcdLease: JSONValue = "0"
     /// The REST API's error, which names the limit.
     private var rejection: ExportFailure?
 
-    init(_ record: KeyRecord, line: Int, id: String, overwrites: Bool) {
+    init(_ record: KeyRecord, line: Int, overwrites: Bool) {
         self.record = record
         self.line = line
-        self.id = id
         self.overwrites = overwrites
         if !Key.isText(record.key) || record.key.count > Key.maximumCount { useEtcd() }
     }
@@ -32,9 +30,9 @@ final class KeyImport: ImportTask {
             let query = record.ttl.map {
                 "?ttl=" + String(decoding: JSONValue(milliseconds: $0).encoded, as: UTF8.self)
             }
-            // Either makes a retry harmless.
-            let header = overwrites ? HTTPHeader("Idempotency-Key", id) : HTTPHeader("If-None-Match", "*")
-            return HTTPClientRequest(.put, path + (query ?? ""), headers: [header], body: record.value)
+            // No idempotency key: a large import would fill their table, and a retry writes the same value.
+            let headers = overwrites ? [] : [HTTPHeader("If-None-Match", "*")]
+            return HTTPClientRequest(.put, path + (query ?? ""), headers: headers, body: record.value)
         case .compare: return HTTPClientRequest(.get, path)
         case .etcdGrant: return .post("/v3/lease/grant", Array(#"{"TTL":\#(((record.ttl ?? 0) + 999) / 1000)}"#.utf8))
         case .etcdPut:

@@ -77,7 +77,8 @@ public struct SnapshotExport {
         if let log = log.take() { writer.omit("the conversation \(log.name.shown) is damaged") }
         guard let damage = damage.take() else { return }
         let start = previous.map { "the \($0.kind) \($0.name.shown)" } ?? "the start"
-        writer.omit("anything between \(start) and \(following()), since the backup is damaged \(damage)")
+        writer.omit(
+            "all keys and conversations between \(start) and \(following()), since the backup is damaged \(damage)")
     }
 
     private static func text(of state: SessionState) -> [UInt8] {

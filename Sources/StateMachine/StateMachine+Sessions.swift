@@ -84,7 +84,8 @@ extension StateMachine {
 
     func sessionMoment(_ index: LogIndex) -> SessionMoment {
         SessionMoment(
-            revision: index, timestamp: lastTimestamp, clock: clock.now, keepsHeaders: logContents >= .backups)
+            revision: index, timestamp: lastTimestamp, clock: clock.now, keepsHeaders: logContents >= .backups,
+            ordersByTime: logContents >= .format8)
     }
 
     /// Like ``Operation/mayGrowState``, but a write to an existing log does not count as its creation.

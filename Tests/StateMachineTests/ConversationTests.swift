@@ -60,6 +60,29 @@ import Testing
         #expect(found == names)
     }
 
+    @Test mutating func importedLogsAreListedByTheirOwnTime() {
+        apply(.upgrade(to: .format8))
+        for (name, time) in [(1, 20), (2, 30), (3, 10), (4, 20)] as [(UInt8, UInt64)] {
+            let stage = StageReference(id: [0x73], count: 0)
+            var write = SessionWrite()
+            write.staged = stage
+            write.changedAt = time
+            apply(.session(SessionCommand([name], .stage(StageBatch(to: stage, firstIndex: 0, entries: [])))))
+            apply(.session(SessionCommand([name], .write(write))))
+        }
+        func names(after cursor: [UInt8]?, pages: Int = 9) -> [UInt8] {
+            let start = cursor.flatMap(SessionCursor.init)
+            guard pages > 0,
+                case .summaries(let logs, let next) = state.answer(
+                    .recent(prefix: [], startAfter: start, limit: 1, maxBytes: .max))
+            else { return [] }
+            return logs.flatMap(\.name) + (next.map { names(after: $0, pages: pages - 1) } ?? [])
+        }
+        #expect(names(after: nil) == [2, 4, 1, 3])
+        // A list that began before the upgrade keeps its order.
+        #expect(names(after: Array("999:x".utf8)) == [4, 3, 2, 1])
+    }
+
     @Test mutating func aStateBeyondItsLimitRejectsTheWholeWrite() {
         let half = [UInt8](repeating: 0x31, count: SessionState.maximumBytes / 2)
         apply(Self.write { $0.stateChanges = [.init(name: [1], value: half)] })

@@ -9,6 +9,8 @@ struct SessionMoment {
     let clock: UInt64
     /// False before the upgrade entry for disk format 7: older releases keep no headers, and would hash differently.
     let keepsHeaders: Bool
+    /// True from disk format 8 on, where an imported log has a new revision but an old time of change.
+    let ordersByTime: Bool
 }
 
 /// The revision, state and TTL of a session log.

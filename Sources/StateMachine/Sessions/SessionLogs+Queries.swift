@@ -16,7 +16,7 @@ extension SessionLogs {
             }
             return .summaries(named, next: next)
         case .recent(let prefix, let startAfter, let limit, let maxBytes, let withState):
-            return recent(prefix, after: startAfter, limit: limit, maxBytes: maxBytes) {
+            return recent(prefix, after: startAfter, byTime: moment.ordersByTime, limit: limit, maxBytes: maxBytes) {
                 SessionSummary($0, at: moment, withState: withState)
             }
         case .summarized(let query, let session, let withState):

@@ -1,49 +1,54 @@
 import Bytes
 
-/// The place of a session log in a list by last change: the newest first, and equal revisions by name.
+/// The place of a session log in a list by last change: the newest first, by time and then revision; then by name.
 public struct SessionCursor: Sendable, Equatable {
+    /// In Unix milliseconds; `nil` in a list that began before disk format 8, and is ordered by revision alone.
+    let time: UInt64?
     let revision: UInt64
     let name: [UInt8]
 
-    /// `REVISION:NAME`.
-    var text: [UInt8] { Array("\(revision):".utf8) + name }
+    /// `TIME.REVISION:NAME` or `REVISION:NAME`.
+    var text: [UInt8] { Array("\(time.map { "\($0)." } ?? "")\(revision):".utf8) + name }
 }
 
 extension SessionCursor {
     /// Parses ``text``.
     public init?(text: [UInt8]) {
-        guard let colon = text.firstIndex(of: UInt8(ascii: ":")),
-            let revision = UInt64(String(decoding: text[..<colon], as: UTF8.self))
-        else { return nil }
-        self.init(revision: revision, name: Array(text[(colon + 1)...]))
+        guard let colon = text.firstIndex(of: UInt8(ascii: ":")) else { return nil }
+        let parts = text[..<colon].split(separator: UInt8(ascii: "."), maxSplits: 1, omittingEmptySubsequences: false)
+        let numbers = parts.compactMap { UInt64(String(decoding: $0, as: UTF8.self)) }
+        guard numbers.count == parts.count, let revision = numbers.last else { return nil }
+        self.init(time: numbers.dropLast().first, revision: revision, name: Array(text[(colon + 1)...]))
     }
 }
 
 extension SessionLogs {
     /// A cursor within one scan. It has the log's position by name, since reading every name takes ten times as long.
     private struct Rank: Comparable {
+        let time: UInt64
         let revision: UInt64
         let position: Int
 
         static func < (left: Rank, right: Rank) -> Bool {
-            left.revision != right.revision ? left.revision > right.revision : left.position < right.position
+            (right.time, right.revision, left.position) < (left.time, left.revision, right.position)
         }
     }
 
     /// A page of the logs with a prefix, by last change. It scans them, since no index serves every prefix.
     /// - Complexity: O(logs with the prefix).
     func recent(
-        _ prefix: [UInt8], after start: SessionCursor?, limit: Int, maxBytes: Int,
+        _ prefix: [UInt8], after start: SessionCursor?, byTime: Bool, limit: Int, maxBytes: Int,
         _ summarize: (SessionLog) -> SessionSummary
     ) -> SessionAnswer {
         let count: Int = logs.count(from: prefix, to: KeyOrder.end(of: prefix))
         guard count <= SessionQuery.maximumSorted else { return .tooMany(count: count) }
+        let byTime: Bool = start.map { $0.time != nil } ?? byTime
         // The position of the last name up to the cursor's, whose log may be gone.
         let after: Rank? = start.map {
-            Rank(revision: $0.revision, position: logs.count(from: prefix, to: $0.name + [0]) - 1)
+            Rank(time: $0.time ?? 0, revision: $0.revision, position: logs.count(from: prefix, to: $0.name + [0]) - 1)
         }
         // One more than the page, to know whether another follows.
-        let ranks: [Rank] = best(min(limit, count) + 1, of: count, from: prefix, after: after)
+        let ranks: [Rank] = best(min(limit, count) + 1, of: count, from: prefix, after: after, byTime: byTime)
         let names: [Int: [UInt8]] = logs.keys(at: ranks.map(\.position).sorted(), from: prefix)
         var fill: PageFill = PageFill(limit: limit, maxBytes: maxBytes)
         var named: [SessionAnswer.Named] = []
@@ -53,19 +58,20 @@ extension SessionLogs {
                 fill.admits(name.count + summary.byteCount)
             else { break }
             named.append(SessionAnswer.Named(name: name, summary: summary))
-            last = SessionCursor(revision: rank.revision, name: name)
+            last = SessionCursor(time: byTime ? rank.time : nil, revision: rank.revision, name: name)
         }
         return .summaries(named, next: fill.isCut ? last?.text : nil)
     }
 
     /// The first `wanted` ranks after `start`, among `count` logs from a name on.
-    private func best(_ wanted: Int, of count: Int, from name: [UInt8], after start: Rank?) -> [Rank] {
+    private func best(_ wanted: Int, of count: Int, from name: [UInt8], after start: Rank?, byTime: Bool) -> [Rank] {
         var best: [Rank] = []
-        var cutoff: Rank = Rank(revision: 0, position: .max)
+        var cutoff: Rank = Rank(time: 0, revision: 0, position: .max)
         var position: Int = 0
         logs.forEachLeaf(from: name) { _, values, range in
             for index in range.prefix(count - position) {
-                let rank: Rank = Rank(revision: values[index].revision, position: position)
+                let time: UInt64 = byTime ? values[index].header?.changedAt ?? 0 : 0
+                let rank: Rank = Rank(time: time, revision: values[index].revision, position: position)
                 position += 1
                 guard rank < cutoff, start.map({ $0 < rank }) ?? true else { continue }
                 best.append(rank)

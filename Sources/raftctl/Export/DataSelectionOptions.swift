@@ -40,10 +40,11 @@ struct DataSelectionOptions: ParsableArguments {
     }
 
     /// - Throws: exit 2 if a name was given and nothing has matched.
-    func checkMatches(_ count: UInt64, in source: String) throws {
+    func checkMatches(_ count: UInt64, in source: String, advice: String = "") throws {
         guard count == 0, let name else { return }
         let option = session.isEmpty ? "--prefix" : "--session"
-        throw ToolFailure("nothing in \(source) matches \(option) \(ShownText.shown(name))", ToolExit.keyAbsent)
+        throw ToolFailure(
+            "nothing in \(source) matches \(option) \(ShownText.shown(name))\(advice)", ToolExit.keyAbsent)
     }
 }
 

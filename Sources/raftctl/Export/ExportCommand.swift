@@ -19,6 +19,7 @@ struct ExportCommand: ClusterCommand {
     @OptionGroup var data: DataSelectionOptions
 
     @Option(
+        name: [.long, .customLong("repo")],
         help: ArgumentHelp(
             "Read a backup instead of the cluster: a file, `-` for standard input, or the newest backup of a repository.",
             valueName: "location"))
@@ -75,7 +76,10 @@ struct ExportCommand: ClusterCommand {
     private func export(_ source: String, to output: ExportFile, _ read: (ExportWriter) throws -> Void) throws {
         let writer = ExportWriter(output)
         try read(writer)
-        if writer.isComplete { try data.checkMatches(writer.totals.sessions + writer.totals.keys, in: source) }
+        let advice = from == nil ? "" : ": check the name, or try an older backup (--before in a repository)"
+        if writer.isComplete {
+            try data.checkMatches(writer.totals.sessions + writer.totals.keys, in: source, advice: advice)
+        }
         try writer.finish()
         try output.finish()
         var fields = writer.totals.fields

@@ -59,7 +59,7 @@ struct ImportCommand: ClusterCommand {
             try job.run(&reader)
         } catch {
             report(job, isComplete: false)
-            let line = job.pendingLine.map { " at line \($0)" } ?? ""
+            let line = job.pendingLine.map { ", and lines from \($0) on may be missing" } ?? ""
             Console.complain("the import of \(name) stopped\(line). Run it again after fixing this error:")
             throw error
         }
