@@ -79,6 +79,16 @@ public struct Repository {
     public func readChunks(_ objects: some Sequence<ChunkObject>, _ body: (Chunk, [UInt8]) throws -> Void) throws
         -> [ChunkObject: DamagedObject]
     {
+        let damaged: [ChunkObject: DamagedObject] = try readChunksOnce(objects, body)
+        // Only the transfer may have corrupted them.
+        let suspects: [ChunkObject] = damaged.filter { $0.value.reason == .corrupt }.map(\.key)
+        guard !suspects.isEmpty else { return damaged }
+        return damaged.filter { $0.value.reason != .corrupt }.merging(try readChunksOnce(suspects, body)) { $1 }
+    }
+
+    private func readChunksOnce(_ objects: some Sequence<ChunkObject>, _ body: (Chunk, [UInt8]) throws -> Void) throws
+        -> [ChunkObject: DamagedObject]
+    {
         let byName: [String: ChunkObject] = Dictionary(objects.map { ($0.name, $0) }) { first, _ in first }
         let sizes: Listing = byName.mapValues { UInt64($0.chunk.size) }
         let total: String = Printable.size(sizes.values.reduce(0, +))

@@ -54,9 +54,15 @@ protocol BackupDestination {
 
 /// A path in a form that is meaningful on other machines.
 func describeLocal(_ path: String) -> String {
-    let absolute: UnsafeMutablePointer<CChar>? = realpath(path, nil)
-    defer { free(absolute) }
-    return "\(absolute.map { String(cString: $0) } ?? path) on \(hostName)"
+    let names: [Substring] = [path.hasPrefix("/") ? "/" : "."] + path.split(separator: "/")
+    // Resolves the part that exists, so that a deleted repository keeps its description.
+    for count in (1...names.count).reversed() {
+        guard let existing = realpath(names[..<count].joined(separator: "/"), nil) else { continue }
+        defer { free(existing) }
+        let resolved: [Substring] = String(cString: existing).split(separator: "/") + names[count...]
+        return "/\(resolved.joined(separator: "/")) on \(hostName)"
+    }
+    return "\(path) on \(hostName)"
 }
 
 var hostName: String {

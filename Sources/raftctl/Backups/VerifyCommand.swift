@@ -128,10 +128,14 @@ struct VerifyCommand: ParsableCommand {
                 """)
         }
         guard damagedCount > 0 else { return }
+        let advice: String =
+            result.backups.flatMap(\.damage).allSatisfy { $0.reason == .unreadable }
+            ? "Check the storage and the permissions, and retry. If chunks stay unreadable, delete them"
+            : "Delete the corrupt chunks"
         throw ToolFailure(
             """
-            damaged in \(repository.location): \(damagedCount) of \(ShownText.count(result.backups.count, "backup")). Delete the corrupt \
-            chunks, so that no backup reuses them, and take a new backup
+            damaged in \(repository.location): \(damagedCount) of \(ShownText.count(result.backups.count, "backup")). \
+            \(advice), so that no backup reuses them, and take a new backup
             """)
     }
 }

@@ -33,8 +33,8 @@ final class Rclone {
     ]
     /// The errors of S3 and Azure for an archived object.
     private static let archivals: [String] = ["InvalidObjectState", "restore first", "archive tier"]
-    /// With other errors for this many objects the store is failing, and rclone would retry each of the rest.
-    private static let maximumFailures: Int = 16
+    /// With other errors for this many objects the command is abandoned: rclone would slowly retry each of the rest.
+    static let maximumFailures: Int = 8
 
     /// Each object's last error.
     private(set) var objectErrors: [String: String] = [:]
@@ -49,8 +49,10 @@ final class Rclone {
     private var lastMessage: String?
 
     /// - Parameter action: what the command does, for messages, such as `list`.
+    /// - Parameter variables: options that an older rclone would reject as flags.
     init(
-        _ arguments: [String], to action: String, _ location: RepositoryLocation, stallSeconds: Int, bucketExists: Bool
+        _ arguments: [String], to action: String, _ location: RepositoryLocation, stallSeconds: Int, bucketExists: Bool,
+        variables: [String: String]
     ) throws {
         self.location = location
         self.action = action
@@ -60,7 +62,7 @@ final class Rclone {
         do {
             process = try ChildProcess(
                 ["rclone", "--ask-password=false", "--log-level=ERROR", "--use-json-log"] + arguments,
-                environment: Rclone.environment(bucketExists: bucketExists))
+                environment: Rclone.environment(bucketExists: bucketExists).merging(variables) { $1 })
         } catch {
             let reason: String =
                 error.code == ENOENT ? "it is not installed, or not in PATH" : String(cString: strerror(error.code))
@@ -103,9 +105,11 @@ final class Rclone {
         lastMessage = (earlier ?? "") + message
         guard let object = entry?["object"]?.string, !object.isEmpty else { return true }
         objectErrors[object] = message
+        // In rclone 1.60, this is a corrupt last block or a lost connection.
+        let mayBeCorrupt = entry?["objectType"]?.string == "*crypt.Object" && text.hasSuffix("unexpected EOF")
         if Rclone.corruptions.contains(where: { text.contains($0) }) {
             corruptObjects.insert(object)
-        } else if !Rclone.archivals.contains(where: { text.contains($0) }) {
+        } else if !mayBeCorrupt, !Rclone.archivals.contains(where: { text.contains($0) }) {
             failedObjects.insert(object)
         }
         return failedObjects.count < Rclone.maximumFailures

@@ -129,47 +129,50 @@ final class RcloneStore: ObjectStore {
 
     private func download(_ names: [String], in folder: Folder, to batch: Batch, lists: Bool) throws -> Rclone {
         // raftctl checks the digests itself, and must see a corrupt object to name it.
-        let options =
-            ["copy", "--ignore-checksum", "--retries=1"] + (lists ? [] : ["--no-traverse"]) + (try only(names))
-        return try start(options, [remote.path(of: folder), batch.folder], to: "read from")
+        var options = ["copy", "--ignore-checksum", "--use-server-modtime", "--retries=1"] + (try only(names))
+        if !lists { options.append("--no-traverse") }
+        // rclone's retries of all objects share one backoff, so the first error would appear only after minutes.
+        if names.count > 1 { options.append("--low-level-retries=1") }
+        // Choosing a temporary name can cost a request for each object.
+        return try start(
+            options, [remote.path(of: folder), batch.folder], to: "read from", variables: ["RCLONE_INPLACE": "true"])
     }
 
-    /// Waits for a download, and retries it once. An object that cannot be decrypted becomes an empty file.
+    /// Waits for a download, and retries its failed objects. An object that cannot be decrypted becomes an empty file.
     /// - Returns: the reason for each object that is unreadable although the store works.
     private func finishDownload(_ first: Rclone, of batch: Batch, in folder: Folder) throws -> [String: String] {
-        func exists(_ name: String) -> Bool { StandardIO.exists("\(batch.folder)/\(name)") }
-        do {
-            try first.wait(allowsMissing: true)
-            if first.objectErrors.isEmpty, batch.names.allSatisfy(exists) { return [:] }
-        } catch  where first.end != .stalled {
-            // Files may be incomplete.
-            try PrivateFolder.clear(batch.folder)
+        var state = BatchDownload(batch)
+        var command: Rclone = first
+        while true {
+            var failure: (any Error)?
+            do { try command.wait(allowsMissing: true) } catch { failure = error }
+            if let failure, command.end == .stalled { throw failure }
+            if failure == nil, state.downloaded.count == batch.names.count, command.objectErrors.isEmpty { return [:] }
+            if command.objectErrors.values.contains(where: { $0.contains("no space left") || $0.contains("disk quota") }
+            ) {
+                throw BackupFailure(
+                    "cannot read from \(location): there is no space in \(StagingFolder.temporaryDirectory). Free some, or set TMPDIR"
+                )
+            }
+            // A failed lookup can look like a missing object, so the listing decides. It fails if the store is down.
+            try state.record(command, failure: failure, listing: try list(folder))
+            if let failure, command.end == .abandoned {
+                if folder == .chunks, let intact = state.downloaded.first {
+                    try checkIsReadable(intact, in: folder)
+                } else if state.errors.count >= Rclone.maximumFailures * (folder == .chunks ? 4 : 2) {
+                    throw failure
+                }
+            }
+            guard !state.pending.isEmpty else { return try state.finish() }
+            command = try download(state.pending, in: folder, to: batch, lists: true)
         }
-        // A failed lookup can look like a missing object, so the listing decides.
-        let listing: Listing = try list(folder)
-        let names: [String] = batch.names.filter {
-            listing[$0] != nil && (!exists($0) || first.objectErrors[$0] != nil)
-        }
-        guard !names.isEmpty else { return [:] }
-        let retry: Rclone = try download(names, in: folder, to: batch, lists: true)
-        let result = Result { try retry.wait(allowsMissing: true) }
-        var errors: [String: String] = retry.objectErrors.filter { listing[$0.key] != nil }
-        if errors.values.contains(where: { $0.contains("no space left") || $0.contains("disk quota") }) {
-            throw BackupFailure(
-                "cannot read from \(location): there is no space in \(StagingFolder.temporaryDirectory). Free some, or set TMPDIR"
-            )
-        }
-        if case .failure(let failure) = result {
-            guard case .exited = retry.end, !errors.isEmpty, names.allSatisfy({ errors[$0] != nil || exists($0) })
-            else { throw failure }
-        }
-        for name in retry.corruptObjects where errors.removeValue(forKey: name) != nil && !exists(name) {
-            try FileSink("\(batch.folder)/\(name)").flush()
-        }
-        guard !errors.isEmpty else { return [:] }
-        // This fails if the store is down, and omits what a prune has deleted meanwhile.
-        let current: Listing = try list(folder)
-        return errors.filter { current[$0.key] != nil }
+    }
+
+    /// Distinguishes many lost objects from an outage, by an object that was readable before.
+    private func checkIsReadable(_ name: String, in folder: Folder) throws {
+        let batch: Batch = try Batch(in: staging.get())
+        try download([name], in: folder, to: batch, lists: false).wait()
+        try PrivateFolder.remove(batch.folder)
     }
 
     /// The options that restrict a command to these objects.
@@ -180,7 +183,11 @@ final class RcloneStore: ObjectStore {
         return ["--files-from-raw", file.path]
     }
 
-    private func start(_ command: [String], _ paths: [String], to action: String) throws -> Rclone {
-        try Rclone(command + ["--"] + paths, to: action, remote, stallSeconds: stallSeconds, bucketExists: bucketExists)
+    private func start(_ command: [String], _ paths: [String], to action: String, variables: [String: String] = [:])
+        throws -> Rclone
+    {
+        try Rclone(
+            command + ["--"] + paths, to: action, remote, stallSeconds: stallSeconds, bucketExists: bucketExists,
+            variables: variables)
     }
 }
