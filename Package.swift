@@ -154,7 +154,8 @@ let package = Package(
             name: "Requests", dependencies: ["API", "HTTP", "StateMachine", "Raft", "Bytes"],
             path: "Tests/Support/Requests", swiftSettings: tests),
         .testTarget(
-            name: "APITests", dependencies: ["API", "HTTP", "Replica", "StateMachine", "Raft", "Bytes", "Requests"],
+            name: "APITests",
+            dependencies: ["API", "Export", "HTTP", "Replica", "StateMachine", "Raft", "Bytes", "Requests"],
             swiftSettings: tests),
         .testTarget(name: "ConsoleTests", dependencies: ["Console"], swiftSettings: tests),
         .testTarget(name: "TLSTests", dependencies: ["TLS", "CLibSSL", "Bytes"], swiftSettings: tests),
