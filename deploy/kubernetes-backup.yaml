@@ -15,7 +15,8 @@ spec:
   failedJobsHistoryLimit: 3
   jobTemplate:
     spec:
-      # No activeDeadlineSeconds: it would kill a long backup.
+      # A backstop, since a stuck run blocks all later ones. The next run reuses the uploaded chunks.
+      activeDeadlineSeconds: 21600
       backoffLimit: 0
       template:
         # Not `app: raftd`, which the Services and the disruption budget select.
@@ -31,6 +32,7 @@ spec:
           containers:
             - name: backup
               image: localhost/raftd:0.6.0
+              # Omit both --keep flags if the credentials cannot delete. --allow-missing-contents accepts partial backups.
               command: [/usr/bin/raftctl, backup, --every=1h, --keep-last=24, --keep-days=7]
               env:
                 - {name: RAFTCTL_REPO, value: "remote:bucket/raftd"}
@@ -39,6 +41,7 @@ spec:
                 - {name: RAFTCTL_ENDPOINTS, value: "raftd-0.$(DOMAIN):7001,raftd-1.$(DOMAIN):7001,raftd-2.$(DOMAIN):7001"}
                 - {name: RAFTCTL_TOKEN, valueFrom: {secretKeyRef: {name: raftd-backup, key: token, optional: true}}}
                 # - {name: RAFTCTL_CA, value: /etc/raftd-backup/ca.pem}
+                - {name: RAFTCTL_STALL_TIMEOUT, value: 3m}
                 - {name: RCLONE_CONFIG, value: /etc/raftd-backup/rclone.conf}
                 - {name: RCLONE_CACHE_DIR, value: /var/tmp/rclone}
                 - {name: TMPDIR, value: /var/tmp}

@@ -23,7 +23,7 @@ systemctl is-active raftd-backup.timer
 systemctl stop raftd-backup.timer
 stat --format '%U:%G %a' /etc/raftd/backup.env  # root:raftd 640
 stat --format '%U:%G %a' /etc/raftd/rclone.conf  # root:raftd 640
-systemctl show --property TimeoutStartUSec raftd-backup  # infinity
+systemctl show --property TimeoutStartUSec raftd-backup  # 6h
 
 : without a repository the service does nothing, and logs nothing
 backup
@@ -50,7 +50,14 @@ cat utf16 >/etc/raftd/backup.env
 due && backup
 test "$(count /var/backups/raftd)" = 1
 
+: without pruning the retention is ignored
+settings 'RAFTCTL_REPO=/var/backups/raftd\nBACKUP_KEEP_LAST=1\nBACKUP_KEEP_DAYS=0\nBACKUP_PRUNE=false\n'
+printf 'BACKUP_ALLOW_MISSING_CONTENTS=true\nRAFTCTL_STALL_TIMEOUT=5m' >>/etc/raftd/backup.env
+due && backup
+test "$(count /var/backups/raftd)" = 2
+
 : mistakes fail the service and are named
+settings 'RAFTCTL_REPO=/var/backups/raftd\nBACKUP_PRUNE=no' && ! backup  # must be true or false
 settings 'RAFTCTL_REPOSITORY=/var/backups/raftd' && ! backup  # RAFTCTL_REPOSITORY, which is not a setting
 settings '\n/var/backups/raftd' && ! backup  # line 2 of /etc/raftd/backup.env is not NAME=VALUE
 settings 'RAFTCTL_REPO="/var/backups/raftd' && ! backup  # unbalanced quotes
