@@ -1,11 +1,13 @@
 """raftctl in the test's folder, and backups that are made once for all tests."""
 
 import shutil
+from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 from support.backups import Raftctl, write
+from support.bucket import Bucket
 from support.heaps import noise
 from support.nodes import PATIENCE
 from testbed.cluster import Cluster
@@ -66,3 +68,11 @@ def saved(originals, tmp_path):
 def location(request, tmp_path):
     """The folder `repo`, directly and through rclone."""
     return f"{':local:' if request.param == 'rclone' else ''}{tmp_path}/repo"
+
+
+@pytest.fixture
+def bucket(raftctl, cleanup, tmp_path):
+    """Serves the folder `repo` through S3, as the default repository of `raftctl`."""
+    bucket = cleanup.enter_context(closing(Bucket(tmp_path)))
+    raftctl.environment |= bucket.environment | {"RAFTCTL_REPO": "s3:bucket/repo", "RCLONE_LOW_LEVEL_RETRIES": "1"}
+    return bucket

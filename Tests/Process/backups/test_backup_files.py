@@ -31,7 +31,14 @@ def test_a_backup_is_complete_by_default(raftctl, source):
 def test_a_backup_passes_through_a_pipe(raftctl, source, tmp_path):
     data = write(source, {"large": noise(1)})
     output_of(
-        *["bash", "-o", "pipefail", "-c", '"$0" backup - | tee copy | "$0" restore - "$@"', raftctl.binary],
+        *[
+            "bash",
+            "-o",
+            "pipefail",
+            "-c",
+            '"$0" backup - --timeout 60 | tee copy | "$0" restore - "$@"',
+            raftctl.binary,
+        ],
         *["piped", *target(source)[1:]],
         cwd=tmp_path,
         env=raftctl.environment,
@@ -83,7 +90,7 @@ def test_a_backup_without_contents_says_so_and_is_not_recorded(raftctl, source):
     assert (result.json()["ok"], result.json()["complete"]) == (True, False)
 
 
-def test_a_backup_fails_until_missing_contents_are_supplied(raftctl, source, tmp_path):
+def test_a_backup_is_partial_until_missing_contents_are_supplied(raftctl, source, tmp_path):
     data = store(source, "h")
     raftctl("backup", "bare", "--without-contents")
     raftctl("backup", "whole", "--contents", "chunks")
@@ -97,8 +104,8 @@ def test_a_backup_fails_until_missing_contents_are_supplied(raftctl, source, tmp
     ):
         for backup in (to_file, to_repository):
             assert backup.wait() == 1 and "the contents of 1 heap (h)" in backup.output
-    assert not list(tmp_path.glob("lacking*"))
-    assert raftctl.listed("repo") == []
+    assert [path.name for path in tmp_path.glob("lacking*")] == ["lacking.incomplete"]
+    assert [backup["status"] for backup in raftctl.json("backups", "--repo", "repo")["backups"]] == ["partial"]
     wait_backups(source, last=None, running=0)
 
     shutil.copytree(tmp_path / "chunks", source.directory / "contents", dirs_exist_ok=True)

@@ -67,8 +67,8 @@ def test_a_paused_backup_survives_rewrites_and_a_leader_change(
 def test_a_killed_backup_damages_nothing(raftctl, saved, source, tmp_path):
     repository = tmp_path / "repo"
     completed = files(repository)
-    # After the index, the chunks, the snapshot, and the manifest under its temporary name.
-    for count in (1, 2, 3, 4):
+    # After the index, the chunks and the snapshot.
+    for count in (1, 2, 3):
         data = write(source, {"shared": saved.versions[0]["shared"], "changing": b"version %d" % count})
         path = raftctl.interrupting_path(count, "KILL")
         raftctl("backup", "--repo", f":local:{repository}", status=-signal.SIGKILL, PATH=path)
@@ -79,7 +79,7 @@ def test_a_killed_backup_damages_nothing(raftctl, saved, source, tmp_path):
 
     last = raftctl.json("backup", "--repo", "repo", "--keep-last", 1)["backup"]
     assert set(ids(raftctl.json("verify", "--repo", "repo")["backups"])) == {*ids(saved.backups), last}
-    # Only the new backup's manifest, index, snapshot and one chunk remain of all five attempts.
+    # Only the new backup's manifest, index, snapshot and one chunk remain of all four attempts.
     assert len(files(repository).keys() - completed.keys()) == 4
     raftctl.restore(source, "--repo", "repo", "--backup", last)
     check(source, data)

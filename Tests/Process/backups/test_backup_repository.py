@@ -47,6 +47,7 @@ def test_backups_share_chunks_and_the_newest_restores(raftctl, source, location,
     listed = raftctl.json("backups", "--repo", location)
     assert listed["unfinished"] == []
     for entry, report in zip(listed["backups"], [first, second], strict=True):
+        assert (entry.pop("status"), entry.pop("members")) == ("complete", [source.node_id])
         assert entry.items() <= report.items() and (entry["keys"], entry["heaps"]) == (3, 3)
     restored = raftctl.restore(source, "--repo", location, "--output", "json").json()
     assert restored["source"]["backup"] == second["backup"]

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.extended
 def test_concurrent_scheduled_runs_make_one_backup_that_all_members_know(raftctl, cluster, cleanup, tmp_path):
     write(cluster.wait_leader(), {"h": b"contents"})
     scheduled = ["backup", "--repo", "repo", "--every", "1h"]
-    runs = [raftctl.start(*scheduled, "--endpoints", node.cluster_address, "--timeout", 60) for node in cluster.nodes]
+    runs = [raftctl.start(*scheduled, "--endpoints", node.cluster_address) for node in cluster.nodes]
     for run in runs:
         cleanup.enter_context(closing(run))
     assert [run.wait() for run in runs] == [0, 0, 0], [run.output for run in runs]
@@ -28,7 +28,7 @@ def test_concurrent_scheduled_runs_make_one_backup_that_all_members_know(raftctl
     assert raftctl.json(*scheduled)["skipped"] is True
     cluster.wait_caught_up(cluster.running)
     for node in cluster.running:
-        last = wait_backups(node, running=0, interval=3600)["last"]
+        last = eventually("the record", lambda node=node: wait_backups(node, running=0, interval=3600)["last"])
         assert (last["revision"], last["size"]) == (made["revision"], made["size"])
         assert last["location"].startswith(f"{tmp_path.resolve()}/repo on ")
         assert (metric(node, "last_revision"), metric(node, "last_size_bytes")) == (made["revision"], made["size"])
@@ -80,7 +80,7 @@ def on_terminal(raftctl, *words):
     master, slave = pty.openpty()
     with open(master, "rb", buffering=0) as terminal:
         with open(slave, "wb") as stderr:
-            command = Command(raftctl.binary, *words, stderr=stderr, cwd=raftctl.folder, env=raftctl.environment)
+            command = Command(*raftctl.command(words), stderr=stderr, cwd=raftctl.folder, env=raftctl.environment)
         with closing(command):
             shown = b""
             # EIO follows the last byte.

@@ -30,6 +30,7 @@ class Result:
     data: bytes
     """Standard output."""
     errors: str
+    status: int
 
     @property
     def text(self):
@@ -61,15 +62,20 @@ class Raftctl:
         addresses = [node.cluster_address if node.cluster_port else node.url for node in nodes]
         self.environment["RAFTCTL_ENDPOINTS"] = ",".join(addresses)
 
+    def command(self, words):
+        """A backup gets a long timeout: on a busy machine it would otherwise proceed without its hold."""
+        patience = ["--timeout", "60"] if words[0] == "backup" and "--timeout" not in words else []
+        return [self.binary, *map(str, words), *patience]
+
     def __call__(self, *words, status=0, stdin=b"", **variables):
         """Checks the exit status, unless `status` is None."""
         pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
-        process = children.start([self.binary, *map(str, words)], **pipes, **self._options(variables))
+        process = children.start(self.command(words), **pipes, **self._options(variables))
         try:
-            data, errors = process.communicate(stdin, timeout=120)
+            data, errors = process.communicate(stdin, timeout=300)
         finally:
             children.kill(process)
-        result = Result(data, errors.decode(errors="replace"))
+        result = Result(data, errors.decode(errors="replace"), process.returncode)
         assert status in (None, process.returncode), f"exit status {process.returncode}:\n{result.text[-2000:]}"
         return result
 
@@ -78,10 +84,10 @@ class Raftctl:
 
     def start(self, *words, **variables):
         """The caller closes the `Command`."""
-        return Command(self.binary, *words, **self._options(variables))
+        return Command(*self.command(words), **self._options(variables))
 
     def listed(self, repository, *words):
-        """The ids of the complete backups, oldest first."""
+        """The ids of the finished backups, oldest first."""
         return ids(self.json("backups", "--repo", repository, *words)["backups"])
 
     def restore(self, node, *words, **options):

@@ -71,6 +71,7 @@ EXTENDED = [
     Part("serial", pytest("processes", "serial", 0), is_alone=True),
 ]
 
+NIGHTLY_TESTS = "scripts/prove/processes --tier nightly"
 FUZZ = "scripts/prove/fuzz --all --seconds"
 FLEET = "scripts/prove/conversation-fleet"
 # Above the mutants' builds, so that those still fill the cores while the upgrade waits for its nodes.
@@ -88,7 +89,8 @@ NIGHTLY = [
     Part("sanitizers", "scripts/check address thread", "scripts/check --short address thread", needs_binaries=False),
     Part("fleets", f"{FLEET} && scripts/prove/langgraph-fleet", f"{FLEET} --seconds 30"),
     Part("openai-sdk", "scripts/prove/openai-sdk", "scripts/prove/openai-sdk --short"),
-    Part("kubernetes", "scripts/prove/processes --tier nightly", "scripts/prove/processes long/test_kubernetes.py"),
+    Part("backups", f"{NIGHTLY_TESTS} backups"),
+    Part("kubernetes", f"{NIGHTLY_TESTS} --ignore backups", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
     Part("release-upgrade", f"{UPGRADE} && {ROLLBACK}", f"{UPGRADE} --rounds 1 --untimed && {ROLLBACK} --untimed"),
     Part(

@@ -109,14 +109,14 @@ class Drill:
         # On the leader's machine, so that raftctl loses the only endpoint that it was given.
         self.machines.run(self.cluster.wait_leader(timeout=PATIENCE_SECONDS), BACKUP, self.kill_leader)
         expect(self.killed, "the backup finished before the leader was killed")
+        self.wait_for_holds(0)
         state = self.backups()
-        expect(state["running"] == 0, f"the backup has not released its hold: {state}")
         expect(state["last"]["location"] == self.repository, f"the backup was not recorded: {state}")
 
     def kill_leader(self) -> None:
         """Runs while the backup has its snapshot but no contents. Then turns those contents into garbage."""
         leader = self.cluster.wait_leader(timeout=PATIENCE_SECONDS)
-        expect(self.backups()["running"] == 1, "the cluster knows of no running backup")
+        self.wait_for_holds(1)
         expect(len(self.objects("backups")) == 2, "the third backup is already complete")
         leader.kill()
         self.killed = leader
@@ -125,6 +125,10 @@ class Drill:
         self.wait_for_garbage_collection()
         expect(self.backups()["running"] == 1, "the hold has not survived the leader change")
         print(f"killed the leader {leader.node_id} during the third backup; {successor.node_id} leads", flush=True)
+
+    def wait_for_holds(self, count: int) -> None:
+        """A node caches its report briefly."""
+        self.cluster.wait_for(f"{count} running backups", lambda: self.backups()["running"] == count, PATIENCE_SECONDS)
 
     def wait_for_garbage_collection(self) -> None:
         """Until each running node has collected a chunk that became garbage after all earlier writes."""

@@ -63,6 +63,8 @@ class Machines:
             "PATH": f"{tools}:{cluster.programs.raftd.parent}:{environment['PATH']}",
             "RAFTCTL_CA": str(authority),
             "RAFTCTL_TOKEN_FILE": str(token),
+            # The drill suspends rclone while it replaces the leader.
+            "RAFTCTL_STALL_TIMEOUT": "1h",
         }
         for number, node in enumerate(cluster.nodes, 1):
             node.node_id = f"db{number}"
