@@ -71,6 +71,14 @@ extension Repository {
         let indexes: Listing = try store.list(.indexes)
         let catalog = try catalog(indexes: indexes) { _ in true }
         if catalog.all.isEmpty { try store.checkIsEmpty() }
+        // A listing that fails with "not found" looks like an empty one.
+        // discarded: an unfinished backup has no manifest
+        if catalog.finished.isEmpty, let id = catalog.unfinished.first, (try? manifest(of: id)) != nil,
+            try finishedBackups().isEmpty
+        {
+            throw BackupFailure(
+                "\(Folder.backups)/\(id) exists, but \(location) does not list it: check the storage, and retry")
+        }
         return catalog
     }
 

@@ -127,6 +127,9 @@ extension Repository {
         var found: [BackupID] = []
         for cluster in Set(expired.map(\.cluster)) {
             var hasPartial = false
+            let keptCount = backups.count {
+                $0.id.cluster == cluster && $0.status == .complete && !expired.contains($0.id)
+            }
             for backup in backups.reversed() where backup.id.cluster == cluster {
                 guard let manifest = backup.manifest, manifest.snapshotSize == snapshots["\(backup.id)"],
                     backup.status == .complete || !hasPartial
@@ -136,6 +139,8 @@ extension Repository {
                 if let failure = damage.first, failure.reason == .unreadable { throw failure }
                 guard index?.allSatisfy({ stored.contains($0) || manifest.missingChunks.contains($0.chunk.id) }) == true
                 else { continue }
+                // The only snapshot that would remain is worth reading.
+                if keptCount == 1, try !hasIntactSnapshot(manifest) { continue }
                 found.append(backup.id)
                 if backup.status == .complete { break }
                 hasPartial = true

@@ -67,6 +67,16 @@ public struct Repository {
         }
     }
 
+    func hasIntactSnapshot(_ manifest: BackupManifest) throws -> Bool {
+        let hasher = SHA256.Hasher()
+        do {
+            try withSnapshot(of: manifest.id) { while let piece = try $0.next() { hasher.add(piece) } }
+        } catch is DamagedObject {
+            return false
+        }
+        return Hex.encode(hasher.finish()) == manifest.snapshotDigest
+    }
+
     /// Calls `body` with a backup's snapshot, unverified.
     /// - Throws: ``DamagedObject``, or an error of the store.
     public func withSnapshot(of id: BackupID, _ body: (any ByteSource) throws -> Void) throws {

@@ -37,6 +37,19 @@ import Testing
         #expect(try repository.prune(keeping: 2).kept == [first, second])
     }
 
+    @Test func aCorruptSnapshotDoesNotReplaceTheLastIntactOne() throws {
+        let ids = try (1...3).map { try source.backUp([$0], to: repository).manifest.id }
+        bucket[.snapshots]["\(ids[2])"]?[50] ^= 1
+        #expect(try repository.prune(keeping: 1).removed == [ids[0]])
+    }
+
+    @Test func anEmptyListingOfExistingBackupsIsAnError() throws {
+        try source.backUp([1], to: repository)
+        let manifests = bucket[.backups]
+        let store = MemoryStore(bucket) { bucket[.backups] = $0 == "list backups" ? [:] : manifests }
+        #expect(throws: BackupFailure.self) { try Repository(store).catalog() }
+    }
+
     @Test func aBackupNeedsNoDelete() throws {
         let store = MemoryStore(bucket) { if $0.hasPrefix("remove") { throw Fault() } }
         #expect(try source.backUp([1], to: Repository(store)).manifest.id == newest)

@@ -41,9 +41,12 @@ struct BackupReport {
         document["complete"] = .bool(isComplete)
         document["conversations"] = JSONValue(UInt64(outline.sessionCount))
         document["incomplete_heap_names"] = JSONValue(names: incompleteHeaps)
-        let text = (lines + ["the backup has \(ShownText.count(outline.sessionCount, "conversation"))"]).joined(
-            separator: "\n")
-        Console.say(format == .json ? JSONValue.object(document).text : text)
+        guard format == .table else { return Console.say(JSONValue.object(document).text) }
+        Console.say(lines.joined(separator: "\n"))
+        // Scripts of earlier releases read the exact lines of a backup to a file.
+        if fields["file"] == nil || isatty(STDOUT_FILENO) == 1 {
+            Console.say("the backup has \(ShownText.count(outline.sessionCount, "conversation"))")
+        }
     }
 }
 

@@ -201,7 +201,10 @@ struct RestoreCommand: ParsableCommand {
             Console.say(
                 "revisions go on after \(cluster.position.index); start raftd with --node-id \(nodeID) --advertise-addr \(address)"
             )
-            Console.say("restored \(ShownText.count(conversations, "conversation"))")
+            // Scripts of earlier releases read the exact lines of a restore from a file.
+            if source.id != nil || isatty(STDOUT_FILENO) == 1 {
+                Console.say("restored \(ShownText.count(conversations, "conversation"))")
+            }
             // For people only: programs read the lines above.
             if isatty(STDERR_FILENO) == 1 {
                 Console.complain(

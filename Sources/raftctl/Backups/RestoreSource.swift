@@ -84,7 +84,7 @@ extension Repository {
         let others = catalog.all.filter { $0.id.cluster == chosen.id.cluster && selection.includes($0.id) }
         if let newest = others.last?.id, newest != chosen.id {
             Console.complain(
-                "the newer backup \(newest.short) cannot be used: \(Folder.backups)/\(newest) is missing, so it has not finished"
+                "the newer backup \(newest.short) cannot be used: \(Folder.backups)/\(newest) is missing or empty, so it has not finished"
             )
         }
         if let later = others.last(where: { $0.status != .unfinished && $0.id.time > chosen.id.time })?.id {

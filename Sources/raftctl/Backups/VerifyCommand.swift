@@ -118,7 +118,8 @@ struct VerifyCommand: ParsableCommand {
         }
         for id in result.unfinished {
             Console.complain(
-                "not verified: \(Folder.backups)/\(id) is missing, so that backup is running or was interrupted")
+                "not verified: \(Folder.backups)/\(id) is missing or empty, so that backup is running or was interrupted"
+            )
         }
         if damagedCount == 0, partialCount > 0 {
             throw ToolFailure(

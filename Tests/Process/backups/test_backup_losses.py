@@ -130,7 +130,9 @@ def test_reports_count_conversations(raftctl, source):
     for name in ("first", "second", "second"):
         append_step(source, name)
     for number, backup in enumerate((["file"], ["--repo", "repo"])):
-        assert "2 conversations" in raftctl("backup", *backup).text
+        assert raftctl.json("backup", *backup)["conversations"] == 2
         assert "2 conversations" in raftctl("verify", *backup).text
         assert raftctl.json("restore", *backup, f"new{number}", "--cluster-port", 1)["conversations"] == 2
     assert raftctl.json("backups", "--repo", "repo")["backups"][0]["conversations"] == 2
+    assert "2 conversations" in raftctl("backup", "--repo", "repo").text
+    assert "conversations" not in raftctl("backup", "piped").text

@@ -19,12 +19,12 @@ final class Rclone {
         "INCLUDE", "EXCLUDE", "FILTER", "FILES_FROM", "MIN_", "MAX_AGE", "MAX_SIZE", "MAX_DEPTH", "DRY_RUN",
         "INTERACTIVE",
         "PROGRESS", "VERBOSE", "QUIET", "LOG_", "USE_JSON_LOG", "SYSLOG", "DUMP", "IGNORE_ERRORS", "COMPARE_DEST",
-        "ERROR_ON_NO",
+        "ERROR_ON_NO", "NO_TRAVERSE",
     ]
 
     /// Stop rclone from creating the bucket before each upload, which needs another permission.
     private static let bucketChecks: [String] = [
-        "S3_NO_CHECK_BUCKET", "GCS_NO_CHECK_BUCKET", "AZUREBLOB_NO_CHECK_CONTAINER",
+        "S3_NO_CHECK_BUCKET", "GCS_NO_CHECK_BUCKET", "OOS_NO_CHECK_BUCKET", "AZUREBLOB_NO_CHECK_CONTAINER",
     ]
     /// The messages of `crypt` about a corrupt or truncated object.
     private static let corruptions: [String] = [

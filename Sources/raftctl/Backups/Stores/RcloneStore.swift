@@ -40,9 +40,8 @@ final class RcloneStore: ObjectStore {
     }
 
     func checkIsEmpty() throws {
-        let features = try start(["backend", "features"], [remote.root], to: "list").wait()
         // With a wrong password, crypt hides all names.
-        if JSONObject(reading: features ?? [])?["String"]?.string?.hasPrefix("Encrypted") == true {
+        if try backendDescription().hasPrefix("Encrypted") {
             throw BackupFailure(
                 "nothing in \(location) can be decrypted as a backup: check the encryption password, the salt and the path"
             )
@@ -101,8 +100,16 @@ final class RcloneStore: ObjectStore {
 
     /// Aborts multipart uploads that are older than a day. Only snapshots are large enough for those.
     func discardHiddenUploads() {
-        // discarded: most backends have no such command, and the credentials may not allow it
+        // Only on S3: the same command of the B2 backend also deletes old versions of objects.
+        // discarded: the next prune tries again
+        guard (try? backendDescription())?.hasPrefix("S3 bucket") == true else { return }
+        // discarded: the credentials may not allow it
         _ = try? start(["backend", "cleanup", "--retries=1"], [remote.path(of: .snapshots)], to: "clean up").wait()
+    }
+
+    private func backendDescription() throws -> String {
+        let features = try start(["backend", "features"], [remote.root], to: "list").wait()
+        return JSONObject(reading: features ?? [])?["String"]?.string ?? ""
     }
 
     private func startUpload() throws {
