@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <malloc.h> // malloc_trim, which Swift's Glibc lacks
+#include <sys/ioctl.h>
 #include <uv.h>
 
 // libuv's handles share their first fields and are cast into one another in C. Swift does not know the kinship of
@@ -70,6 +71,12 @@ static inline int clibuv_start(pid_t *child, char *const words[]) {
     status = posix_spawnp(child, words[0], NULL, &attributes, words, environ);
     posix_spawnattr_destroy(&attributes);
     return status;
+}
+
+/// The length of a TCP socket's send queue; 0 on failure.
+static inline int clibuv_unacknowledged_bytes(int descriptor) {
+    int count = 0;
+    return ioctl(descriptor, TIOCOUTQ, &count) == 0 ? count : 0;
 }
 
 // glibc keeps small freed blocks in "fast bins", and merges them all in one later call: tens of milliseconds after a

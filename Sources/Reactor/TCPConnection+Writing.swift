@@ -23,6 +23,9 @@ extension TCPConnection {
         set(SO_SNDBUF, bytes / 2, level: SOL_SOCKET)
     }
 
+    /// The bytes in the kernel that the peer has not acknowledged.
+    public var kernelQueueBytes: Int { isClosed ? 0 : Int(clibuv_unacknowledged_bytes(descriptor)) }
+
     /// True while the peer is slower than the writer; see `highWaterMark`. Writing is still possible, but a writer should wait for
     /// ``TCPConnectionDelegate/drained(_:)``.
     public var isCongested: Bool { outgoing.isCongested }

@@ -14,6 +14,7 @@ public final class ResponseBudget {
         public private(set) var byteCount: Int
         fileprivate var holds: [Quota.Hold] = []
         fileprivate var estimateHold: Quota.Hold?
+        fileprivate var pool: Quota?
 
         private let dispose: Disposal?
         private var body: [[UInt8]] = []
@@ -32,6 +33,9 @@ public final class ResponseBudget {
         public func keep(_ pieces: [[UInt8]]) {
             if byteCount > 4 * ResponseBudget.pageBytes { body += pieces }
         }
+
+        /// True if another response waits for capacity in this one's pool.
+        public var isAwaited: Bool { pool?.hasWaiters ?? false }
 
         /// Replaces an estimate with the real size.
         public func settle(byteCount: Int) {
@@ -73,6 +77,7 @@ public final class ResponseBudget {
             let enterPool: () -> Void = {
                 pool.acquire(byteCount, while: isWanted) { hold in
                     permit.holds.append(hold)
+                    permit.pool = pool
                     granted(permit)
                 }
             }

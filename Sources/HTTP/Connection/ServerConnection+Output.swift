@@ -34,6 +34,7 @@ extension ServerConnection {
         var hasBegun = false
         /// True once nothing more will be written.
         var hasEnded: Bool
+        var isComplete: Bool = true
         /// The encoded parts that were written while earlier requests had no complete response.
         var held: [UInt8] = []
     }

@@ -51,11 +51,13 @@ extension ServerConnection {
 
     /// Ends a stream. The connection stays open, unless this was its last response.
     ///
+    /// - Parameter isComplete: false omits the last chunk, and ends the connection.
     /// - Returns: false if the stream or its connection has ended; then nothing happens.
     @discardableResult
-    public mutating func endStream(_ id: RequestID, now: UInt64) -> Bool {
+    public mutating func endStream(_ id: RequestID, isComplete: Bool = true, now: UInt64) -> Bool {
         guard let index = openStream(id) else { return false }
         slots[index].stream?.hasEnded = true
+        slots[index].stream?.isComplete = isComplete
         if index == 0 { emit() }
         answered(now: now)
         return true
@@ -88,8 +90,8 @@ extension ServerConnection {
             slots[0].stream?.held = []
         }
         guard stream.hasEnded else { return false }
-        if slot.isChunked, !slot.isHead { output.append(contentsOf: "0\r\n\r\n".utf8) }
-        let isLast = !slots[0].keepAlive
+        if slot.isChunked, !slot.isHead, stream.isComplete { output.append(contentsOf: "0\r\n\r\n".utf8) }
+        let isLast = !slots[0].keepAlive || !stream.isComplete
         removeFirstSlot()
         if isLast { finish() }
         return true

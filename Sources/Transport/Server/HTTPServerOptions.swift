@@ -52,6 +52,8 @@ public struct HTTPServerOptions {
     public var lingerMilliseconds: UInt64 = 1_000
     /// The time after which a connection is reset if its client accepts no data.
     public var writeStallMilliseconds: UInt64 = 30_000
+    /// The same while another response waits for the connection's share of the budget.
+    public var contendedStallMilliseconds: UInt64 = 2_000
 
     public init() {}
 }

@@ -29,7 +29,7 @@ protocol Responder: AnyObject {
     func isWritable(_ id: RequestID) -> Bool
     func write(_ id: RequestID, _ bytes: [UInt8])
     func write(_ id: RequestID, pieces: [[UInt8]], holding permit: ResponseBudget.Permit?)
-    func endStream(_ id: RequestID)
+    func endStream(_ id: RequestID, isComplete: Bool)
     func abortStream(_ id: RequestID)
 }
 

@@ -132,7 +132,11 @@ public struct ResponseStream {
     }
 
     /// Ends the body; the client sees that it is complete.
-    public func end() { responder.endStream(id) }
+    public func end() { responder.endStream(id, isComplete: true) }
+
+    /// Sends what was written, and closes the connection without the last chunk. Over HTTP/2 the stream ends normally,
+    /// since a reset would discard its data.
+    public func endIncomplete() { responder.endStream(id, isComplete: false) }
 
     /// Resets the connection; the client sees that the body is incomplete.
     public func abort() { responder.abortStream(id) }

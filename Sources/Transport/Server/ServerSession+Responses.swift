@@ -30,6 +30,23 @@ extension ServerSession {
         if !isHandling { settle() }
     }
 
+    /// True if the client accepts nothing while others wait for its permits. The kernel's queue counts: it has
+    /// megabytes, so a slow client may read for seconds before the socket is writable again.
+    func isStallingOthers(now: UInt64) -> Bool {
+        let held = http2?.permits ?? permits
+        guard !held.isEmpty, tcp.pendingBytes > 0 else {
+            permitProgress = nil
+            return false
+        }
+        let acknowledged = writtenBytes - tcp.pendingBytes - tcp.kernelQueueBytes
+        guard let progress = permitProgress, progress.byteCount == acknowledged else {
+            permitProgress = (acknowledged, now)
+            return false
+        }
+        return now - progress.at >= server.options.contendedStallMilliseconds * 1_000_000
+            && held.contains(where: \.isAwaited)
+    }
+
     /// Returns the permits once the output is sent, and lets the next large response ask for one.
     func settleLargeResponses() {
         if connection.outputBytes == 0, !tcp.isCongested { permits = [] }

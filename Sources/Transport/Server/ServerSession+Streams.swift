@@ -59,9 +59,11 @@ extension ServerSession {
         if !isWritable(id) { streams[id]?.isWaiting = true }
     }
 
-    func endStream(_ id: ServerConnection.RequestID) {
+    func endStream(_ id: ServerConnection.RequestID, isComplete: Bool) {
         streams[id] = nil
-        guard stage == .open, connection.endStream(id, now: server.loop.nowNanoseconds) else { return }
+        guard stage == .open, connection.endStream(id, isComplete: isComplete, now: server.loop.nowNanoseconds) else {
+            return
+        }
         if !isHandling { settle() }
     }
 

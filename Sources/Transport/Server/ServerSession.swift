@@ -25,7 +25,7 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     var stage = Stage.open
     /// The first bytes, as long as they may be HTTP/2's preface, and the options that belong to `handler`.
     private var opening: (bytes: [UInt8], options: HTTPServerOptions)?
-    private var http2: HTTP2Session?
+    private(set) var http2: HTTP2Session?
     var closeHooks: [ServerConnection.RequestID: () -> Void] = [:]
     /// Waits for the next part of a body.
     private var partReader: (([UInt8], Bool) -> Void)?
@@ -40,7 +40,7 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     private var hasPeerEnded = false
     private var lingerEnd: UInt64 = 0
     /// The total number of bytes written to the connection.
-    private var writtenBytes = 0
+    private(set) var writtenBytes = 0
     /// The number of these bytes that the client had accepted at the last check.
     private var takenBytes = 0
     private var stalledSince: UInt64
@@ -48,6 +48,8 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     private(set) lazy var account: ResponseBudget.Account = ResponseBudget.Account(in: server.budget)
     /// Those of the responses in the output.
     var permits: [ResponseBudget.Permit] = []
+    /// The bytes that the client had acknowledged when it last made progress while it held permits.
+    var permitProgress: (byteCount: Int, at: UInt64)?
     var bodyPermit: LargeBodies.Permit?
     /// Large responses that wait until all earlier requests are answered.
     var laterResponses: [ServerConnection.RequestID: () -> Void] = [:]
@@ -135,6 +137,7 @@ final class ServerSession: TCPConnectionDelegate, Responder {
         if tcp.isHandshaking, now - openedAt >= server.options.handshakeMilliseconds * 1_000_000 {
             return tcp.close()
         }
+        if isStallingOthers(now: now) { return tcp.abort() }
         let pendingBytes = tcp.pendingBytes
         if pendingBytes == 0 && http2?.isHoarding != true || writtenBytes - pendingBytes > takenBytes {
             stalledSince = now

@@ -26,7 +26,7 @@ extension HTTP2Exchange {
         let length: Int = pieces.reduce(0) { $0 + $1.count }
         sendHead(of: response, length: response.status.allowsBody ? length : nil, hasBody: length > 0)
         write(id, pieces: pieces, holding: permit)
-        endStream(id)
+        endStream(id, isComplete: true)
     }
 
     private func sendHead(of response: HTTPResponse, length: Int?, hasBody: Bool) {
@@ -71,7 +71,7 @@ extension HTTP2Exchange {
         if let permit { session.hold(permit, for: stream) }
     }
 
-    func endStream(_: RequestID) {
+    func endStream(_: RequestID, isComplete _: Bool) {
         guard stage == .streaming else { return }
         stage = .answered
         writer = nil

@@ -144,10 +144,14 @@ public final class HTTP2Session {
         goAway()
     }
 
+    var permits: [ResponseBudget.Permit] { holders.values.flatMap(\.permits) }
+
     /// A stream that is not read must not keep other responses waiting, even if its connection is.
     private func resetStalledStreams(now: UInt64) {
-        let patience: UInt64 = options.writeStallMilliseconds * 1_000_000
         for (key, holder) in holders {
+            // A congested connection is judged as a whole, by `ServerSession.isStallingOthers`.
+            let isAwaited = !tcp.isCongested && holder.permits.contains(where: \.isAwaited)
+            let patience = (isAwaited ? options.contendedStallMilliseconds : options.writeStallMilliseconds) * 1_000_000
             if holder.stream.pendingBytes != holder.progress.pendingBytes {
                 holders[key]?.progress = (holder.stream.pendingBytes, now)
             } else if now - holder.progress.at >= patience, account.isContended {
