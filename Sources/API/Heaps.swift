@@ -11,7 +11,7 @@ enum Heaps {
     // MARK: Reads
 
     static func tags(_ request: APIRequest) throws(APIError) -> APICall {
-        APICall(.read(.heap(.tags(heap: try request.name())), try request.consistency())) { answer in
+        APICall(reading: .heap(.tags(heap: try request.name())), try request.consistency()) { answer in
             guard case .heap(.tags(let tags)) = answer else { return answer.refusal }
             return .object { $0.pair("tags", tags) }
         }
@@ -37,7 +37,7 @@ enum Heaps {
         let query = list(
             tags, request.parameters.first("prefix") ?? [], request.parameters.first("start_after"),
             try request.limit(), PageLimit.maxBytes)
-        return APICall(.read(.heap(query), try request.consistency())) { answer in
+        return APICall(reading: .heap(query), try request.consistency()) { answer in
             guard case .heap(.heaps(let heaps, let next)) = answer else { return answer.refusal }
             return .object(reserving: 64 + answer.byteCount) { json in
                 json.list("results", heaps: heaps)

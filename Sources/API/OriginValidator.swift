@@ -42,7 +42,7 @@ public struct OriginValidator: Sendable {
     // MARK: Sharing answers
 
     /// The CORS headers that let a page of an allowed origin read the response; none for other requests.
-    func sharingHeaders(for request: HTTPRequest) -> [HTTPHeader] {
+    public func sharingHeaders(for request: HTTPRequest) -> [HTTPHeader] {
         guard let origin = request.headers.first("origin"), origins.contains(origin) else { return [] }
         return [HTTPHeader("Access-Control-Allow-Origin", origin)] + OriginValidator.shared
     }
@@ -51,7 +51,11 @@ public struct OriginValidator: Sendable {
         HTTPHeader("Vary", "Origin"),
         HTTPHeader(
             "Access-Control-Expose-Headers",
-            "Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Raftd-Absent, Repr-Digest, Retry-After"
+            """
+            Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Raftd-Absent, Raftd-Revision, \
+            Repr-Digest, Retry-After, Stream-Close-Reason, Stream-Closed, Stream-Cursor, Stream-Next-Offset, \
+            Stream-Stopped, Stream-Up-To-Date, Stream-Writer
+            """
         ),
     ]
 

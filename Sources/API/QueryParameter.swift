@@ -56,6 +56,7 @@ extension QueryParameter {
     static let lease = QueryParameter(
         "lease", #"{"type": "string", "pattern": "^[^;]+;[0-9]+$"}"#,
         "`NAME;TOKEN`. The written keys are deleted when this lease expires or is released.")
+    static let session = QueryParameter("session", "Name", "Watch exactly this session log. Excludes `sessions`.")
     static let sessions = QueryParameter("sessions", "string", "Watch the session logs with this prefix.")
     static let heaps = QueryParameter("heaps", "string", "Watch the heaps with this prefix.")
     static let fromRevision = QueryParameter("from_revision", "index", "The revision at which the watch starts.")
@@ -77,6 +78,19 @@ extension QueryParameter {
     static let fields = QueryParameter(
         "fields", #"{"type": "string", "pattern": "^(\#(fieldNames))(,(\#(fieldNames)))*$"}"#,
         "The fields of each entry to return, separated by commas.")
+    static let ofStream: [QueryParameter] = [
+        QueryParameter(
+            "offset", #"{"type": "string", "pattern": "^(-1|now|[0-9a-f]{16}_[0-9a-f]{16}_[0-9a-f]{16})$"}"#,
+            "`-1` for the first stored entry (the default), `now`, or an offset from an earlier response."),
+        QueryParameter("start_after", "index", "Without `offset`: the index of the last entry that the reader has."),
+        QueryParameter("epoch", "index", "With `start_after`: the epoch in which that entry was read."),
+        QueryParameter("live", #"{"enum": ["long-poll", "sse"]}"#, "Waits for new entries."),
+        QueryParameter("cursor", "string", "The last `Stream-Cursor`."),
+        QueryParameter(
+            "wait", #"{"type": "number", "minimum": 0, "maximum": \#(StreamRequest.maximumSeconds)}"#,
+            "The number of seconds to wait for the log to appear, or for a lost writer's successor."),
+        QueryParameter("values", flag, "Return only the data of each message."), fields,
+    ]
 
     // MARK: Heaps, leases and tokens
 

@@ -67,7 +67,7 @@ public final class Route: Sendable {
 
     /// The handlers in `Node`.
     public enum Handler: Sendable, Equatable {
-        case watch, backup, metrics
+        case watch, logStream, backup, metrics
         /// The contents of a heap.
         case upload, download
         /// A call of etcd's JSON gateway.
@@ -117,7 +117,7 @@ public final class Route: Sendable {
     public var mayStream: Bool {
         guard case .handler(let handler) = action else { return false }
         return handler == .watch || handler == .etcd || handler == .backup || handler == .download || handler == .mcp
-            || handler == .sse
+            || handler == .sse || handler == .logStream
     }
 }
 

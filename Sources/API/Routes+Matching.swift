@@ -88,6 +88,10 @@ public struct Routes: Sendable {
     /// - Parameter route: its number; see ``policy(for:)``.
     public func access(_ route: Int?) -> Route.Access { route.map { routes[$0].access } ?? .permitted }
 
+    public func isLogStream(_ route: Int?) -> Bool {
+        if let route, case .handler(.logStream) = routes[route].action { true } else { false }
+    }
+
     /// True for a request that is answered without a leader: for the health of the cluster, and, as long as that has no tokens, for stale data.
     public func needsNoLeader(_ request: HTTPRequest, isClosed: Bool) -> Bool {
         guard let route = request.route.map({ routes[$0] }) else { return true }

@@ -31,7 +31,7 @@ extension Routes {
             Route([.post], "/v1/txn", .permitted, .ask(Transactions.post), parameters: [.ttl, .lease]),
             Route(
                 read, "/v1/watch", .permitted, .handler(.watch),
-                parameters: [.prefix, .sessions, .heaps, .fromRevision]),
+                parameters: [.prefix, .session, .sessions, .heaps, .fromRevision]),
 
             // etcd's JSON gateway, whose calls stand in EtcdMethods.swift of Node
             Route([.post], "/v3/{call...}", .etcd, .handler(.etcd), parameters: nil),
@@ -56,6 +56,9 @@ extension Routes {
             Route(
                 read, "/v1/sessions/{name}/entries/latest", .permitted, .ask(Sessions.latest),
                 parameters: [.fields, .consistency]),
+            Route(
+                read, "/v1/sessions/{name}/stream", .permitted, .handler(.logStream),
+                parameters: QueryParameter.ofStream),
             Route([.post], "/v1/sessions/{name}/fork", .permitted, .ask(SessionWrites.fork)),
             Route([.post], "/v1/sessions/{name}/stage", .permitted, .ask(SessionWrites.stage), body: .conversation),
             Route(

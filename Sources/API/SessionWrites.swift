@@ -18,10 +18,16 @@ public enum SessionWrites {
             "invalid_body", maxDepth: maximumDepth, maxValues: maximumValues
         ) { object in
             let arguments: Arguments = try Arguments(
-                object, allowed: ["truncate", "staged", "changed_at", "append", "set", "unset", "ttl", "keys"])
+                object,
+                allowed: [
+                    "truncate", "staged", "changed_at", "append", "set", "unset", "ttl", "keys", "writer", "close",
+                ])
             return (try SessionWrite(arguments), try arguments.list("keys", maximum: SessionWrite.maximumKeyOperations))
         }
         var write: SessionWrite = parsed
+        if write.binds == true, try request.lease() == nil {
+            throw .badRequest("invalid_lease", "`writer` needs the writer's lease in If-Lease or End-Lease")
+        }
         write.condition = try request.putCondition()
         write.keys = try TransactionDocument.operations(keys, named: "keys")
         guard !write.keys.contains(where: \.isRead) else {
@@ -163,6 +169,8 @@ public enum SessionWrites {
             }
             return .json(.conflict, body)
         case .stateTooLarge: return APIError(.contentTooLarge, "state_too_large", outcome.rejection ?? "").response
+        case .logClosed: return APIError(.conflict, "log_closed", outcome.rejection ?? "").response
+        case .logHasWriter: return APIError(.conflict, "log_has_writer", outcome.rejection ?? "").response
         case .logTruncated: return APIError(.conflict, "log_truncated", outcome.rejection ?? "").response
         }
     }

@@ -10,7 +10,7 @@ enum Sessions {
         let withDetail: Bool = try request.flag("detail") ?? withState
         guard withDetail || !withState else { throw .badRequest("invalid_query", "state=true needs detail=true") }
         let query: SessionQuery = try listQuery(request, withDetail: withDetail, withState: withState)
-        return APICall(.read(.session(query), try request.consistency())) { answer in
+        return APICall(reading: .session(query), try request.consistency()) { answer in
             switch answer {
             case .session(.names(let names, let next)): page(of: names, next: next)
             case .session(.summaries(let logs, let next)) where !withDetail: page(of: logs.map(\.name), next: next)
@@ -74,7 +74,7 @@ enum Sessions {
         let fields = try fields(request)
         let withState: Bool = try request.flag("state") ?? false
         let question: Query = .session(.summarized(query, session: session, withState: withState))
-        return APICall(.read(question, try request.consistency())) { answer in
+        return APICall(reading: question, try request.consistency()) { answer in
             guard case .session(.summarized(.entries(let entries, let next), let summary)) = answer else {
                 return answer.refusal
             }
@@ -99,7 +99,7 @@ enum Sessions {
     static func summary(_ request: APIRequest) throws(APIError) -> APICall {
         let name = try request.name()
         let question = Query.session(.summary(session: name))
-        return APICall(.read(question, try request.consistency())) { answer in
+        return APICall(reading: question, try request.consistency()) { answer in
             guard case .session(.summary(let summary)) = answer else { return answer.refusal }
             guard let summary else { return Absence(.session, name).response("there is no such session") }
             var response: HTTPResponse = .object(reserving: 320 + summary.byteCount) { $0.pairs(of: summary) }
@@ -113,7 +113,7 @@ enum Sessions {
         let showsRevision: Bool = request.parameters.first("fields") == nil
         let name = try request.name()
         let question = Query.session(.summarized(.latest(session: name), session: name))
-        return APICall(.read(question, try request.consistency())) { answer in
+        return APICall(reading: question, try request.consistency()) { answer in
             guard case .session(.summarized(.latest(let entry), let summary)) = answer else { return answer.refusal }
             guard let entry else { return Absence(.session, name).response("the session has no entries") }
             return .object(reserving: entry.entry.byteCount + 224) { json in
@@ -124,7 +124,7 @@ enum Sessions {
         }
     }
 
-    private static func fields(_ request: APIRequest) throws(APIError) -> SessionFields {
+    static func fields(_ request: APIRequest) throws(APIError) -> SessionFields {
         guard let text = request.parameters.first("fields") else { return .all }
         return try APIError.unlessRead("invalid_query") { try SessionFields(list: text) }
     }

@@ -34,7 +34,18 @@ public final class Watch: EventSource {
     public static func scopes(_ request: APIRequest) throws(APIError) -> [AccessRules.Scope] {
         let kinds: [(AccessRules.Resource, String)] = [(.keys, "prefix"), (.sessions, "sessions"), (.heaps, "heaps")]
         var scopes: [AccessRules.Scope] = []
+        let session = request.parameters.first("session")
+        if let session {
+            try APIError.unlessRead("invalid_name", "the name ") { try Name.validate(session) }
+            guard request.parameters.first("sessions") == nil else {
+                throw .badRequest("invalid_query", "give session=NAME or sessions=PREFIX, not both")
+            }
+        }
         do throws(Forbidden) {
+            if let session {
+                try request.caller.requireRead(.sessions, session)
+                scopes.append(AccessRules.Scope(resource: .sessions, name: session, isPrefix: false))
+            }
             for (resource, parameter) in kinds {
                 guard let prefix = request.parameters.first(parameter) else { continue }
                 scopes.append(try request.caller.readable(resource, prefix: prefix))
@@ -72,7 +83,11 @@ public final class Watch: EventSource {
     }
 
     static func belowFloor(_ floor: UInt64, revision: UInt64) -> [UInt8] {
-        let message = "changes are kept from revision \(floor) on; read the current state, then watch from its revision"
+        let message = """
+            changes are kept from revision \(floor) on; read the current state, then watch from the store's revision \
+            plus 1: `revision` in a list of keys, or the Raftd-Revision header for sessions and heaps. To follow one \
+            session log, use /v1/sessions/NAME/stream
+            """
         return .error(message, code: "below_floor") { json in
             json.pair("floor", floor)
             json.pair("revision", revision)

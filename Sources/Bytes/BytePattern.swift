@@ -19,7 +19,7 @@ public struct BytePattern: Sendable {
 
     /// True if the pattern stands somewhere in `text`; an empty one stands everywhere.
     /// - Complexity: O(text).
-    public func isIn(_ text: [UInt8]) -> Bool {
+    public func isIn(_ text: ArraySlice<UInt8>) -> Bool {
         if bytes.isEmpty { return true }
         let (text, bytes) = (text.span, bytes.span)
         var length = 0

@@ -18,7 +18,8 @@ public enum Hex {
 
     /// Always 16 digits, the most significant first.
     public static func encode(_ value: UInt64) -> String {
-        encode((0..<8).map { UInt8(truncatingIfNeeded: value >> (56 - 8 * $0)) })
+        let text = String(value, radix: 16)
+        return String(repeating: "0", count: 16 - text.utf8.count) + text
     }
 
     /// The bytes that `text` spells, or nil if it is not pairs of hexadecimal digits.

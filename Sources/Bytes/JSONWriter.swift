@@ -127,9 +127,13 @@ public struct JSONWriter: Sendable {
 
     /// Writes a value that is encoded already.
     /// - Precondition: the bytes are one JSON value; this is not checked.
-    public mutating func value(json document: [UInt8]) {
+    public mutating func value(json document: [UInt8]) { value(document[...], isText: false) }
+
+    /// Writes UTF-8 as a string if `isText`, and else as an encoded value.
+    public mutating func value(_ payload: ArraySlice<UInt8>, isText: Bool) {
+        guard !isText else { return value(utf8: payload) }
         beforeValue()
-        bytes.append(contentsOf: document)
+        bytes.append(contentsOf: payload)
     }
 
     // MARK: - Order of calls

@@ -100,7 +100,7 @@ public struct ExportReader {
 
     private mutating func takeSession(_ fields: Fields) throws {
         try endLog()
-        try fields.allow([.type, .session, .firstIndex, .entries, .changedAt, .ttl, .state])
+        try fields.allow([.type, .session, .firstIndex, .entries, .changedAt, .ttl, .closed, .state])
         guard let name = try fields.text(.session) else { throw ExportFailure("give the log's name in `session`") }
         var record = try SessionRecord(name, fields)
         _ = try fields.object(.state)  // discarded: it is sent as text

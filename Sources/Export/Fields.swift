@@ -1,9 +1,10 @@
 import Bytes
+import StateMachine
 
 /// The names of the members of an export's lines, and of the responses that an export is made from.
 enum Field: String, CaseIterable {
     case type, format, version, complete
-    case session, entries, state, ttl
+    case session, entries, state, ttl, closed
     case firstIndex = "first_index"
     case changedAt = "changed_at"
     case index, timestamp, id, data, code, meta
@@ -99,6 +100,19 @@ struct Fields {
         try read(.ttl, "1 to \(maximumSeconds) seconds") { text in
             guard let seconds = text.parsed?.double, 1...Double(maximumSeconds) ~= seconds else { return nil }
             return UInt64((seconds * 1000).rounded())
+        }
+    }
+
+    func closure() throws -> SessionClosure? {
+        try read(.closed, #"an object such as {"reason":null,"stopped":false}"#) { text in
+            guard let object = text.parsed?.object,
+                object.members.allSatisfy({
+                    $0.value.isNull
+                        || ($0.key == "reason" ? $0.value.string != nil : $0.key == "stopped" && $0.value.bool != nil)
+                })
+            else { return nil }
+            return SessionClosure(
+                reason: object["reason"]?.string.map { Array($0.utf8) }, isStopped: object["stopped"]?.bool ?? false)
         }
     }
 

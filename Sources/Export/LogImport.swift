@@ -64,7 +64,7 @@ final class LogImport: ImportTask {
             let start = record.firstIndex + count
             return .entries(start..<start + UInt64(pending.count), of: record.name)
         case .compare:
-            if isComplete { step = .done(count == stored?.record.entryCount ? .unchanged : .differs) }
+            if isComplete { finish(count == stored?.record.entryCount ? .unchanged : .differs) }
             return nil
         case .stage where !pending.isEmpty || !hasStage: return batch()
         case .stage, .commit:
@@ -97,10 +97,12 @@ final class LogImport: ImportTask {
     private func takeSummary(_ summary: Fields?) throws {
         stored = try summary.map { (try SessionRecord(record.name, $0), try $0.number(.revision) ?? 0) }
         step = .stage
-        guard let other = stored?.record, !overwrites else { return }
+        // A closed log cannot be overwritten, but a repeated import must succeed.
+        guard let other = stored?.record, !overwrites || other.closure != nil else { return }
         let isAlike =
             other.firstIndex == record.firstIndex && other.ttl == record.ttl && other.stateValues == record.stateValues
-        step = isAlike ? .compare : .done(.differs)
+            && other.closure == record.closure
+        if isAlike, !hasStage { step = .compare } else { finish(.differs) }
     }
 
     private func batch() -> HTTPClientRequest {
@@ -139,6 +141,7 @@ final class LogImport: ImportTask {
         var body = Array(#"{"truncate":0,"staged":{"id":"\#(id)","count":\#(count)},"set":"#.utf8) + record.state
         body.append(.changedAt, time: record.changedAt)
         body.append(.ttl, json: (record.ttl.map(JSONValue.init(milliseconds:)) ?? .null).encoded[...])
+        if let text = record.closureText { body += #","close":"#.utf8 + text }
         if let stored {
             let names = Set(stored.record.stateValues.keys).subtracting(record.stateValues.keys)
             body += #","unset":["#.utf8
@@ -163,5 +166,11 @@ final class LogImport: ImportTask {
         finish(.rejected(response.failure.at(line: line)))
     }
 
-    private func finish(_ outcome: Import.Outcome) { step = hasStage ? .discard(outcome) : .done(outcome) }
+    private func finish(_ outcome: Import.Outcome) {
+        if case .differs = outcome, stored?.record.closure != nil {
+            let failure = ExportFailure("the stored session log differs, and is closed: delete it first")
+            return finish(.rejected(failure.at(line: line)))
+        }
+        step = hasStage ? .discard(outcome) : .done(outcome)
+    }
 }

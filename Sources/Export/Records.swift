@@ -43,6 +43,14 @@ struct SessionRecord {
     let ttl: UInt64?
     /// The text of a JSON object.
     let state: [UInt8]
+    let closure: SessionClosure?
+
+    /// The closure as a JSON object.
+    var closureText: [UInt8]? {
+        closure.map {
+            #"{"reason":"#.utf8 + ($0.reason?.quoted ?? Array("null".utf8)) + #","stopped":\#($0.isStopped)}"#.utf8
+        }
+    }
 
     func write(to line: inout [UInt8]) {
         line += #"{"type":"session""#.utf8
@@ -51,6 +59,7 @@ struct SessionRecord {
         line.append(.entries, number: entryCount)
         line.append(.changedAt, time: changedAt)
         line.append(.ttl, json: ttl.map { JSONValue(milliseconds: $0).encoded[...] })
+        line.append(.closed, json: closureText?[...])
         line.append(.state, json: state[...])
         line += "}\n".utf8
     }
@@ -69,7 +78,7 @@ extension SessionRecord {
             name: name, firstIndex: first,
             entryCount: try fields.number(.entries) ?? fields.number(.nextIndex).map { $0 - min($0, first) },
             changedAt: try fields.time(.changedAt), ttl: try fields.ttl(maximumSeconds: SessionWrite.maximumTTL / 1000),
-            state: fields[.state].map(Array.init) ?? Array("{}".utf8))
+            state: fields[.state].map(Array.init) ?? Array("{}".utf8), closure: try fields.closure())
     }
 }
 
@@ -95,14 +104,15 @@ struct EntryRecord {
         if let message = entry.message {
             members.append(.id, text: message.id)
             members.append(
-                message.isOpaque ? .dataText : .data, json: (message.isOpaque ? message.data.quoted : message.data)[...]
+                message.isOpaque ? .dataText : .data,
+                json: message.isOpaque ? Array(message.data).quoted[...] : message.data
             )
         } else {
             members.append(.inputHeap, text: entry.inputHeap)
             members.append(.outputHeap, text: entry.outputHeap)
             members.append(.outputFS, text: entry.outputFS)
-            members.append(.code, text: entry.code)
-            members.append(.meta, json: entry.meta?[...])
+            members.append(.code, text: Array(entry.code))
+            members.append(.meta, json: entry.meta)
         }
     }
 

@@ -48,12 +48,12 @@ public struct SnapshotExport {
         switch item {
         case .key(let key, _, _): pass("key", key)
         case .endOfKeys: break
-        case .log(let name, let indexes, let changedAt, let ttl, let state):
+        case .log(let name, let indexes, let changedAt, let ttl, let state, let closure):
             pass("conversation", name)
             guard selection.includes(session: name) else { return }
             let record = SessionRecord(
                 name: name, firstIndex: indexes.lowerBound, entryCount: UInt64(indexes.count), changedAt: changedAt,
-                ttl: ttl, state: Self.text(of: state))
+                ttl: ttl, state: Self.text(of: state), closure: closure)
             try writer.beginLog(name)
             if indexes.isEmpty { try writer.endLog(record) } else { log = record }
         case .entry(let entry):

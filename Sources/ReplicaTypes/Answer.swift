@@ -25,6 +25,7 @@ public enum Answer: Sendable {
     /// - Parameter revision: etcd's revision of the state that was read.
     case etcdKey(KeyValue?, revision: Int64)
     case revision(UInt64)
+    indirect case withRevision(Answer, UInt64)
     indirect case snapshot(StateMachine)
     /// - Parameter isClosed: true if whoever has none is refused.
     case tokens([AccessToken], isClosed: Bool)
@@ -58,6 +59,7 @@ extension Answer {
         case .lease(.page(let leases, _)):
             leases.reduce(0) { $0 + item + $1.name.count + $1.lease.owner.count + $1.lease.value.count }
         case .excerpt(let bytes, _): bytes.count
+        case .withRevision(let answer, _): answer.byteCount
         default: 0
         }
     }

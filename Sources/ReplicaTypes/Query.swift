@@ -24,6 +24,8 @@ public enum Query: Sendable {
     case etcdKey([UInt8])
     /// The index of the last entry applied.
     case revision
+    /// Another query, and the revision of the state that answers it.
+    indirect case withRevision(Query)
     /// The whole state.
     case snapshot
     /// All access tokens.
@@ -43,6 +45,7 @@ public enum Query: Sendable {
         switch self {
         case .list, .level, .tokens: true
         case .session(let query): query.isPage
+        case .withRevision(let query): query.isPage
         case .heap(.heaps), .heap(.withContents): true
         case .heap, .excerpt, .lease: false
         case .get, .etcd, .etcdKey, .leaseTime, .renew, .regrant, .revision, .snapshot: false

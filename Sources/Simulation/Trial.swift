@@ -76,12 +76,14 @@ public struct Trial {
         let etcd = EtcdLoad(simulation)
         let locks = LockLoad(simulation)
         let conversations: ConversationLoad = ConversationLoad(simulation)
+        let replies = ReplyLoad(simulation)
         let operators = Operator(simulation)
         let injector = FaultInjector(simulation, operators)
         simulation.startAll()
         load.start()
         leases.start()
         conversations.start()
+        replies.start()
         // Without syncs its check would end the run before those of the log could.
         if !settings.ignoresSync { contents.start() }
         etcd.start(within: faults.milliseconds)
@@ -93,6 +95,7 @@ public struct Trial {
         load.stop()
         leases.stop()
         conversations.stop()
+        replies.stop()
         contents.stop()
         etcd.stop()
         locks.stop()
@@ -102,6 +105,7 @@ public struct Trial {
         try simulation.converge { load.isIdle && contents.isIdle && etcd.isIdle && !operators.isWaiting }
         try simulation.awaitEqualContents()
         try conversations.awaitExpiry()
+        try replies.check()
         // A node may have joined meanwhile, or moved.
         try simulation.converge { simulation.knowsAllAddresses && !operators.isWaiting }
         withExtendedLifetime((contents, locks, conversations)) {}

@@ -127,7 +127,9 @@ extension StateMachine {
         let name = change.resource.name
         switch change.detail {
         case .entry(let index, let hash):
-            return .entry(session: name, index: index, sessionLogs.get(name)?.entry(at: index, hash: hash))
+            return .entry(
+                session: name, index: index,
+                sessionLogs.get(name)?.entry(at: index, hash: hash, revision: change.position.revision))
         case .entries(let indexes): return .entries(session: name, indexes)
         case .fork(let origin): return .fork(session: name, origin)
         case .trim(let first): return .trim(session: name, first: first)

@@ -4,8 +4,10 @@ import Raft
 
 extension StateMachine {
     /// Carries out an operation.
-    /// - Parameter index: of its entry.
-    mutating func perform(_ operation: Operation, index: LogIndex) -> Outcome {
+    /// - Parameters:
+    ///   - claim: the held lease under which it runs.
+    ///   - index: of its entry.
+    mutating func perform(_ operation: Operation, under claim: LeaseClaim? = nil, index: LogIndex) -> Outcome {
         switch operation {
         case .put(let key, let value, let condition):
             if let refusal = refusal(of: condition, for: key) { return refusal }
@@ -20,7 +22,7 @@ extension StateMachine {
         case .deleteAll(let prefix):
             let (count, next) = keys.remove(prefix: prefix, revision: index, history: &history)
             return .deletedAll(revision: index, count: count, next: next)
-        case .session(let command): return perform(command, index: index)
+        case .session(let command): return perform(command, under: claim, index: index)
         case .deleteSessions(let prefix): return deleteSessions(prefix: prefix, index: index)
         case .expireSessions: expireSessions(at: sessionMoment(index))
         case .heap(let command): return .heap(heapTags.perform(command, revision: index, history: &history))
@@ -32,7 +34,7 @@ extension StateMachine {
         case .lease(let command): return .lease(perform(command))
         case .underLease(let claim, let ends, let operation):
             guard leases.isHeld(claim) else { return .leaseLost }
-            let outcome = perform(operation, index: index)
+            let outcome = perform(operation, under: claim, index: index)
             // discarded: the lease is held, so it ends
             if ends, outcome.isDone { _ = perform(LeaseCommand.release(claim)) }
             return outcome

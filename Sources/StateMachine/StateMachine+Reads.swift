@@ -62,7 +62,17 @@ extension StateMachine {
 
     /// The answer to a question about session logs.
     public func answer(_ query: SessionQuery) -> SessionAnswer {
-        sessionLogs.answer(query, at: sessionMoment(lastApplied))
+        sessionLogs.answer(query, at: sessionMoment(lastApplied), isHeld: leases.isHeld)
+    }
+
+    /// `nil` if the log does not exist.
+    public func sessionView(_ name: [UInt8]) -> SessionView? {
+        sessionLogs.get(name).map { SessionView(log: $0, isWriterLost: $0.status.writer.map(leases.isHeld) == false) }
+    }
+
+    /// The logs that commands have named after an entry; `nil` if that is no longer known.
+    public func sessionLogs(changedAfter index: LogIndex) -> [[UInt8]]? {
+        changedSessionLogs.subjects(changedAfter: index)
     }
 
     /// The number of heaps that have tags.
@@ -109,7 +119,7 @@ extension StateMachine {
 
     /// The MCP sessions that have ended after an entry, or were subscribed to something else; `nil` if some of them may be forgotten.
     public func mcpSessions(changedAfter index: LogIndex) -> [MCPSessionID]? {
-        mcpSessions.news.sessions(changedAfter: index)
+        mcpSessions.news.subjects(changedAfter: index)
     }
 
     /// The number of MCP sessions.

@@ -3,9 +3,11 @@ import Raft
 // The commands of session logs, with the keys and tags that change in the same entry.
 
 extension StateMachine {
-    mutating func perform(_ command: SessionCommand, index: LogIndex) -> Outcome {
+    /// - Parameter claim: the held lease under which the command runs.
+    mutating func perform(_ command: SessionCommand, under claim: LeaseClaim?, index: LogIndex) -> Outcome {
         let name: [UInt8] = command.session
         let moment: SessionMoment = sessionMoment(index)
+        changedSessionLogs.note(name, at: index)
         switch command.action {
         case .append(let entry, let head, let expectedIndex, _):
             if let tagging = command.tagging, !heapTags.admits(tagging) { return .heap(.tooMany) }
@@ -16,7 +18,7 @@ extension StateMachine {
                 _ = heapTags.perform(tagging, revision: index, history: &history)
             }
             return .session(outcome)
-        case .write(let write): return perform(write, on: name, moment)
+        case .write(let write): return perform(write, on: name, under: claim, moment)
         case .fork(let target, let last):
             return .session(
                 sessionLogs.fork(name, to: target, through: last, knowsOrigin: true, moment, history: &history))
@@ -53,9 +55,17 @@ extension StateMachine {
     }
 
     /// Checks everything before it changes anything. Keys come first, since their events are numbered from 0.
-    private mutating func perform(_ write: SessionWrite, on name: [UInt8], _ moment: SessionMoment) -> Outcome {
+    private mutating func perform(
+        _ write: SessionWrite, on name: [UInt8], under claim: LeaseClaim?, _ moment: SessionMoment
+    ) -> Outcome {
+        let header = sessionLogs.get(name)?.header
+        let status = header?.status ?? .open
+        if write.binds == true, claim == nil { return .leaseLost }
+        if let rejection = status.rejection(of: write, under: claim, isHeld: { leases.isHeld($0) }) {
+            return .session(rejection)
+        }
         if let refusal = refusal(of: write.condition, forSession: name) { return refusal }
-        let state: SessionState = (sessionLogs.get(name)?.header?.state ?? SessionState()).applying(write.stateChanges)
+        let state: SessionState = (header?.state ?? SessionState()).applying(write.stateChanges)
         guard state.byteCount <= SessionState.maximumBytes else {
             return .session(.stateTooLarge(byteCount: UInt64(state.byteCount)))
         }
@@ -73,7 +83,10 @@ extension StateMachine {
             _ = keys.perform(write.keyTransaction, revision: moment.revision, history: &history)
         }
         return .session(
-            .written(sessionLogs.write(write, state: state, stage: stage, to: name, moment, history: &history)))
+            .written(
+                sessionLogs.write(
+                    write, state: state, status: status.after(write, under: claim), stage: stage, to: name, moment,
+                    history: &history)))
     }
 
     private func refusal(of condition: Condition, forSession name: [UInt8]) -> Outcome? {

@@ -140,7 +140,7 @@ import Testing
                 data: {"session":"s","revision":17}
 
                 event: error
-                data: {"error":"changes are kept from revision 5 on; read the current state, then watch from its revision","code":"below_floor","floor":5,"revision":14}
+                data: {"error":"changes are kept from revision 5 on; read the current state, then watch from the store's revision plus 1: `revision` in a list of keys, or the Raftd-Revision header for sessions and heaps. To follow one session log, use /v1/sessions/NAME/stream","code":"below_floor","floor":5,"revision":14}
 
 
                 """#)

@@ -74,7 +74,7 @@ struct TextTests {
             for (count, bits) in (0...5).flatMap({ count in (0..<1 << count).map { (count, $0) } }) {
                 let pattern = word(bits, count)
                 let isThere = (0...text.count - count).contains { text[$0...].starts(with: pattern) }
-                #expect(BytePattern(pattern).isIn(text) == isThere, "\(pattern) in \(text)")
+                #expect(BytePattern(pattern).isIn(text[...]) == isThere, "\(pattern) in \(text)")
             }
         }
         #expect(!BytePattern([1, 2, 3]).isIn([1, 2]))

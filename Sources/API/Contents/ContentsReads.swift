@@ -30,7 +30,7 @@ public struct DownloadCall {
     public init(_ request: APIRequest) throws(APIError) {
         self.request = request.http
         name = try request.name()
-        question = .read(.heap(.heap(name)), try request.consistency())
+        question = .read(.withRevision(.heap(.heap(name))), try request.consistency())
         condition = try request.ifMatch()
         known = try EntityTags(request.http.headers.all("if-none-match"), header: "If-None-Match")
     }
@@ -38,9 +38,9 @@ public struct DownloadCall {
     /// Judges conditions and range in the order of RFC 9110, section 13.2.2.
     /// - Throws: any response without contents, 304 among them.
     public func plan(_ answer: Answer) throws(APIError) -> Plan {
-        guard case .heap(.heap(let heap)) = answer else { throw APIError(answer) }
+        guard case .withRevision(.heap(.heap(let heap)), let revision) = answer else { throw APIError(answer) }
         guard let stored = heap.contents else {
-            let headers = [Absence(.heap, name).header]
+            let headers = [Absence(.heap, name).header, .storeRevision(revision)]
             throw heap.tags.isEmpty
                 ? APIError(.notFound, "not_found", "the heap does not exist", headers)
                 : APIError(.notFound, "no_contents", "the heap has tags, but no contents", headers)
@@ -48,7 +48,8 @@ public struct DownloadCall {
         let (manifest, tag) = (stored.manifest, HTTPHeader.entityTag(stored.revision))
         guard condition.holds(for: stored.revision) else { throw .heapCondition(stored.revision) }
         if known?.matchesWeakly(stored.revision) == true { throw APIError(HTTPResponse(.notModified, headers: [tag])) }
-        var head = HTTPResponse(.ok, contentType: manifest.mediaType, headers: [tag] + DownloadCall.headers)
+        var head = HTTPResponse(
+            .ok, contentType: manifest.mediaType, headers: [tag, .storeRevision(revision)] + DownloadCall.headers)
         if let digest = manifest.digest {
             head.headers.append(HTTPHeader("Repr-Digest", "sha-256=:\(Base64.encode(digest.bytes)):"))
         }

@@ -17,6 +17,18 @@ extension JSONWriter {
         pair("changed_at", optional: summary.changedAt.map(UTCTime.text))
         pair("ttl", optionalMilliseconds: summary.ttl)
         pair("expires_in", optionalMilliseconds: summary.remaining)
+        pair("closed", summary.status.closure) { closure, json in
+            json.object { json in
+                json.pair("reason", optional: closure.reason)
+                json.pair("stopped", closure.isStopped)
+            }
+        }
+        pair("writer", summary.status.writer) { writer, json in
+            json.object { json in
+                json.pair("token", writer.token)
+                json.pair("lost", summary.isWriterLost)
+            }
+        }
         if let state = summary.state { pair(state: state) }
     }
 

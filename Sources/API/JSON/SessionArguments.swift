@@ -41,7 +41,7 @@ extension SessionOutcome {
         case .sourceEmpty: "source_empty"
         case .entryMissing: "entry_missing"
         case .appended, .appendedToEmpty, .headMismatch, .indexMismatch, .trimmed, .deleted, .written,
-            .revisionMismatch, .stateTooLarge, .logTruncated, .staged, .stageMismatch:
+            .revisionMismatch, .stateTooLarge, .logTruncated, .staged, .stageMismatch, .logClosed, .logHasWriter:
             nil
         }
     }
@@ -50,7 +50,10 @@ extension SessionOutcome {
     public var rejection: String? {
         switch self {
         case .revisionMismatch(let current?): "the session log is at revision \(current): read it, then retry"
-        case .revisionMismatch(nil): "the session log does not exist: it was never created, was deleted or has expired"
+        case .revisionMismatch(nil): Self.absence
+        case .logClosed: "the session log is closed, so its entries cannot change: fork it, or use another log"
+        case .logHasWriter:
+            "the session log is bound to a writer: wait for it, close the log, or take over after its lease has ended"
         case .stateTooLarge(let byteCount):
             "the session's state would have \(byteCount) bytes, and the limit is \(SessionState.maximumBytes): unset some names"
         case .logTruncated:
@@ -62,6 +65,8 @@ extension SessionOutcome {
         default: nil
         }
     }
+
+    static let absence: String = "the session log does not exist: it was never created, was deleted or has expired"
 
     /// All that a fork may have.
     public static let forkTexts = ["forked", "target_exists", "source_empty", "entry_missing"]

@@ -14,6 +14,13 @@ public struct SessionFields: Sendable {
         case id
         /// Also `data_text`.
         case data
+
+        fileprivate var isOfStep: Bool {
+            switch self {
+            case .inputHeap, .outputHeap, .outputFS, .code, .meta: true
+            case .index, .timestamp, .id, .data: false
+            }
+        }
     }
 
     public static let all = SessionFields(fields: Field.allCases)
@@ -43,30 +50,43 @@ public struct SessionFields: Sendable {
 
     /// True if it selects a member that only steps have, and none that only messages have.
     var isOfSteps: Bool {
-        fields.contains { $0 != .index && $0 != .timestamp } && !fields.contains { $0 == .id || $0 == .data }
+        fields.contains(where: \.isOfStep) && !fields.contains { $0 == .id || $0 == .data }
     }
 
     /// Writes the chosen members of an entry.
     public func write(_ logged: LoggedSessionEntry, to json: inout JSONWriter) {
-        for field in fields {
-            let entry = logged.entry
+        write(logged, omitsUnused: false, to: &json) { $2.value($0, isText: $1) }
+    }
+
+    /// - Parameters:
+    ///   - omitsUnused: true to omit the members of steps from a message.
+    ///   - payload: writes a value that may be large.
+    func write(
+        _ logged: LoggedSessionEntry, omitsUnused: Bool, to json: inout JSONWriter,
+        payload: (ArraySlice<UInt8>, _ isText: Bool, inout JSONWriter) -> Void
+    ) {
+        let entry = logged.entry
+        let omitsStep = omitsUnused && entry.message != nil
+        for field in fields where !(omitsStep && field.isOfStep) {
             switch field {
             case .index: json.pair(field.rawValue, logged.index)
             case .inputHeap: json.pair(field.rawValue, optional: entry.inputHeap)
             case .outputHeap: json.pair(field.rawValue, utf8: entry.outputHeap)
             case .outputFS: json.pair(field.rawValue, optional: entry.outputFS)
-            case .code: json.pair(field.rawValue, utf8: entry.code)
+            case .code:
+                json.key(field.rawValue)
+                payload(entry.code, true, &json)
             case .timestamp: json.pair(field.rawValue, UTCTime.text(milliseconds: logged.timestamp))
             case .meta:
                 // Most entries have none.
                 guard let meta = entry.meta else { continue }
                 json.key(field.rawValue)
-                json.value(json: meta)
+                payload(meta, false, &json)
             case .id: if let id = entry.message?.id { json.pair(field.rawValue, utf8: id) }
             case .data:
                 guard let message = entry.message else { continue }
                 json.key(message.isOpaque ? "data_text" : field.rawValue)
-                if message.isOpaque { json.value(utf8: message.data) } else { json.value(json: message.data) }
+                payload(message.data, message.isOpaque, &json)
             }
         }
     }

@@ -5,7 +5,7 @@ extension SessionWrite {
     /// The range of a TTL, in seconds.
     public static let ttlSeconds: ClosedRange<UInt64> = 1...maximumTTL / 1000
 
-    /// Reads `truncate`, `staged`, `changed_at`, `append`, `set`, `unset` and `ttl` from a client's request.
+    /// Reads all but the condition and the keys from a client's request.
     public init(_ arguments: Arguments) throws(ArgumentFailure) {
         self.init()
         truncation = try arguments.index("truncate")
@@ -16,7 +16,20 @@ extension SessionWrite {
             messages.append(try SessionMessage(value, at: "append[\(place)]"))
         }
         stateChanges = try Self.stateChanges(arguments)
+        binds = try arguments.boolean("writer")
+        closure = try Self.closure(arguments.value("close"))
         if arguments.contains("ttl") { ttl = try arguments.time("ttl", within: Self.ttlSeconds) ?? 0 }
+    }
+
+    private static func closure(_ value: JSONValue?) throws(ArgumentFailure) -> SessionClosure? {
+        guard let value else { return nil }
+        if let closes = value.bool { return closes ? SessionClosure() : nil }
+        guard let object = value.object else {
+            throw ArgumentFailure("close", #"must be true, or an object such as {"reason":"length"}"#)
+        }
+        let arguments = try Arguments(object, allowed: ["reason", "stopped"])
+        return SessionClosure(
+            reason: try arguments.name("reason"), isStopped: try arguments.boolean("stopped") ?? false)
     }
 
     private static func stateChanges(_ arguments: Arguments) throws(ArgumentFailure) -> [SessionState.Change] {
@@ -77,6 +90,12 @@ extension SessionMessage {
 }
 
 extension Arguments {
+    fileprivate func boolean(_ name: String) throws(ArgumentFailure) -> Bool? {
+        guard let value = value(name) else { return nil }
+        guard let flag = value.bool else { throw ArgumentFailure(name, "must be true or false") }
+        return flag
+    }
+
     /// The elements of an array; none if it is absent or `null`.
     func list(_ name: String, maximum: Int) throws(ArgumentFailure) -> [JSONValue] {
         guard let elements = (value(name) ?? []).array else { throw ArgumentFailure(name, "must be an array") }

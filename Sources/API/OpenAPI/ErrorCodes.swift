@@ -27,7 +27,7 @@ enum ErrorCodes {
         Request less, or send it alone over Streamable HTTP
         bad_request | 400 | The request is not valid HTTP | Fix the client or the proxy
         below_floor | 410 | The watch starts at a revision that is no longer in the history | Read the current \
-        state, then watch from its revision
+        state, then watch from the store's revision plus 1
         cluster_port_open | 409 | A token cannot be created while the cluster port has no TLS | Start all nodes with \
         `--cluster-ca` first
         conflict | 409 | The membership change or leadership transfer is not possible or not safe now | Follow the \
@@ -79,6 +79,12 @@ enum ErrorCodes {
         invalid_txn | 400 | The transaction is malformed | Fix the part that the message names
         lease_held | 409 | Another owner holds the lease. The body describes it | Retry later, or pass `wait`
         lease_lost | 412 | The lease has expired or was released | Stop the work; acquire the lease again
+        log_closed | 409 | The session log is closed | Stop writing; fork the log to continue it
+        log_has_writer | 409 | The session log is bound to a writer's lease | Wait, close the log, or take over with \
+        `writer` after the lease has ended
+        log_reset | 410 | The session log was truncated, re-created or restored since the offset | Discard its \
+        entries, and read from offset -1
+        log_trimmed | 410 | The entries after the offset were deleted | Read from offset -1
         log_truncated | 409 | `expected_index` cannot guard a log that was truncated | Guard a step with \
         `expected_head`, or a message with `If-Match`
         method_not_allowed | 405 | The path does not support this method | Use a method from the `Allow` header
@@ -140,6 +146,8 @@ enum ErrorCodes {
         value_too_large | 413 | A value exceeds `--max-value-size`, or a conversation write exceeds \
         `--max-append-size` | Store the data as a heap, or raise the option
         version_not_supported | 505 | The request line names an unsupported HTTP version | Use HTTP/1.1 or HTTP/2
+        writer_lost | 409 | The writer's lease ended before it closed the session log | Treat the log as incomplete, \
+        or wait for a successor with `wait`
         wrong_certificate | 403 | The caller's certificate belongs to another node | Issue a certificate for the \
         node's `--node-id`
         """

@@ -52,6 +52,17 @@ struct OpenAPIHeader: Sendable {
     // MARK: Responses
 
     static let entityTag = OpenAPIHeader("ETag", "string", "The revision of the last change, quoted.")
+    static let storeRevision = OpenAPIHeader(
+        "Raftd-Revision", "count", "The store's revision at a read of sessions or heaps. Watch from the next one.")
+    static let ofStream: [OpenAPIHeader] = [
+        OpenAPIHeader("Stream-Next-Offset", "string", "The offset for the next request."),
+        OpenAPIHeader("Stream-Cursor", "string", "The `cursor` for the next long poll."),
+        OpenAPIHeader("Stream-Up-To-Date", "string", "`true` if the response reaches the end of the log."),
+        OpenAPIHeader("Stream-Closed", "string", "`true` at the end of a closed log."),
+        OpenAPIHeader("Stream-Stopped", "string", "`true` if the log was closed before its writer had finished."),
+        OpenAPIHeader("Stream-Close-Reason", "string", "The percent-encoded reason for closing the log."),
+        OpenAPIHeader("Stream-Writer", "string", "`lost` at the end of a log whose writer's lease has ended."),
+    ]
     static let digest = OpenAPIHeader("Repr-Digest", "string", "`sha-256=:BASE64:` of the whole contents, if known.")
     static let acceptRanges = OpenAPIHeader("Accept-Ranges", "string", "Always `bytes`.")
     static let contentRange = OpenAPIHeader(

@@ -16,6 +16,7 @@ struct OpenAPIContent: Sendable, ExpressibleByStringLiteral {
     static let text = OpenAPIContent([("text/plain", nil)])
     static let page = OpenAPIContent([("text/html", nil)])
     static let watchEvents = OpenAPIContent([("text/event-stream", "Event")])
+    static let logStream = OpenAPIContent([("application/json", "StreamPage"), ("text/event-stream", nil)])
     static let mcpEvents = OpenAPIContent([("text/event-stream", nil)])
     static let mcpResponse = OpenAPIContent([("application/json", "JSONRPC"), ("text/event-stream", nil)])
     static let anyJSON = OpenAPIContent([("application/json", nil)])
@@ -72,7 +73,7 @@ struct OpenAPIResponse: Sendable {
         .init(403, "The token, the web origin or the client's address lacks permission."),
         .init(
             404, "The resource does not exist if the Raftd-Absent header names it; otherwise the path is unknown.",
-            "Error", [.absent]),
+            "Error", [.absent, .storeRevision]),
         .init(405, "The path does not support this method.", "Error", [.allow]),
         .init(408, "The request did not arrive in time."),
         .init(409, "The request conflicts with the current state. Nothing was changed."),

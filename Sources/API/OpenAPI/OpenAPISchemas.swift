@@ -71,7 +71,9 @@ enum OpenAPISchemas {
         "latest": {"anyOf": [{"fields": {"output_heap": "string", "timestamp": "time"}}, "null"]},
         "forked_from": {"anyOf": [{"fields": {"session": "string", "through": "count"}}, "null"]},
         "revision": "count", "epoch": "count", "changed_at": {"anyOf": ["time", "null"]},
-        "ttl": "number|null", "expires_in": "number|null"
+        "ttl": "number|null", "expires_in": "number|null",
+        "closed": {"anyOf": [{"fields": {"reason": "string|null", "stopped": "boolean"}}, "null"]},
+        "writer": {"anyOf": [{"fields": {"token": "count", "lost": "boolean"}}, "null"]}
         """
 
     private static let stagedTime: String = #""timestamp?": {"anyOf": ["time", "null"]}"#
@@ -90,6 +92,10 @@ enum OpenAPISchemas {
             "set?": "object|null", "unset?": {"type": ["array", "null"], "items": "string"},
             "ttl?": {"type": ["number", "null"], "minimum": 1, "maximum": \(SessionWrite.ttlSeconds.upperBound),
                 "description": "Seconds after the last write; null removes the TTL."},
+            "writer?": {"type": ["boolean", "null"],
+                "description": "true binds the log to the lease in If-Lease or End-Lease; false unbinds it."},
+            "close?": {"anyOf": ["boolean", {"fields": {"reason?": "Name|null", "stopped?": "boolean|null"}}, "null"],
+                "description": "Closes the log after the appends. Without `writer`, it stops a bound log."},
             "keys?": {"anyOf": [\(steps(keyWrites)), "null"]}}},
          "SessionWritten": {"fields": {"revision": "count", "epoch": "count", "next_index": "count",
             "created": "boolean", "changed_at": "time"}},
@@ -103,6 +109,11 @@ enum OpenAPISchemas {
                 {"fields": {"id?": "Name|null", "data_text": "string", \(stagedTime)}},
                 {"fields": {"input_heap?": "Name|null", "output_heap": "Name", "output_fs?": "Name|null",
                     "code": "string", "meta?": "object|null", \(stagedTime)}}]}}}},
+         "WriteConflict": {"fields": {"error": "string",
+            "code": {"enum": ["log_closed", "log_has_writer", "stage_mismatch"]}, "count?": "integer|null"}},
+         "StreamPage": {"type": "array", "items": "any", "description": "Entries, or their data with `values=true`."},
+         "OffsetGone": {"fields": {"error": "string", "code": {"enum": ["log_reset", "log_trimmed"]},
+            "first_index?": "count"}},
          "Staged": {"fields": {"count": "count"}},
          "StageMismatch": {"fields": {"error": "string", "code": {"const": "stage_mismatch"}, "count": "integer|null"}},
          "Entry": {"fields": {"index?": "count", "input_heap?": "string|null", "output_heap?": "string",

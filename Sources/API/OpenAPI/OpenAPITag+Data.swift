@@ -46,18 +46,21 @@ extension OpenAPITag {
             operations: [
                 .init(
                     request: "GET /v1/sessions", id: "listSessions",
-                    summary: "Lists the names of all session logs, in byte order or by last change.", answer: "Sessions"
-                ),
+                    summary: "Lists the names of all session logs, in byte order or by last change.",
+                    answer: "Sessions", answerHeaders: [.storeRevision]),
                 .init(
                     request: "GET /v1/sessions/{name}", id: "getSession",
                     summary: "Returns the indexes, revision, state, TTL and fork origin of a session log.",
-                    answer: "Session", answerHeaders: [.entityTag], others: [notModified]),
+                    answer: "Session", answerHeaders: [.entityTag, .storeRevision], others: [notModified]),
                 .init(
                     request: "POST /v1/sessions/{name}", id: "writeSession",
                     summary:
                         "Truncates a session log, appends messages, updates its state and TTL, and writes keys, atomically.",
                     body: "SessionWrite", answer: "SessionWritten", condition: "RevisionMismatch",
-                    headers: [.ifMatch, .ifAbsent], answerHeaders: [.entityTag], others: [stageMismatch]),
+                    headers: [.ifMatch, .ifAbsent], answerHeaders: [.entityTag],
+                    others: [
+                        .init(409, "The log is closed or has a writer, or the stage does not match.", "WriteConflict")
+                    ]),
                 .init(
                     request: "DELETE /v1/sessions/{name}", id: "deleteSession", summary: "Deletes a session log.",
                     answer: "Deleted", condition: "RevisionMismatch", headers: [.ifMatch]),
@@ -66,7 +69,8 @@ extension OpenAPITag {
                     summary: "Deletes the session logs with a prefix, up to 1,000 per request.", answer: "DeletedKeys"),
                 .init(
                     request: "GET /v1/sessions/{name}/entries", id: "listEntries",
-                    summary: "Lists the entries of a session log, oldest or newest first.", answer: "Entries"),
+                    summary: "Lists the entries of a session log, oldest or newest first.", answer: "Entries",
+                    answerHeaders: [.storeRevision]),
                 .init(
                     request: "POST /v1/sessions/{name}/entries", id: "appendEntry",
                     summary: "Appends an entry, and assigns it the next index and a timestamp.", body: "Append",
@@ -76,7 +80,18 @@ extension OpenAPITag {
                     summary: "Deletes the entries before an index.", answer: "Trimmed"),
                 .init(
                     request: "GET /v1/sessions/{name}/entries/latest", id: "latestEntry",
-                    summary: "Returns the newest entry of a session log.", answer: "Entry"),
+                    summary: "Returns the newest entry of a session log.", answer: "Entry",
+                    answerHeaders: [.storeRevision]),
+                .init(
+                    request: "GET /v1/sessions/{name}/stream", id: "streamSession",
+                    summary: "Follows a session log by page, long poll or server-sent events (Durable Streams format).",
+                    answer: .logStream, headers: [.lastEventID],
+                    answerHeaders: OpenAPIHeader.ofStream,
+                    others: [
+                        .init(204, "There are no new entries.", .empty, OpenAPIHeader.ofStream),
+                        .init(409, "All entries were delivered, and the writer is lost."),
+                        .init(410, "The offset is no longer in the log.", "OffsetGone"),
+                    ]),
                 .init(
                     request: "POST /v1/sessions/{name}/fork", id: "forkSession",
                     summary: "Copies a session log to a new name, in full or up to an entry.", body: "Fork",
@@ -84,15 +99,12 @@ extension OpenAPITag {
                 .init(
                     request: "POST /v1/sessions/{name}/stage", id: "stageEntries",
                     summary: "Adds entries to a hidden stage, which a later write moves into the log atomically.",
-                    body: "Stage", answer: "Staged", others: [stageMismatch]),
+                    body: "Stage", answer: "Staged",
+                    others: [.init(409, "The stage is missing, or does not match the request.", "StageMismatch")]),
                 .init(
                     request: "DELETE /v1/sessions/{name}/stage", id: "discardStage", summary: "Deletes a stage.",
                     answer: "Deleted"),
             ])
-    }
-
-    private static var stageMismatch: OpenAPIResponse {
-        .init(409, "The stage is missing, or does not match the request.", "StageMismatch")
     }
 
     @_optimize(none)
@@ -104,10 +116,11 @@ extension OpenAPITag {
                     request: "GET /v1/heaps/{name}", id: "getHeap",
                     summary: "Returns the contents of a heap, or a byte range.", answer: .contents,
                     headers: [.range, .ifRange, .ifMatch, .ifChanged],
-                    answerHeaders: [.entityTag, .digest, .acceptRanges],
+                    answerHeaders: [.entityTag, .digest, .acceptRanges, .storeRevision],
                     others: [
                         .init(
-                            206, "The requested range.", .contents, [.entityTag, .digest, .acceptRanges, .contentRange]),
+                            206, "The requested range.", .contents,
+                            [.entityTag, .digest, .acceptRanges, .contentRange, .storeRevision]),
                         .init(416, "The range is outside the heap's contents.", "Error", [.entityTag, .contentRange]),
                         notModified,
                     ]),
@@ -126,10 +139,10 @@ extension OpenAPITag {
                 .init(
                     request: "GET /v1/heaps", id: "queryHeaps",
                     summary: "Lists the heaps that have all of the given tags. Any page may be short or empty.",
-                    answer: "Heaps"),
+                    answer: "Heaps", answerHeaders: [.storeRevision]),
                 .init(
                     request: "GET /v1/heaps/{name}/tags", id: "getTags", summary: "Returns the tags of a heap.",
-                    answer: "Tagged"),
+                    answer: "Tagged", answerHeaders: [.storeRevision]),
                 .init(
                     request: "PUT /v1/heaps/{name}/tags", id: "setTags", summary: "Replaces all tags of a heap.",
                     body: "Tags", answer: "Tagged"),

@@ -19,6 +19,16 @@ public struct APICall: Sendable {
         self.wait = wait
         self.respond = respond
     }
+
+    /// A read whose response has the store's revision, from which a watch can continue.
+    init(reading query: Query, _ consistency: Consistency, _ respond: @escaping @Sendable (Answer) -> HTTPResponse) {
+        self.init(.read(.withRevision(query), consistency)) { answer in
+            guard case .withRevision(let answer, let revision) = answer else { return answer.refusal }
+            var response = respond(answer)
+            response.headers.append(.storeRevision(revision))
+            return response
+        }
+    }
 }
 
 /// The time that a request may wait for a lease, being asked again whenever the lease has changed.

@@ -24,7 +24,7 @@ extension APIRequest {
         try lease().map { .underLease($0.claim, ends: $0.ends, operation) } ?? operation
     }
 
-    private func lease() throws(APIError) -> (claim: LeaseClaim, ends: Bool)? {
+    func lease() throws(APIError) -> (claim: LeaseClaim, ends: Bool)? {
         let (needed, ended) = (http.headers.first("if-lease"), http.headers.first("end-lease"))
         guard let text = ended ?? needed else { return nil }
         guard needed == nil || ended == nil else {

@@ -79,5 +79,7 @@ extension APIError {
 }
 
 extension HTTPHeader {
+    static func storeRevision(_ revision: UInt64) -> HTTPHeader { HTTPHeader("Raftd-Revision", String(revision)) }
+
     static func entityTag(_ revision: UInt64) -> HTTPHeader { HTTPHeader("ETag", "\"\(revision)\"") }
 }

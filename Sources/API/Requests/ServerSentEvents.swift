@@ -18,13 +18,13 @@ public enum ServerSentEvents {
         text.append(contentsOf: "event: \(name)\n".utf8)
         if let id { text.append(contentsOf: "id: \(id)\n".utf8) }
         text.append(contentsOf: "data: ".utf8)
-        append(data, to: &text)
+        append(json: data[...], to: &text)
         text.append(contentsOf: "\n\n".utf8)
     }
 
     /// Escapes U+0085, U+2028 and U+2029, at which the `splitlines` of Python ends a line. JSON has them only within strings.
-    private static func append(_ json: [UInt8], to text: inout [UInt8]) {
-        var rest = json[...]
+    static func append(json: ArraySlice<UInt8>, to text: inout [UInt8]) {
+        var rest = json
         while let start = rest.firstIndex(where: { $0 == 0xC2 || $0 == 0xE2 }) {
             text.append(contentsOf: rest[..<start])
             let separator = separators.first { rest[start...].starts(with: $0.utf8) }

@@ -26,6 +26,8 @@ extension APIServer {
             "raftd_http_connections_refused_total", "counter", "Client connections rejected at the connection limit.",
             UInt64(counters.connectionsRefused))
         document.add("raftd_http_streams", "gauge", "Open REST and MCP change streams.", UInt64(streams.count))
+        document.add(
+            "raftd_session_readers", "gauge", "Open requests that follow a session log.", UInt64(logStreams.count))
         document.add("raftd_http_watches", "gauge", "Open change streams that are watches.", UInt64(streams.watchCount))
     }
 }

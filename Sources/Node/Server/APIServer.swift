@@ -37,6 +37,7 @@ final class APIServer {
     /// See ``OpenDirectory``.
     private let servesAnybody: Bool
     let streams: EventStreams
+    let logStreams: LogStreams
     private let leaseWaits: LeaseWaits
     /// Nil without TLS.
     var certificates: CertificateReload?
@@ -63,6 +64,7 @@ final class APIServer {
             wantsCertificates: options.security.clusterAuthority != nil && !options.security.isInsecure)
         openCalls = OpenCalls(replica: replica, tokens: authenticator.tokens, connections: connections.clients)
         streams = EventStreams(on: loop, replica: replica, openCalls: openCalls, idleMilliseconds: times.idle)
+        logStreams = LogStreams(replica: replica, openCalls: openCalls, environment: LoopEnvironment(on: loop))
         leaseWaits = LeaseWaits(on: loop, replica: replica, openCalls: openCalls)
         transfers = HeapTransfers(on: loop, replica: replica, openCalls: openCalls)
         etcd = EtcdServer(
@@ -189,6 +191,7 @@ final class APIServer {
     func applied() {
         // First, so that nothing more is sent to a caller whose token is revoked.
         openCalls.applied()
+        logStreams.applied()
         streams.applied()
         leaseWaits.applied()
         etcd.applied()
@@ -240,6 +243,7 @@ final class APIServer {
                     "\(handle.client.ip): \(request.methodText) \(String(decoding: request.path, as: UTF8.self)): \(error.reason?.message ?? "")"
                 ))
         }
+        if routes.isLogStream(request.route) { return handle.respond(StreamRequest.response(to: error, of: request)) }
         guard routes.speaksJSONRPC(request.route) else { return handle.respond(error.response) }
         handle.respond(sse?.refuse(request, error) ?? MCPEndpoint.response(to: error, of: request))
     }
@@ -309,6 +313,7 @@ final class APIServer {
     ) throws(APIError) {
         switch handler {
         case .watch: try watch(request, handle)
+        case .logStream: try LogStreamChannel.serve(request, handle, by: logStreams)
         case .backup: try Backup.take(of: replica, by: request.caller, handle, openCalls)
         case .etcd: GatewayChannel.serve(request, handle, by: etcd)
         case .upload: try transfers.upload(request, handle)

@@ -28,7 +28,11 @@ final class StartupPorts {
             settings.maxConnections = connections
             settings.maxLingering = limit.lingering
             settings.servesHTTP2 = servesHTTP2
-            settings.policy = { _, _ in StartupPorts.policy(progress()) }
+            settings.policy = { [origins = options.originValidator] request, _ in
+                var policy = StartupPorts.policy(progress())
+                if servesHTTP2 { policy.responseHeaders = origins.sharingHeaders(for: request) }
+                return policy
+            }
             let server = try HTTPServer(on: loop, address: address, options: settings) { request, handle in
                 var response = StartupPorts.response(to: request, of: options.nodeID, progress())
                 // Only new connections are served when the start is over.
@@ -68,9 +72,7 @@ final class StartupPorts {
         case "/readyz": return text(.serviceUnavailable, "log: failed: \(progress)\n")
         case "/raft/report": return MemberReport.starting(nodeID, progress)
         default:
-            return .error(
-                .serviceUnavailable, code: "unavailable", message: "this node is starting: \(progress)",
-                retryAfterSeconds: 1)
+            return StreamRequest.response(to: .unavailable("this node is starting: \(progress)"), of: request)
         }
     }
 }

@@ -25,6 +25,7 @@ extension StateMachine {
         case .etcd(let operation): keyspace.answer(operation)
         case .etcdKey(let key): .etcdKey(etcdKey(key), revision: etcdRevision)
         case .revision: .revision(lastApplied)
+        case .withRevision(let query): .withRevision(answer(query), lastApplied)
         case .snapshot: .snapshot(self)
         case .tokens: .tokens(allTokens, isClosed: isClosed)
         }

@@ -1,3 +1,4 @@
+import Raft
 import StateMachine
 
 /// The conversations that the applied commands lead to, computed by the simplest means. Their names begin with ``prefix``.
@@ -8,6 +9,7 @@ struct ConversationModel {
         var state: [[UInt8]: [UInt8]] = [:]
         var ttl: UInt64?
         var isTruncated: Bool = false
+        var status: SessionStatus = .open
         /// The last index that came from the log which it was forked from.
         var forkedThrough: UInt64?
         var revision: UInt64
@@ -34,6 +36,8 @@ struct ConversationModel {
     private(set) var logs: [[UInt8]: Log] = [:]
     /// By log and id.
     private var stages: [[UInt8]: [[UInt8]: Stage]] = [:]
+    /// The tokens of the held leases whose names begin with ``prefix``.
+    private var leases: [[UInt8]: UInt64] = [:]
     /// The index of the last entry that concerned conversations.
     private(set) var lastChange: UInt64 = 0
     private(set) var expiredCount: Int = 0
@@ -50,12 +54,36 @@ struct ConversationModel {
     /// The part of a log's TTL that is left.
     func remaining(of log: Log) -> UInt64? { log.ttl.map { $0 - min($0, clock - log.renewedAt) } }
 
+    func isWriterLost(of log: Log) -> Bool { log.status.writer.map { leases[$0.name] != $0.token } ?? false }
+
+    mutating func perform(_ command: LeaseCommand, at position: LogPosition) {
+        switch command {
+        case .grant(let name, _, _, _) where name.starts(with: Self.prefix):
+            leases[name] = leases[name] ?? position.index
+        case .expire(let claims, position.term):
+            for claim in claims where leases[claim.name] == claim.token {
+                leases[claim.name] = nil
+                lastChange = position.index
+            }
+        default: break
+        }
+    }
+
     /// - Returns: `nil` if the operation does not concern conversations.
     mutating func perform(_ operation: Operation, index: UInt64, timestamp: UInt64) -> Outcome? {
         switch operation {
         case .session(let command) where command.session.starts(with: Self.prefix):
             lastChange = index
             return .session(perform(command, timestamp: timestamp))
+        case .underLease(let claim, let ends, .session(let command)) where claim.name.starts(with: Self.prefix):
+            lastChange = index
+            guard leases[claim.name] == claim.token else { return .leaseLost }
+            let outcome = perform(command, under: claim, timestamp: timestamp)
+            switch outcome {
+            case .written, .deleted: if ends { leases[claim.name] = nil }
+            default: break
+            }
+            return .session(outcome)
         case .deleteSessions(let prefix):
             lastChange = index
             let count: Int = logs.count
@@ -74,12 +102,15 @@ struct ConversationModel {
         }
     }
 
-    private mutating func perform(_ command: SessionCommand, timestamp: UInt64) -> SessionOutcome {
+    private mutating func perform(_ command: SessionCommand, under claim: LeaseClaim? = nil, timestamp: UInt64)
+        -> SessionOutcome
+    {
         let (name, index): ([UInt8], UInt64) = (command.session, lastChange)
         let before: Log? = logs[name]
         var log: Log = before ?? Log(revision: index, epoch: index)
         switch command.action {
         case .write(let write):
+            if let rejection = changeStatus(of: &log, by: write, under: claim) { return rejection }
             guard write.condition.holds(for: before?.revision) else {
                 return .revisionMismatch(current: before?.revision)
             }
@@ -92,6 +123,7 @@ struct ConversationModel {
                     revision: log.revision, epoch: log.epoch, next: log.next, changedAt: log.changedAt,
                     isCreated: before == nil))
         case .append(let entry, _, let expected, _):
+            if log.status != .open { return log.status.closure == nil ? .logHasWriter : .logClosed }
             if expected != nil, log.isTruncated { return .logTruncated }
             guard expected ?? log.next == log.next else { return .indexMismatch(next: log.next) }
             log.entries.append(entry)
@@ -108,6 +140,7 @@ struct ConversationModel {
             guard !log.entries.isEmpty else { return .sourceEmpty }
             guard logs[target] == nil else { return .targetExists }
             (log.epoch, log.isTruncated, log.forkedThrough) = (index, false, log.next - 1)
+            log.status = .open
             if case .copy = command.action { log.forkedThrough = nil }
             store(log, as: target, timestamp: timestamp)
             return .forked(revision: index)
@@ -120,6 +153,22 @@ struct ConversationModel {
         case .discardStage(let id):
             return .deleted(revision: index, deleted: stages[name]?.removeValue(forKey: id) != nil)
         }
+    }
+
+    /// - Returns: the rejection, if there is one.
+    private func changeStatus(of log: inout Log, by write: SessionWrite, under claim: LeaseClaim?) -> SessionOutcome? {
+        let changesEntries = !write.messages.isEmpty || write.truncation != nil || write.staged != nil
+        let writer = log.status.writer
+        if log.status.closure != nil { return changesEntries || write.binds != nil ? .logClosed : nil }
+        if write.binds == true, let claim {
+            guard writer == nil || writer == claim || isWriterLost(of: log) else { return .logHasWriter }
+            log.status = write.closure.map(SessionStatus.closed) ?? .bound(claim)
+        } else if writer != nil, changesEntries {
+            return .logHasWriter
+        } else if let closure = write.closure {
+            log.status = .closed(SessionClosure(reason: closure.reason, isStopped: writer != nil))
+        }
+        return nil
     }
 
     private mutating func stage(_ batch: StageBatch, for name: [UInt8]) -> SessionOutcome {
@@ -189,6 +238,7 @@ struct ConversationModel {
             var values: [[UInt8]: [UInt8]] = [:]
             found.state?.forEach { values[Array($0)] = Array($1) }
             guard entries.map(\.entry) == log.entries, found.indexes == log.first..<log.next, values == log.state,
+                found.status == log.status, found.isWriterLost == isWriterLost(of: log),
                 (found.revision, found.epoch, found.changedAt) == (log.revision, log.epoch, log.changedAt),
                 (found.ttl, found.remaining, found.origin?.last) == (log.ttl, remaining(of: log), log.forkedThrough)
             else { return "\(found) as \(name.text), where \(log) belongs" }

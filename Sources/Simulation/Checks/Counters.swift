@@ -70,6 +70,11 @@ public enum Counter: String, CaseIterable, Sendable {
     case chunkSwept = "chunks swept"
     case conversationWritten = "writes of conversations"
     case conversationExpired = "conversations that expired"
+    case tokenRead = "tokens received by readers"
+    case replyCompleted = "readers that saw a complete reply"
+    case replyStopped = "readers that saw a stopped reply"
+    case writerLost = "readers that saw a lost writer"
+    case logReset = "readers whose log was reset"
     case leaseGranted = "leases granted"
     case leaseLost = "owners that had lost their lease"
 }
@@ -97,7 +102,7 @@ public struct Counters: Sendable {
         case .outcome(.session(.forked)): add(.logForked)
         case .outcome(.heap): add(.tagsChanged)
         case .outcome, .value, .page, .level, .session, .heap, .lease, .renewed, .revision, .snapshot, .tokens,
-            .excerpt, .leaseTime, .keyspace, .etcdKey, .bytes, .done, .failed:
+            .excerpt, .leaseTime, .keyspace, .etcdKey, .bytes, .done, .withRevision, .failed:
             break
         }
     }

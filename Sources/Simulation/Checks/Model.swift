@@ -22,6 +22,7 @@ struct Model {
     private(set) var resources = ResourceModel()
     private(set) var contents = ContentsModel()
     private(set) var conversations: ConversationModel = ConversationModel()
+    private(set) var replies: ReplyModel = ReplyModel()
     /// The outcomes of commands of conversations, by the scope of their idempotency key. Looked up, never iterated.
     private(set) var outcomes: [[UInt8]: Outcome] = [:]
     /// The last format that an upgrade entry has enabled.
@@ -48,6 +49,8 @@ struct Model {
             throw Violation("the command at \(entry.position) cannot be read: \(error)")
         }
         guard isFirst(command) else { return }
+        defer { if conversations.lastChange == entry.index { replies.update(from: conversations, index: entry.index) } }
+        if case .lease(let lease) = command.operation { conversations.perform(lease, at: entry.position) }
         guard let outcome = conversations.perform(command.operation, index: entry.index, timestamp: timestamp) else {
             return perform(command.operation, index: entry.index)
         }

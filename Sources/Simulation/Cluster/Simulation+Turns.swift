@@ -35,7 +35,7 @@ extension Simulation {
         for effect in effects { perform(effect, at: node) }
         noteVoters(of: replica.raft, node)
         checkDiagnostics(of: node, replica, after: effects)
-        onTurnEnd?(node)
+        for observer in onTurnEnd { observer(node) }
         if node.stopMessage != nil { return end(node) }
         if node.endsWhenQuiet, replica.isQuiet { return kill(node.place) }
         if node.crashesAfterTurn { return crash(node.place) }

@@ -35,7 +35,7 @@ public final class Simulation {
     /// Called when a process has ended: it answers nobody any more.
     var onEnd: ((_ node: Int) -> Void)?
     /// Called after each turn of a node.
-    var onTurnEnd: ((SimulatedNode) -> Void)?
+    var onTurnEnd: [(SimulatedNode) -> Void] = []
     /// The time that the node at a place takes to apply an entry on a worker; random by default.
     public var workerMilliseconds: ((Int) -> UInt64)?
     /// Checks the state of the node at a place after each of its turns.

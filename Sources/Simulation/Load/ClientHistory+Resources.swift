@@ -48,7 +48,8 @@ extension HistorySessionResult {
         case .entryMissing: self = .entryMissing
         case .trimmed(let revision, let removed): self = .trimmed(revision: revision, removed: removed)
         case .deleted(let revision, let deleted): self = .deleted(revision: revision, deleted: deleted)
-        case .appendedToEmpty, .written, .revisionMismatch, .stateTooLarge, .logTruncated, .staged, .stageMismatch:
+        case .appendedToEmpty, .written, .revisionMismatch, .stateTooLarge, .logTruncated, .logClosed, .logHasWriter,
+            .staged, .stageMismatch:
             preconditionFailure("only ConversationLoad leads to \(outcome)")
         }
     }
@@ -67,7 +68,7 @@ extension HistorySessionResult {
 extension HistoryEntry {
     /// All but the heap in one text: it comes back as it was given, or not.
     fileprivate init(_ entry: SessionEntry, _ symbols: inout SymbolTable) {
-        let rest = [entry.inputHeap ?? [], entry.outputFS ?? [], entry.code].joined(separator: Array(" | ".utf8))
+        let rest = [entry.inputHeap ?? [], entry.outputFS ?? [], Array(entry.code)].joined(separator: Array(" | ".utf8))
         self.init(heap: symbols.intern(entry.outputHeap), code: symbols.intern(Array(rest)))
     }
 }

@@ -130,6 +130,7 @@ final class ConversationLoad {
         }
         if random.chance(30) { write.ttl = random.chance(20) ? 0 : UInt64.random(in: Self.ttls, using: &random) }
         if random.chance(30) { write.keys = [random.chance(80) ? .put(key: name, value: label()) : .delete(key: name)] }
+        if simulation.model.format >= .format8, random.chance(2) { write.closure = SessionClosure(reason: label()) }
         return write
     }
 

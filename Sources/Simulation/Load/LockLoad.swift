@@ -58,7 +58,7 @@ final class LockLoad {
         self.simulation = simulation
         random = SeededRandom(seed: simulation.random.next())
         servers = simulation.nodes.map { _ in nil }
-        simulation.onTurnEnd = { [weak self] in self?.turnEnded(at: $0) }
+        simulation.onTurnEnd.append { [weak self] in self?.turnEnded(at: $0) }
     }
 
     /// Begins at some moment in the first half, so that revisions are not counted before.

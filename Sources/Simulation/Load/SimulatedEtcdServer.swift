@@ -11,7 +11,7 @@ final class SimulatedEtcdServer: ReplicaClient, EtcdEnvironment {
         replica: self, tokens: tokens, openCalls: openCalls, environment: self, settings: EtcdSettings())
     private lazy var tokens = TokenVerifier(
         self, wallClock: { 0 }, isOperatorToken: { _ in false }, hasDigest: { _, _ in false })
-    private lazy var openCalls = OpenCalls(replica: self, tokens: tokens, connections: 1000)
+    private(set) lazy var openCalls = OpenCalls(replica: self, tokens: tokens, connections: 1000)
 
     private unowned let simulation: Simulation
     private unowned let node: SimulatedNode

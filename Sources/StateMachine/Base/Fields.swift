@@ -26,6 +26,10 @@ extension [UInt8]: ByteEncodable {
     func encode(into writer: inout ByteWriter) { writer.appendLengthPrefixed(self) }
 }
 
+extension ArraySlice<UInt8>: ByteEncodable {
+    func encode(into writer: inout ByteWriter) { writer.appendLengthPrefixed(self) }
+}
+
 /// A flag, and the value if there is one.
 extension Optional: ByteEncodable where Wrapped: ByteEncodable {
     func encode(into writer: inout ByteWriter) {

@@ -1,30 +1,28 @@
 import Raft
 
-/// The MCP sessions that have ended lately, or were subscribed to something else, for streams that follow them. Not part of the state: neither the hash nor a
-/// snapshot has them.
-struct MCPSessionNews: Sendable {
-    /// The most that are kept.
-    private static let maximumCount = 4096
+/// The subjects of the latest changes, for waking the streams that follow them. Neither hashed nor in snapshots.
+struct RecentChanges<Subject: Sendable>: Sendable {
+    private static var maximumCount: Int { 4096 }
 
-    private var changes: [(index: LogIndex, session: MCPSessionID)] = []
+    private var changes: [(index: LogIndex, subject: Subject)] = []
     /// All changes after this entry are here.
     private var floor: LogIndex
 
     /// - Parameter index: the last entry applied.
     init(after index: LogIndex = 0) { floor = index }
 
-    mutating func note(_ session: MCPSessionID, at index: LogIndex) {
-        changes.append((index, session))
-        guard changes.count > MCPSessionNews.maximumCount else { return }
+    mutating func note(_ subject: Subject, at index: LogIndex) {
+        changes.append((index, subject))
+        guard changes.count > Self.maximumCount else { return }
         let dropped = changes.count / 2
         floor = changes[dropped - 1].index
         changes.removeFirst(dropped)
     }
 
-    /// The sessions that have changed after an entry; `nil` if some of them may be forgotten.
+    /// The subjects that changed after an entry; `nil` if some of them were evicted.
     /// - Complexity: O(changes after it).
-    func sessions(changedAfter index: LogIndex) -> [MCPSessionID]? {
+    func subjects(changedAfter index: LogIndex) -> [Subject]? {
         guard index >= floor else { return nil }
-        return changes.reversed().prefix { $0.index > index }.map(\.session)
+        return changes.reversed().prefix { $0.index > index }.map(\.subject)
     }
 }

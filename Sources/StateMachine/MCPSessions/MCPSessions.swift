@@ -29,7 +29,7 @@ struct MCPSessions: Sendable {
     private(set) var bytes = 0
     /// The sum over the sessions.
     private(set) var hash = StateHash.zero
-    var news = MCPSessionNews()
+    var news = RecentChanges<MCPSessionID>()
 
     init(limits: Limits = .standard) { self.limits = limits }
 

@@ -49,7 +49,7 @@ public struct SessionCommand: Sendable, Equatable {
         case .fork: .tokens
         case .copy, .trim, .delete: .first
         case .deleteIf: .backups
-        case .write(let write): write.staged == nil ? .backups : .format8
+        case .write(let write): write.isExtended ? .format8 : .backups
         case .stage, .discardStage: .format8
         }
     }
@@ -104,7 +104,7 @@ public enum ExpectedHead: Sendable, Equatable {
 //     session        length, bytes
 //     action         u8   1: append, 2: copy, 3: trim, 4: delete, 5: append with more, 6: fork,
 //                         7: deleteIf, with a condition as in Condition.swift, 8: write, as in SessionWrite.swift,
-//                         9: write with a stage, 10: stage, as in StageBatch.swift,
+//                         9: extended write, 10: stage, as in StageBatch.swift,
 //                         11: discardStage, with the id (length, bytes)
 //       append       expected head u8 (0: anything, 1: empty, 2: a heap, then length and bytes), entry as in SessionEntry.swift
 //       with more    u8 (0: at any index), index u64 if it is 1; tags as in HeapCommand.swift; as append; u8 (0: no meta), length and bytes
@@ -133,7 +133,7 @@ extension SessionCommand: ByteEncodable {
         case .trim(let index): writer.append(kind: 3, index)
         case .delete: writer.append(kind: 4)
         case .deleteIf(let condition): writer.append(kind: 7, condition)
-        case .write(let write): writer.append(kind: write.staged == nil ? 8 : 9, write)
+        case .write(let write): writer.append(kind: write.isExtended ? 9 : 8, write)
         case .stage(let batch): writer.append(kind: 10, batch)
         case .discardStage(let id): writer.append(kind: 11, id)
         }
@@ -160,7 +160,7 @@ extension SessionCommand: ByteEncodable {
         case 3: self.init(session, .trim(before: try reader.readUInt64()))
         case 4: self.init(session, .delete)
         case 7: self.init(session, .deleteIf(try Condition(reading: &reader)))
-        case 8, 9: self.init(session, .write(try SessionWrite(reading: &reader, hasStage: kind == 9)))
+        case 8, 9: self.init(session, .write(try SessionWrite(reading: &reader, isExtended: kind == 9)))
         case 10: self.init(session, .stage(try StageBatch(reading: &reader)))
         case 11: self.init(session, .discardStage(id: try reader.readName()))
         default: throw .unknown("the change \(kind) of a session log is unknown")

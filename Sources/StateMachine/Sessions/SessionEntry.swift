@@ -10,9 +10,9 @@ public struct SessionEntry: Sendable, Equatable {
     /// The file system that it left; `nil` when it has none.
     public let outputFS: [UInt8]?
     /// UTF-8, of any length.
-    public let code: [UInt8]
+    public let code: ArraySlice<UInt8>
     /// More that is to be kept of the step, such as its status and its cost: a JSON object, as text.
-    public private(set) var meta: [UInt8]?
+    public private(set) var meta: ArraySlice<UInt8>?
     /// `nil` for a step.
     public private(set) var message: SessionMessage?
 
@@ -25,8 +25,8 @@ public struct SessionEntry: Sendable, Equatable {
         self.inputHeap = inputHeap
         self.outputHeap = outputHeap
         self.outputFS = outputFS
-        self.code = code
-        self.meta = meta
+        self.code = code[...]
+        self.meta = meta?[...]
     }
 
     /// All texts together, in bytes.
@@ -70,20 +70,16 @@ extension SessionEntry {
     }
 
     /// Reads all but the meta.
-    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
-        let inputHeap = try reader.readOptionalName()
-        let outputHeap = try reader.readName()
-        let outputFS = try reader.readOptionalName()
-        let code = try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
-        guard UTF8Text.isValid(code) else { throw .malformed("the code is not valid UTF-8") }
-        self.init(inputHeap: inputHeap, outputHeap: outputHeap, outputFS: outputFS, code: code)
+    init(reading reader: inout ByteReader, validates: Bool = true) throws(ByteReader.Failure) {
+        inputHeap = try reader.readOptionalName()
+        outputHeap = try reader.readName()
+        outputFS = try reader.readOptionalName()
+        code = try reader.readText("the code", validates: validates)
     }
 
     /// Reads the meta, which entries without one have no place for.
-    mutating func readMeta(from reader: inout ByteReader) throws(ByteReader.Failure) {
-        let bytes = try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
-        guard UTF8Text.isValid(bytes) else { throw .malformed("the meta of an entry is not valid UTF-8") }
-        meta = bytes
+    mutating func readMeta(from reader: inout ByteReader, validates: Bool = true) throws(ByteReader.Failure) {
+        meta = try reader.readText("the meta of an entry", validates: validates)
     }
 
     /// The entry as a log keeps it.
@@ -115,13 +111,15 @@ extension SessionSummary.Latest {
 }
 
 extension LoggedSessionEntry {
-    /// Reads what ``SessionEntry/encode(timestamp:)`` wrote, and nothing behind it.
-    init(index: UInt64, _ bytes: ArraySlice<UInt8>) throws(ByteReader.Failure) {
+    /// Reads what ``SessionEntry/encode(timestamp:)`` wrote, and nothing behind it. Its texts share `bytes`.
+    init(index: UInt64, _ bytes: ArraySlice<UInt8>, validates: Bool = true) throws(ByteReader.Failure) {
         var reader = ByteReader(bytes)
         let timestamp = try reader.readUInt64()
         var entry =
-            try reader.isAtMessage ? SessionEntry(SessionMessage(reading: &reader)) : SessionEntry(reading: &reader)
-        if entry.message == nil, !reader.isAtEnd { try entry.readMeta(from: &reader) }
+            try reader.isAtMessage
+            ? SessionEntry(SessionMessage(reading: &reader, validates: validates))
+            : SessionEntry(reading: &reader, validates: validates)
+        if entry.message == nil, !reader.isAtEnd { try entry.readMeta(from: &reader, validates: validates) }
         try reader.expectEnd()
         self.init(index: index, timestamp: timestamp, entry: entry)
     }

@@ -31,6 +31,7 @@ struct SessionHeader: Sendable, Equatable {
     /// The ``LogClock`` time at which the log expires; 0 without a TTL.
     private(set) var deadline: UInt64 = 0
     var state: SessionState = SessionState()
+    var status: SessionStatus = .open
 
     private init(revision: UInt64, epoch: UInt64, changedAt: UInt64) {
         self.revision = revision
@@ -56,26 +57,47 @@ struct SessionHeader: Sendable, Equatable {
 
     func add(to hasher: inout ElementHasher) {
         hasher.add(revision, epoch)
-        hasher.add(changedAt, isTruncated ? 1 : 0)
+        hasher.add(changedAt, UInt64(flags))
         hasher.add(ttl, deadline)
         hasher.add(state.hash.high, state.hash.low)
+        if let writer = status.writer {
+            hasher.add(writer.name)
+            hasher.add(writer.token)
+        } else if let closure = status.closure {
+            hasher.add(closure.reason ?? [])
+            hasher.add(closure.isStopped ? 1 : 0)
+        }
+    }
+
+    private var flags: UInt8 {
+        (isTruncated ? 1 : 0) | (status.writer == nil ? 0 : 2) | (status.closure == nil ? 0 : 4)
     }
 }
 
-// The bytes of a header: revision, epoch, time of change, TTL and deadline as varints; truncated u8; state (length, bytes).
+// The bytes of a header: revision, epoch, time of change, TTL and deadline as varints; flags u8 (1: truncated,
+// 2: bound, 4: closed); state (length, bytes); then the writer's lease or the closure, if there is one.
 extension SessionHeader: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         for number in [revision, epoch, changedAt, ttl, deadline] { writer.appendVarint(number) }
-        writer.append(flag: isTruncated)
+        writer.append(flags)
         state.encode(into: &writer)
+        status.writer?.encode(into: &writer)
+        status.closure?.encode(into: &writer)
     }
 
     /// - Parameter end: the last index applied.
     init(reading reader: inout ByteReader, end: UInt64) throws(ByteReader.Failure) {
         self.init(revision: try reader.readVarint(), epoch: try reader.readVarint(), changedAt: try reader.readVarint())
         (ttl, deadline) = (try reader.readVarint(), try reader.readVarint())
-        isTruncated = try reader.readFlag()
+        let flags = try reader.readUInt8()
+        isTruncated = flags & 1 != 0
         state = try SessionState(reading: &reader)
+        switch flags & ~1 {
+        case 0: break
+        case 2: status = .bound(try LeaseClaim(reading: &reader))
+        case 4: status = .closed(try SessionClosure(reading: &reader))
+        default: throw .malformed("a session log has the invalid flags \(flags)")
+        }
         guard epoch <= revision, revision <= end, ttl <= SessionWrite.maximumTTL, (ttl == 0) == (deadline == 0) else {
             throw .malformed("a session log has an invalid revision or TTL")
         }

@@ -37,7 +37,6 @@ struct SessionLog: Sendable {
     var isEmpty: Bool { first == next }
 
     /// The newest entry; `nil` when there is none.
-    /// - Complexity: O(bytes of the entry).
     var latest: LoggedSessionEntry? { isEmpty ? nil : entry(at: next - 1) }
 
     /// The output heap and time of the newest entry.
@@ -46,6 +45,8 @@ struct SessionLog: Sendable {
 
     /// The revision of the last change.
     var revision: UInt64 { header?.revision ?? SessionHeader.implied.revision }
+
+    var status: SessionStatus { header?.status ?? .open }
 
     /// Gives the log a new revision, and restarts its TTL.
     mutating func noteChange(at moment: SessionMoment) {
@@ -170,17 +171,18 @@ struct SessionLog: Sendable {
     }
 
     /// The entry at `index` if it has this hash; `nil` if it was dropped, or another log has the name now.
-    /// - Complexity: O(bytes of the entry).
-    func entry(at index: UInt64, hash: UInt64) -> LoggedSessionEntry? {
+    /// - Parameter revision: of its append. Within an epoch an index has one content, so no hash is needed.
+    func entry(at index: UInt64, hash: UInt64, revision: UInt64) -> LoggedSessionEntry? {
         guard indexes.contains(index) else { return nil }
         let encoded = chunks[place(of: index)][index]
-        guard StateHash.sessionEntry(Array(encoded), index: index).low == hash else { return nil }
+        let isSameEpoch = header.map { $0.epoch > SessionHeader.implied.epoch && $0.epoch <= revision } ?? false
+        guard isSameEpoch || StateHash.sessionEntry(Array(encoded), index: index).low == hash else { return nil }
         return SessionLog.decoded(index, encoded)
     }
 
     static func decoded(_ index: UInt64, _ encoded: ArraySlice<UInt8>) -> LoggedSessionEntry {
         do {
-            return try LoggedSessionEntry(index: index, encoded)
+            return try LoggedSessionEntry(index: index, encoded, validates: false)
         } catch {
             preconditionFailure("entry \(index) of a session log was kept and is none: \(error)")
         }

@@ -25,6 +25,7 @@ extension SessionLogs {
     }
 
     private static func refusal(of log: SessionLog?, _ head: ExpectedHead, _ index: UInt64?) -> SessionOutcome? {
+        if let rejection = log?.status.rejection { return rejection }
         if let index {
             if log?.header?.isTruncated == true { return .logTruncated }
             if index != log?.next ?? 0 { return .indexMismatch(next: log?.next ?? 0) }
@@ -36,9 +37,11 @@ extension SessionLogs {
     /// Does all of a write but its keys. It cannot fail.
     /// - Parameters:
     ///   - state: the log's state with the write's changes.
+    ///   - status: likewise.
     ///   - stage: begins where the truncated log ends, unless that is empty.
     mutating func write(
-        _ write: SessionWrite, state: SessionState, stage: SessionLog?, to name: [UInt8], _ moment: SessionMoment,
+        _ write: SessionWrite, state: SessionState, status: SessionStatus, stage: SessionLog?, to name: [UInt8],
+        _ moment: SessionMoment,
         history: inout ChangeHistory
     ) -> SessionWritten {
         let isCreated: Bool = create(name, header: SessionHeader(at: moment))
@@ -62,13 +65,16 @@ extension SessionLogs {
                 if !stage.isEmpty { details.append(.entries(stage.indexes)) }
             }
             let entries: [[UInt8]] = write.messages.map { SessionEntry($0).encode(timestamp: moment.timestamp) }
-            details += log.append(contentsOf: entries, sharing: &chunks)
+            let appended = log.append(contentsOf: entries, sharing: &chunks)
+            // Tokens would evict every other change from the history within seconds.
+            if write.binds != true { details += appended }
             let needsEvent = details.isEmpty && (isCreated || write.changedAt != nil)
-            if state != header.state || write.ttl ?? header.ttl != header.ttl || needsEvent {
+            if state != header.state || write.ttl ?? header.ttl != header.ttl || status != header.status || needsEvent {
+                header.status = status
                 (header.state, header.ttl) = (state, write.ttl ?? header.ttl)
                 details.append(.update)
             }
-            if details.isEmpty { header.renew(at: moment) } else { header.noteChange(at: moment) }
+            if details.isEmpty, entries.isEmpty { header.renew(at: moment) } else { header.noteChange(at: moment) }
             if let changedAt = write.changedAt { header.changedAt = changedAt }
             log.header = header
             for (place, detail) in details.enumerated() {

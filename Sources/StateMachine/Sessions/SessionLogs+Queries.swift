@@ -2,7 +2,7 @@ import Bytes
 
 extension SessionLogs {
     /// - Complexity: O(log n), and O(bytes) of the page.
-    func answer(_ query: SessionQuery, at moment: SessionMoment) -> SessionAnswer {
+    func answer(_ query: SessionQuery, at moment: SessionMoment, isHeld: (LeaseClaim) -> Bool) -> SessionAnswer {
         switch query {
         case .names(let prefix, let startAfter, let limit, let maxBytes):
             let (names, next) = page(prefix, startAfter, PageFill(limit: limit, maxBytes: maxBytes)) { name, _ in
@@ -11,17 +11,18 @@ extension SessionLogs {
             return .names(names, next: next)
         case .summaries(let prefix, let startAfter, let limit, let maxBytes, let withState):
             let (named, next) = page(prefix, startAfter, PageFill(limit: limit, maxBytes: maxBytes)) { name, log in
-                let summary: SessionSummary = SessionSummary(log, at: moment, withState: withState)
+                let summary: SessionSummary = SessionSummary(log, at: moment, withState: withState, isHeld: isHeld)
                 return (SessionAnswer.Named(name: name, summary: summary), summary.state?.byteCount ?? 0)
             }
             return .summaries(named, next: next)
         case .recent(let prefix, let startAfter, let limit, let maxBytes, let withState):
             return recent(prefix, after: startAfter, byTime: moment.ordersByTime, limit: limit, maxBytes: maxBytes) {
-                SessionSummary($0, at: moment, withState: withState)
+                SessionSummary($0, at: moment, withState: withState, isHeld: isHeld)
             }
         case .summarized(let query, let session, let withState):
             return .summarized(
-                answer(query, at: moment), get(session).map { SessionSummary($0, at: moment, withState: withState) })
+                answer(query, at: moment, isHeld: isHeld),
+                get(session).map { SessionSummary($0, at: moment, withState: withState, isHeld: isHeld) })
         case .entries(let session, let startAfter, let limit, let maxBytes, false):
             return entries(of: session, startAfter: startAfter, limit: limit, maxBytes: maxBytes)
         case .entries(let session, let startAfter, let limit, let maxBytes, true):
@@ -34,7 +35,7 @@ extension SessionLogs {
             return .tail(get(session).map { $0.tail(limit: limit, maxBytes: maxBytes) })
         case .latest(let session): return .latest(get(session)?.latest)
         case .summary(let session):
-            return .summary(get(session).map { SessionSummary($0, at: moment, withState: true) })
+            return .summary(get(session).map { SessionSummary($0, at: moment, withState: true, isHeld: isHeld) })
         }
     }
 

@@ -73,7 +73,7 @@ struct SessionLogs: Sendable {
 
     private static func ownBytes(_ name: [UInt8], _ log: SessionLog) -> Int {
         (log.openChunk?.byteCount ?? 0) + name.count + SessionLog.overhead + (log.origin?.session.count ?? 0)
-            + (log.header?.state.byteCount ?? 0)
+            + (log.header?.state.byteCount ?? 0) + log.status.byteCount
     }
 }
 

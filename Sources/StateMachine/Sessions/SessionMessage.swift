@@ -8,13 +8,13 @@ public struct SessionMessage: Sendable, Equatable {
     /// A ``Name`` that the client chose. It need not be unique.
     public let id: [UInt8]?
     /// UTF-8: strict JSON, unless `isOpaque`.
-    public let data: [UInt8]
+    public let data: ArraySlice<UInt8>
     /// True if the client sent `data` inside a string (`data_text`). It is never parsed, and is returned the same way.
     public let isOpaque: Bool
 
     public init(id: [UInt8]? = nil, data: [UInt8], isOpaque: Bool = false) {
         self.id = id
-        self.data = data
+        self.data = data[...]
         self.isOpaque = isOpaque
     }
 
@@ -25,16 +25,23 @@ public struct SessionMessage: Sendable, Equatable {
 extension SessionMessage: ByteEncodable {
     func encode(into writer: inout ByteWriter) { writer.append(kind: Self.mark, isOpaque, id, data) }
 
-    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
+    /// The data shares the reader's bytes.
+    /// - Parameter validates: false for a stored message, so that reading it takes O(1).
+    init(reading reader: inout ByteReader, validates: Bool = true) throws(ByteReader.Failure) {
         guard try reader.readUInt8() == Self.mark else { throw .malformed("a message has the wrong first byte") }
         isOpaque = try reader.readFlag()
         id = try reader.readOptionalName()
-        data = try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
-        guard UTF8Text.isValid(data) else { throw .malformed("a message is not valid UTF-8") }
+        data = try reader.readText("a message", validates: validates)
     }
 }
 
 extension ByteReader {
+    mutating func readText(_ subject: StaticString, validates: Bool) throws(Failure) -> ArraySlice<UInt8> {
+        let text = try readLengthPrefixedSlice(maxCount: remaining)
+        guard !validates || UTF8Text.isValid(text) else { throw .malformed("\(subject) is not valid UTF-8") }
+        return text
+    }
+
     /// True if the next entry of a session log is a message, not a step.
     var isAtMessage: Bool {
         var ahead: ByteReader = self

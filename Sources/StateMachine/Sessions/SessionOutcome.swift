@@ -32,6 +32,8 @@ public enum SessionOutcome: Sendable, Equatable {
     case staged(count: UInt64)
     /// Nothing changed: the stage has this many entries, or another first index; `nil` if it does not exist.
     case stageMismatch(count: UInt64?)
+    /// Nothing changed: see ``SessionStatus``.
+    case logClosed, logHasWriter
 
     /// The index and revision of a step that was appended; `nil` for other outcomes.
     public var appendedStep: (index: UInt64, revision: UInt64)? {
@@ -57,7 +59,8 @@ public enum SessionOutcome: Sendable, Equatable {
 //     outcome        u8   1: appended, 2: headMismatch, 3: forked, 4: targetExists, 5: sourceEmpty, 6: trimmed, 7: deleted,
 //                         8: indexMismatch, 9: entryMissing, 10: written, as in SessionWrite.swift,
 //                         11: revisionMismatch, 12: stateTooLarge, 13: logTruncated, 14: appendedToEmpty, as forked,
-//                         15: staged, with the count u64, 16: stageMismatch, as revisionMismatch
+//                         15: staged, with the count u64, 16: stageMismatch, as revisionMismatch, 17: logClosed,
+//                         18: logHasWriter
 //       appended     index u64, revision u64
 //       headMismatch head u8 (0: none), then length and bytes if it is 1
 //       forked       revision u64
@@ -85,6 +88,8 @@ extension SessionOutcome: ByteEncodable {
         case .appendedToEmpty(let revision): writer.append(kind: 14, revision)
         case .staged(let count): writer.append(kind: 15, count)
         case .stageMismatch(let count): writer.append(kind: 16, count)
+        case .logClosed: writer.append(kind: 17)
+        case .logHasWriter: writer.append(kind: 18)
         }
     }
 
@@ -110,6 +115,8 @@ extension SessionOutcome: ByteEncodable {
         case 14: self = .appendedToEmpty(revision: try reader.readUInt64())
         case 15: self = .staged(count: try reader.readUInt64())
         case 16: self = .stageMismatch(count: try reader.readFlag() ? try reader.readUInt64() : nil)
+        case 17: self = .logClosed
+        case 18: self = .logHasWriter
         default: throw .malformed("the outcome \(kind) of a session log is unknown")
         }
     }

@@ -24,8 +24,11 @@ public struct SessionSummary: Sendable, Equatable {
     public let remaining: UInt64?
     /// `nil` if it was not asked for.
     public let state: SessionState?
+    public let status: SessionStatus
+    /// True if the log is bound to a lease that has ended.
+    public let isWriterLost: Bool
 
-    init(_ log: SessionLog, at moment: SessionMoment, withState: Bool) {
+    init(_ log: SessionLog, at moment: SessionMoment, withState: Bool, isHeld: (LeaseClaim) -> Bool) {
         let header: SessionHeader = log.header ?? .implied
         let isTracked: Bool = moment.keepsHeaders || log.header != nil
         indexes = log.indexes
@@ -37,10 +40,12 @@ public struct SessionSummary: Sendable, Equatable {
         ttl = header.ttl == 0 ? nil : header.ttl
         remaining = ttl.map { _ in header.deadline - min(header.deadline, moment.clock) }
         state = withState ? header.state : nil
+        status = header.status
+        isWriterLost = status.writer.map(isHeld) == false
     }
 
     /// About the bytes of its texts.
     public var byteCount: Int {
-        (latest?.outputHeap.count ?? 0) + (origin?.session.count ?? 0) + (state?.byteCount ?? 0)
+        (latest?.outputHeap.count ?? 0) + (origin?.session.count ?? 0) + (state?.byteCount ?? 0) + status.byteCount
     }
 }

@@ -26,8 +26,15 @@ public struct SessionWrite: Sendable, Equatable {
     public var ttl: UInt64?
     /// Puts and deletes, each of a different key.
     public var keys: [TransactionOperation] = []
+    /// True binds the log to the lease under which the write runs, and false unbinds it.
+    public var binds: Bool?
+    /// Closes the log after `messages`.
+    public var closure: SessionClosure?
 
     public init() {}
+
+    /// True if it has fields that need disk format 8.
+    var isExtended: Bool { staged != nil || binds != nil || closure != nil }
 
     /// The size of messages, state changes and keys, in bytes.
     public var byteCount: Int {
@@ -65,8 +72,8 @@ public struct SessionWritten: Sendable, Equatable {
 }
 
 // The bytes of a write: condition; truncation and TTL, each u8 (0: none), then u64 if it is 1; count and messages; count
-// and state changes; the keys as a transaction that has only `then`. With a stage, which the command's kind announces:
-// its reference; the time of change as the TTL.
+// and state changes; the keys as a transaction that has only `then`. If the command's kind says that it is extended:
+// stage reference, time of change, binding and closure, each after u8 (0: none).
 extension SessionWrite: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         condition.encode(into: &writer)
@@ -75,12 +82,14 @@ extension SessionWrite: ByteEncodable {
         Counted(messages).encode(into: &writer)
         Counted(stateChanges).encode(into: &writer)
         keyTransaction.encode(into: &writer)
-        guard let staged else { return }
+        guard isExtended else { return }
         staged.encode(into: &writer)
         changedAt.encode(into: &writer)
+        binds.encode(into: &writer)
+        closure.encode(into: &writer)
     }
 
-    init(reading reader: inout ByteReader, hasStage: Bool) throws(ByteReader.Failure) {
+    init(reading reader: inout ByteReader, isExtended: Bool) throws(ByteReader.Failure) {
         condition = try Condition(reading: &reader)
         truncation = try reader.readFlag() ? try reader.readUInt64() : nil
         ttl = try reader.readFlag() ? try reader.readUInt64() : nil
@@ -94,9 +103,12 @@ extension SessionWrite: ByteEncodable {
             ttl ?? 0 <= Self.maximumTTL, messages.count <= Self.maximumMessages,
             zip(stateChanges, stateChanges.dropFirst()).allSatisfy({ KeyOrder.precedes($0.name, $1.name) })
         else { throw .malformed("a write of a session log has invalid messages, state changes, keys or TTL") }
-        guard hasStage else { return }
-        staged = try StageReference(reading: &reader)
+        guard isExtended else { return }
+        staged = try reader.readFlag() ? try StageReference(reading: &reader) : nil
         changedAt = try reader.readFlag() ? try reader.readUInt64() : nil
+        binds = try reader.readFlag() ? try reader.readFlag() : nil
+        closure = try reader.readFlag() ? try SessionClosure(reading: &reader) : nil
+        guard self.isExtended else { throw .malformed("an extended write of a session log has no extension") }
     }
 }
 

@@ -8,7 +8,9 @@ public struct SnapshotExtractor: Sendable {
         /// Follows the last key.
         case endOfKeys
         /// Its entries follow. Times are in milliseconds.
-        case log(name: [UInt8], indexes: Range<UInt64>, changedAt: UInt64?, ttl: UInt64?, state: SessionState)
+        case log(
+            name: [UInt8], indexes: Range<UInt64>, changedAt: UInt64?, ttl: UInt64?, state: SessionState,
+            closure: SessionClosure?)
         case entry(LoggedSessionEntry)
         /// A key that expires with a lease of `ttl` milliseconds, if it has this revision; `nil` for any.
         case leasedKey([UInt8], revision: UInt64?, ttl: UInt64)
@@ -121,7 +123,7 @@ public struct SnapshotExtractor: Sendable {
             let header = log.header ?? .implied
             return .log(
                 name: name, indexes: log.first..<next, changedAt: log.header?.changedAt,
-                ttl: header.ttl == 0 ? nil : header.ttl, state: header.state)
+                ttl: header.ttl == 0 ? nil : header.ttl, state: header.state, closure: header.status.closure)
         case .entry(let encoded):
             guard let index = nextIndex else { return nil }
             nextIndex = index + 1

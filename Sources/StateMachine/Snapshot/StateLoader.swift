@@ -97,7 +97,8 @@ struct StateLoader: Sendable {
         state.sessionLogs = try sessionLogs.finish()
         state.sessionStages = SessionStages(logs: try sessionStages.finish())
         state.heapTags = heapTags.finish()
-        state.mcpSessions.news = MCPSessionNews(after: state.position.index)
+        state.mcpSessions.news = RecentChanges(after: state.position.index)
+        state.changedSessionLogs = RecentChanges(after: state.position.index)
         guard state.itemCounts == counts else {
             throw .malformed("the snapshot has \(state.itemCounts) items of its parts, its head says \(counts)")
         }

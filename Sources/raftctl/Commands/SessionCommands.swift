@@ -49,8 +49,17 @@ struct LogCommand: ClusterCommand {
     @Argument(help: "The session.")
     var session: String
 
-    @Option(help: ArgumentHelp("The maximum number of entries.", valueName: "n"))
-    var limit = 50
+    @Option(
+        help: ArgumentHelp("The maximum number of stored entries: by default 50, or all with --follow.", valueName: "n")
+    )
+    var limit: Int?
+
+    @Flag(
+        name: .shortAndLong,
+        help:
+            "Print entries oldest first until the log is closed. Exit status 1 if it was stopped or its writer is lost."
+    )
+    var follow: Bool = false
 
     @Flag(help: "Read the contacted node's local state, which may be stale.")
     var stale = false
@@ -58,14 +67,16 @@ struct LogCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard limit > 0 else { throw ValidationError("--limit must be at least 1") }
+        guard limit ?? 1 > 0 else { throw ValidationError("--limit must be at least 1") }
+        guard !follow || !stale else { throw ValidationError("--follow cannot be combined with --stale") }
     }
 
     func run(on client: ClusterClient) throws {
+        if follow { return try LogFollower(session, cluster).run(on: client, limit: limit) }
         let target = "\(APIPath.session(session))/entries?order=desc"
         let list = PagedList(target: target, member: "entries", isStale: stale)
         let columns = ["INDEX", "TIME", "FROM HEAP", "TO HEAP", "CODE"]
-        let count = try list.show(on: client, limit: limit, as: cluster.output, columns: columns) { entry in
+        let count = try list.show(on: client, limit: limit ?? 50, as: cluster.output, columns: columns) { entry in
             let message: String? = entry["data"]?.text ?? entry["data_text"]?.string
             let texts: [String?] =
                 message.map { [nil, nil, $0] } ?? ["input_heap", "output_heap", "code"].map { entry[$0]?.string }

@@ -172,7 +172,7 @@ struct EntryDescription {
     private static func words(_ action: SessionCommand.Action) -> String {
         switch action {
         case .append(let entry, let expected, let index, let tags):
-            "append \(ShownText.shown(entry.code)) -> \(ShownText.shown(entry.outputHeap))\(words(expected))"
+            "append \(ShownText.shown(Array(entry.code))) -> \(ShownText.shown(entry.outputHeap))\(words(expected))"
                 + (index.map { " as entry \($0)" } ?? "")
                 + (tags.isEmpty ? "" : ", with \(ShownText.count(tags.count, "tag"))")
         case .fork(let target, let last): "fork to \(ShownText.shown(target))\(last.map { " through \($0)" } ?? "")"
@@ -189,7 +189,10 @@ struct EntryDescription {
                 write.staged.map { "append stage \(ShownText.shown($0.id)), " } ?? "",
             ].joined()
                 + "append \(ShownText.count(write.messages.count, "message")), change \(ShownText.count(write.stateChanges.count, "state field")) and \(ShownText.count(write.keys.count, "key"))"
-                + (write.ttl.map { ", TTL \($0) ms" } ?? "") + words(write.condition)
+                + [
+                    write.ttl.map { ", TTL \($0) ms" } ?? "", write.binds.map { $0 ? ", as writer" : ", unbind" } ?? "",
+                    write.closure == nil ? "" : ", close", words(write.condition),
+                ].joined()
         }
     }
 

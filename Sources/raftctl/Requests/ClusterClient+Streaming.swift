@@ -36,6 +36,48 @@ extension ClusterClient {
         return reception.outcome ?? .stopped
     }
 
+    /// Receives server-sent events until `take` returns false, and fails over between the nodes.
+    /// - Parameter request: returns the request that resumes after the last event.
+    func followEvents(
+        of subject: String, at endpoints: String, _ request: () -> HTTPClientRequest,
+        take: @escaping (EventStreamParser.Event) -> Bool
+    ) throws {
+        var silentSince = nodes.loop.nowNanoseconds
+        while true {
+            var denial: ToolFailure?
+            var hasProgressed = false
+            for address in try findClientAddresses() {
+                var parser = EventStreamParser()
+                hasProgressed = false
+                let end = stream(request(), from: address) { bytes in
+                    // After an error the node closes the connection, and the next request gets the status.
+                    for event in parser.add(bytes) where event.name != "error" && event.name != "failed" {
+                        hasProgressed = true
+                        guard take(event) else { return false }
+                    }
+                    return true
+                }
+                if hasProgressed { silentSince = nodes.loop.nowNanoseconds }
+                switch end {
+                case .stopped: return
+                // Another node may accept the token.
+                case .refused(let refusal) where refusal.status.code == 401:
+                    denial = nodes.access.failure(refusal, from: address)
+                case .refused(let refusal) where refusal.status.hundreds == 4:
+                    throw nodes.access.failure(refusal, from: address)
+                case .refused, .complete, .lost: continue
+                }
+            }
+            if let denial, !hasProgressed { throw denial }
+            guard (nodes.loop.nowNanoseconds - silentSince) / 1_000_000 < timeoutMilliseconds else {
+                throw ToolFailure(
+                    "cannot resume \(subject): no node at \(endpoints) is available", ToolExit.unavailable)
+            }
+            forgetClientAddresses()
+            nodes.pause(milliseconds: 100)
+        }
+    }
+
     /// The state of one streamed response.
     private final class Reception {
         private(set) var outcome: StreamEnd?

@@ -1,0 +1,68 @@
+import Bytes
+import StateMachine
+
+/// Encodes a range of entries as one JSON array, a step at a time, from the stored bytes.
+struct EntryBatch {
+    let indexes: Range<UInt64>
+    /// The first entry that is not completely encoded.
+    private(set) var current: UInt64
+    /// The rest of that entry: JSON, or the contents of a string, which are yet to be escaped.
+    private var parts: FIFO<(bytes: ArraySlice<UInt8>, isText: Bool)> = FIFO()
+
+    init(_ indexes: Range<UInt64>) {
+        self.indexes = indexes
+        current = indexes.lowerBound
+    }
+
+    var isComplete: Bool { current == indexes.upperBound }
+
+    /// Appends to `text` until it has about `limit` bytes.
+    /// - Precondition: the log has the entries from ``current`` on.
+    mutating func encode(_ log: SessionView, as request: StreamRequest, limit: Int, into text: inout [UInt8]) {
+        guard !indexes.isEmpty else { return text += "[]".utf8 }
+        repeat {
+            if parts.isEmpty {
+                text.append(UInt8(ascii: current == indexes.lowerBound ? "[" : ","))
+                split(log[current], as: request, limit: limit)
+            }
+            encodePart(limit: limit, into: &text)
+            if parts.isEmpty { current += 1 }
+        } while !isComplete && text.count < limit
+        if isComplete { text.append(UInt8(ascii: "]")) }
+    }
+
+    /// Encodes an entry, except for its texts of more than `limit` bytes.
+    private mutating func split(_ logged: LoggedSessionEntry, as request: StreamRequest, limit: Int) {
+        var json = JSONWriter(reserving: 96 + min(logged.entry.byteCount, limit))
+        var gaps: [(offset: Int, bytes: ArraySlice<UInt8>, isText: Bool)] = []
+        func write(_ bytes: ArraySlice<UInt8>, isText: Bool, to json: inout JSONWriter) {
+            guard bytes.count > limit else { return json.value(bytes, isText: isText) }
+            json.value([], isText: isText)
+            gaps.append((json.bytes.count - (isText ? 1 : 0), bytes, isText))
+        }
+        if request.sendsValues, let message = logged.entry.message {
+            write(message.data, isText: message.isOpaque, to: &json)
+        } else {
+            json.object { request.fields.write(logged, omitsUnused: true, to: &$0, payload: write) }
+        }
+        var start = 0
+        for gap in gaps {
+            parts.append((json.bytes[start..<gap.offset], false))
+            parts.append((gap.bytes, gap.isText))
+            start = gap.offset
+        }
+        parts.append((json.bytes[start...], false))
+    }
+
+    private mutating func encodePart(limit: Int, into text: inout [UInt8]) {
+        let (bytes, isText) = parts.removeFirst()
+        var end = min(bytes.endIndex, bytes.startIndex + limit)
+        // Escaping needs whole characters.
+        while end < bytes.endIndex, bytes[end] & 0xC0 == 0x80 { end += 1 }
+        if end < bytes.endIndex { parts.prepend([(bytes[end...], isText)]) }
+        guard isText else { return ServerSentEvents.append(json: bytes[..<end], to: &text) }
+        var json = JSONWriter()
+        json.value(utf8: bytes[..<end])
+        ServerSentEvents.append(json: json.bytes.dropFirst().dropLast(), to: &text)
+    }
+}

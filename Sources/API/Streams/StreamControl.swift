@@ -1,0 +1,54 @@
+import Bytes
+import HTTP
+import StateMachine
+
+/// The position of a reader after a batch of entries, as headers or as a `control` event.
+struct StreamControl {
+    private let offset: String
+    private let isUpToDate: Bool
+    /// These two are reported only after the last entry.
+    let closure: SessionClosure?
+    let isWriterLost: Bool
+
+    init(at position: StreamOffset, of log: SessionView) {
+        offset = position.description
+        isUpToDate = position.next == log.indexes.upperBound
+        closure = isUpToDate ? log.closure : nil
+        isWriterLost = isUpToDate && log.isWriterLost
+    }
+
+    /// - Parameter cursor: `nil` unless the request is a long poll.
+    func headers(cursor: String?) -> [HTTPHeader] {
+        var headers = ServerSentEvents.head.headers + [HTTPHeader("Stream-Next-Offset", offset)]
+        if let cursor {
+            headers.append(HTTPHeader("Stream-Cursor", closure == nil ? cursor : StreamRequest.finalCursor))
+        }
+        if isUpToDate { headers.append(HTTPHeader("Stream-Up-To-Date", "true")) }
+        if isWriterLost { headers.append(HTTPHeader("Stream-Writer", "lost")) }
+        guard let closure else { return headers }
+        headers.append(HTTPHeader("Stream-Closed", "true"))
+        if closure.isStopped { headers.append(HTTPHeader("Stream-Stopped", "true")) }
+        if let reason = closure.reason {
+            headers.append(HTTPHeader("Stream-Close-Reason", RequestTarget.percentEncoded(reason)))
+        }
+        return headers
+    }
+
+    /// Ends a `data` event. It has its own id, since a client may disconnect before the `control` event.
+    func appendDataID(to text: inout [UInt8]) { text += "\nid: \(offset)\n\n".utf8 }
+
+    func appendEvent(cursor: String, to text: inout [UInt8]) {
+        let data: [UInt8] = .object(reserving: 160) { json in
+            json.pair("streamNextOffset", offset)
+            if isUpToDate { json.pair("upToDate", true) }
+            if isWriterLost { json.pair("writerLost", true) }
+            guard let closure else { return json.pair("streamCursor", cursor) }
+            json.pair("streamClosed", true)
+            if closure.isStopped { json.pair("stopped", true) }
+            if let reason = closure.reason { json.pair("closeReason", utf8: reason) }
+        }
+        text += "event: control\ndata: ".utf8
+        ServerSentEvents.append(json: data[...], to: &text)
+        text += "\nid: \(offset)\(closure == nil ? "" : StreamOffset.endSuffix)\n\n".utf8
+    }
+}

@@ -1,0 +1,25 @@
+import Bytes
+
+/// A reader's position in a session log. Its text sorts in the order of the entries.
+struct StreamOffset: Equatable, CustomStringConvertible {
+    /// Follows the offset in the id of a closed log's last event.
+    static let endSuffix: String = ".end"
+
+    let epoch: UInt64
+    /// The index of the next entry to send.
+    var next: UInt64
+    /// Half of the cluster ID. A restore keeps epochs but loses entries, so only this tells its logs apart.
+    let cluster: UInt64
+
+    var description: String { "\(Hex.encode(epoch))_\(Hex.encode(next))_\(Hex.encode(cluster))" }
+}
+
+extension StreamOffset {
+    init?(_ text: String) {
+        let parts = text.dropLast(text.hasSuffix(Self.endSuffix) ? Self.endSuffix.count : 0)
+            .split(separator: "_", omittingEmptySubsequences: false)
+        let numbers = parts.compactMap { $0.utf8.count == 16 ? UInt64($0, radix: 16) : nil }
+        guard parts.count == 3, numbers.count == 3 else { return nil }
+        self.init(epoch: numbers[0], next: numbers[1], cluster: numbers[2])
+    }
+}
