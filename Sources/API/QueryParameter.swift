@@ -111,6 +111,16 @@ extension QueryParameter {
     static let confirm = QueryParameter(
         "confirm", #"{"const": "open"}"#, "Confirms that authentication is to be disabled.", isRequired: true)
 
+    // MARK: Purges and usage
+
+    static let purgeIndex = QueryParameter(
+        "index", "index", "The index that starting the purge returned. By default the last.")
+    static let usageLimit = QueryParameter(
+        "limit",
+        """
+        {"type": "integer", "minimum": 1, "maximum": \(PageLimit.range.upperBound), "default": \(UsageRequest.defaultLimit)}
+        """, "The number of rows in each list.")
+
     // MARK: Parameters that a handler reads itself
 
     static let exclude = QueryParameter(

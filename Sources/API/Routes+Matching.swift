@@ -129,6 +129,8 @@ public struct Routes: Sendable {
         guard let given = QueryParameters(route.parameters == nil ? nil : request.query) else {
             throw .badRequest("invalid_query", "the query has invalid percent-encoding")
         }
+        // The Durable Streams protocol requires that they are ignored.
+        if isLogStream(request.route) { return given }
         for parameter in given.parameters {
             let name = String(decoding: parameter.name, as: UTF8.self)
             // Clients add such ones, to pass by caches.

@@ -120,6 +120,9 @@ extension Routes {
             Route([.post], "/v1/backups/{name}/complete", .administrator, .ask(Backups.complete)),
             Route([.delete], "/v1/backups/{name}", .administrator, .ask(Backups.cancel)),
             Route([.delete], "/v1/backup/schedule", .administrator, .ask(Backups.unschedule)),
+            Route([.post], "/v1/purge", .administrator, .ask(Purges.request)),
+            Route(read, "/v1/purge", .administrator, .handler(.purgeStatus), parameters: [.purgeIndex]),
+            Route(read, "/v1/usage", .administrator, .handler(.usage), parameters: [.prefix, .usageLimit]),
             // Clients of MCP look here for an authorization server. Anything but 404 makes them begin an OAuth flow, which cannot end.
             Route(
                 [], "/.well-known/{path...}", .everybody, .tell { _ in Routes.noMetadata }, on: .both, parameters: nil),

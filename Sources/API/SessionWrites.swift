@@ -169,6 +169,7 @@ public enum SessionWrites {
             }
             return .json(.conflict, body)
         case .stateTooLarge: return APIError(.contentTooLarge, "state_too_large", outcome.rejection ?? "").response
+        case .logTooLarge: return APIError(.contentTooLarge, "log_too_large", outcome.rejection ?? "").response
         case .logClosed: return APIError(.conflict, "log_closed", outcome.rejection ?? "").response
         case .logHasWriter: return APIError(.conflict, "log_has_writer", outcome.rejection ?? "").response
         case .logTruncated: return APIError(.conflict, "log_truncated", outcome.rejection ?? "").response

@@ -1,5 +1,6 @@
 public import Bytes
 import Raft
+import StateMachine
 
 /// The health of the whole cluster, as one node finds it by asking all members at once: `GET /v1/cluster`.
 ///
@@ -85,6 +86,8 @@ public struct ClusterHealth {
         leaderID = isMember ? newest?.leaderID.flatMap { silent.contains($0) ? nil : $0 } : nil
         commitIndex = reports.map { $0.number("commit_index") }.max() ?? 0
     }
+
+    func report(of name: String) -> MemberReport? { members.first { $0.name == name }?.report }
 
     // MARK: What is wrong
 
@@ -209,6 +212,10 @@ public struct ClusterHealth {
         document["backups"] =
             informed.max { $0.number("last_applied") < $1.number("last_applied") }?.document["backups"] ?? .null
         document["format_hold"] = node.status.formatHold.map { .string($0) } ?? .null
+        let purges = node.status.purges
+        let pending = purges.pendingMembers(
+            of: node.status.configuration, through: max(purges.requested, purges.latest.erasedThrough))
+        document["purge_pending"] = .array(pending.map { .string($0.name) })
         document["events"] = .array(events)
         return .object(document)
     }

@@ -32,6 +32,8 @@ public struct MemberReport {
         document["held_format"] = status.heldFormat.map { JSONValue($0.rawValue) } ?? .null
         // The others are for whoever makes the whole of the parts.
         document["backups"] = status.backups.document(now: figures.now)
+        document["purge_obstacle"] = status.purge.obstacle.map { .string($0) }
+        document["purge_leftovers"] = .array(status.purge.leftovers.map { .string($0) })
         document["term"] = JSONValue(status.term)
         document["leader_id"] = status.leaderID.map { .string($0) } ?? .null
         document["commit_index"] = JSONValue(status.commitIndex)

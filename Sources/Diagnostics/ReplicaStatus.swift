@@ -46,6 +46,8 @@ public struct ReplicaStatus: Sendable {
     /// The member ids of etcd's NOSPACE alarms that were raised by hand.
     public var spaceAlarms: [UInt64] = []
     public var backups: BackupState = BackupState()
+    public var purges: PurgeState = PurgeState()
+    public var purge: PurgeStatus = PurgeStatus()
 
     public init(
         nodeID: String, role: Raft.Role, term: Term, leaderID: String?, commitIndex: LogIndex, lastApplied: LogIndex,

@@ -5,6 +5,9 @@ public protocol ExportOutput: AnyObject {
     func spool(_ bytes: [UInt8]) throws
     /// Empties the temporary storage, into the output if `isKept`.
     func endSpool(isKept: Bool) throws
+    /// Adds to other temporary storage, which holds the entries that forks share until the export ends.
+    func store(_ bytes: [UInt8]) throws -> Range<UInt64>
+    func load(_ range: Range<UInt64>) throws -> [UInt8]
     func warn(_ message: String)
 }
 

@@ -8,6 +8,11 @@ public struct SnapshotExport {
     private var ttls: KeyTTLs = KeyTTLs()
     /// The selected log whose entries are being read.
     private var log: SessionRecord?
+    private var nextIndex: UInt64 = 0
+    /// The places of shared chunks in temporary storage, by number.
+    private var sharedChunks: [UInt64: Range<UInt64>] = [:]
+    /// True once no selected log can follow.
+    private var isAfterSelection: Bool = false
     /// The last key or log before the current position.
     private var previous: (kind: String, name: [UInt8])?
     /// The damage since then.
@@ -50,22 +55,43 @@ public struct SnapshotExport {
         case .endOfKeys: break
         case .log(let name, let indexes, let changedAt, let ttl, let state, let closure):
             pass("conversation", name)
-            guard selection.includes(session: name) else { return }
+            guard selection.includes(session: name) else {
+                return isAfterSelection = selection.prefix.lexicographicallyPrecedes(name)
+            }
             let record = SessionRecord(
                 name: name, firstIndex: indexes.lowerBound, entryCount: UInt64(indexes.count), changedAt: changedAt,
                 ttl: ttl, state: Self.text(of: state), closure: closure)
             try writer.beginLog(name)
+            nextIndex = indexes.lowerBound
             if indexes.isEmpty { try writer.endLog(record) } else { log = record }
-        case .entry(let entry):
-            guard var record = log else { return }
-            try writer.add(EntryRecord(entry), at: entry.index)
-            guard entry.index + 1 - record.firstIndex == record.entryCount else { return }
-            record.changedAt = record.changedAt ?? entry.timestamp
-            try writer.endLog(record)
-            log = nil
+        case .entry(let entry, let timestamp):
+            try add(LoggedSessionEntry(index: nextIndex, timestamp: timestamp, entry: entry))
+        case .sharedChunk(let number, let entries): try takeSharedChunk(number, entries)
         case .leasedKey(let key, let revision, let ttl): if selection.includes(key: key) { ttls[key, revision] = ttl }
         case .damage(let failure): damage = damage ?? failure
         }
+    }
+
+    private mutating func add(_ entry: LoggedSessionEntry) throws {
+        guard var record = log, damage == nil else { return }
+        try writer.add(EntryRecord(entry), at: entry.index)
+        nextIndex += 1
+        guard nextIndex - record.firstIndex == record.entryCount else { return }
+        record.changedAt = record.changedAt ?? entry.timestamp
+        try writer.endLog(record)
+        log = nil
+    }
+
+    private mutating func takeSharedChunk(_ number: UInt64, _ entries: ArraySlice<UInt8>?) throws {
+        if let entries, selection.includesSessions, !isAfterSelection {
+            sharedChunks[number] = try writer.output.store(Array(entries))
+        }
+        guard let name = log?.name else { return }
+        guard let bytes = try entries ?? sharedChunks[number].map({ try writer.output.load($0)[...] }) else {
+            log = nil
+            return writer.omit("the conversation \(name.shown) shares entries with a damaged one")
+        }
+        for entry in try LoggedSessionEntry.all(in: bytes, from: nextIndex) { try add(entry) }
     }
 
     private mutating func pass(_ kind: String, _ name: [UInt8]) {

@@ -23,6 +23,7 @@ extension Replica {
         case .hung: troubles.append(.diskHangs(identity.nodeID))
         }
         if let copies = reported.copies { troubles.append(copies) }
+        if let trouble = purge.trouble { troubles.append(trouble) }
         if let others = otherClusters { troubles.append(others) }
         if let snapshotTrouble { troubles.append(.notCompacted(identity.nodeID, reason: snapshotTrouble)) }
         guard raft.isLeader else { return troubles }
@@ -64,6 +65,8 @@ extension Replica {
         status.upgradeNeed = mayLog(format: .upgrades) ? nil : upgradeNeed(.withUpgrades)
         status.spaceAlarms = stateMachine.etcdAlarms.map(\.memberID)
         status.backups = stateMachine.backups
+        status.purges = stateMachine.purges
+        status.purge = purge.status
         return status
     }
 

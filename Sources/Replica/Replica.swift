@@ -77,6 +77,8 @@ public final class Replica {
     var upgrade = Upgrade()
     var history: HistoryUpkeep = HistoryUpkeep()
     var sessionExpiry: SessionExpiry = SessionExpiry()
+    var purge: PurgeUpkeep = PurgeUpkeep()
+    var cleanup: Cleanup = Cleanup()
     /// Set since `init`.
     var admission: Admission!
     /// The limit of the state that this node sets; `nil` until it is known.
@@ -131,6 +133,7 @@ public final class Replica {
         }
         updateAdmission()
         reportExceededMaxFormat()
+        if let warning = settings.purge.warning { report(.warning, warning) }
         if let suspension { report(.error, suspension) }
         if settings.join != nil, raft.configuration.members.count == 1 {
             report(
@@ -159,6 +162,7 @@ public final class Replica {
         case .diskStalled(let id, let completed, let reason): diskStalled(id, completed, reason: reason, now: now)
         case .logRead(let read, let bytes, let member): finishLogRead(read, bytes: bytes, member: member, now: now)
         case .chunkJobDone(let id, let result): chunkJobDone(id, result, now: now)
+        case .leftoversFound(let paths): leftoversFound(paths)
         case .snapshotWritten(let result): snapshotWritten(result, now: now)
         case .snapshotNotWritten(let id, let reason): snapshotNotWritten(id, reason: reason, now: now)
         case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
@@ -200,6 +204,7 @@ public final class Replica {
         if wasLeader { driveUpgrade(now: now) }
         driveLeases(now: now, wallClock: wallClock)
         if wasLeader { expireSessions(now: now, wallClock: wallClock) }
+        drivePurges(now: now, wallClock: wallClock)
         driveContents(now: now)
         resetFlowControl()
         proposeForwarded(now: now, wallClock: wallClock)
@@ -237,6 +242,7 @@ public final class Replica {
         let retried = min(
             storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,
             corruptionCheckDeadline, tokenDeadline, flowControl.deadline, contents.deadline, history.deadline,
+            purge.deadline,
             raft.isLeader ? min(leaseDeadline, upgradeDeadline, sessionExpiry.deadline) : .never)
         // A step that is due and could not be taken waits for another input.
         return min(ready.deadline, own, max(retried, now.advanced(byMilliseconds: 1)))
@@ -258,7 +264,7 @@ public final class Replica {
         isStopping = true
         refusesClients = !servesClients
         wantsSeal = true
-        for write in [publication.write, history.write] { abandonWrite(write.number) }
+        for write in [publication.write, history.write] + purge.writes { abandonWrite(write.number) }
         for write in [corruptionCheck.comparison, corruptionCheck.report] { abandonWrite(write) }
         endAdministration()
         prepareTransfer(now: now)

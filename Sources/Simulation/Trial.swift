@@ -52,6 +52,9 @@ public struct Trial {
         settings.replica.contents.maxSize = random.pick([20 << 12, .max, .max])
         (settings.replica.contents.inlineBytes, settings.replica.contents.scrubPauseMilliseconds) = (64, 300)
         settings.replica.contents.uploadTimeoutMilliseconds = 5_000
+        settings.replica.purge.delayMilliseconds = 1_000
+        if seed % 7 == 3 { settings.replica.purge.deadlineMilliseconds = 12_000 }
+        if seed % 7 == 4 { settings.replica.purge.defaultDeadlineMilliseconds = 12_000 }
     }
 
     /// The faults by time.
@@ -77,6 +80,7 @@ public struct Trial {
         let locks = LockLoad(simulation)
         let conversations: ConversationLoad = ConversationLoad(simulation)
         let replies = ReplyLoad(simulation)
+        let purges = PurgeLoad(simulation)
         let operators = Operator(simulation)
         let injector = FaultInjector(simulation, operators)
         simulation.startAll()
@@ -85,7 +89,10 @@ public struct Trial {
         conversations.start()
         replies.start()
         // Without syncs its check would end the run before those of the log could.
-        if !settings.ignoresSync { contents.start() }
+        if !settings.ignoresSync {
+            contents.start()
+            purges.start()
+        }
         etcd.start(within: faults.milliseconds)
         locks.start(within: faults.milliseconds)
         injector.schedule(plan)
@@ -96,6 +103,7 @@ public struct Trial {
         leases.stop()
         conversations.stop()
         replies.stop()
+        purges.stop()
         contents.stop()
         etcd.stop()
         locks.stop()
@@ -108,10 +116,11 @@ public struct Trial {
         try replies.check()
         // A node may have joined meanwhile, or moved.
         try simulation.converge { simulation.knowsAllAddresses && !operators.isWaiting }
-        withExtendedLifetime((contents, locks, conversations)) {}
         try load.checkHistory()
         try leases.check()
         try etcd.check()
+        try purges.check()
+        withExtendedLifetime((contents, locks, conversations, leases, etcd, operators)) {}
         return summary(of: simulation, load, injector)
     }
 

@@ -13,7 +13,7 @@ extension StateMachine {
         (try? apply(entry, changingAtMost: .max)) ?? nil
     }
 
-    /// The same, unless the entry may change more than `limit` keys.
+    /// The same, unless the entry may change more than `limit` keys or chunks.
     /// - Parameter decoded: the command in the entry, if the caller has it.
     /// - Throws: with the state unchanged.
     public mutating func apply(_ entry: LogEntry, decoded: Command? = nil, changingAtMost limit: Int) throws(LongEntry)
@@ -40,6 +40,7 @@ extension StateMachine {
         configurationIndex = entry.index
         members.keepMembers(of: configuration)
         settings.keepMembers(of: configuration)
+        purges.keepMembers(of: configuration)
         comparison.keepMembers(of: configuration)
     }
 
@@ -56,7 +57,7 @@ extension StateMachine {
                 decoded == nil || decoded == (try? Command.decode(payload: entry.payload)),
                 "\(entry.position) has another command")
             let command: Command = if let decoded { decoded } else { try Command(readingToEndOf: &reader) }
-            if limit < .max, changesManyKeys(command.operation, limit: limit) { return nil }
+            if limit < .max, isLong(command.operation, limit: limit) { return nil }
             advance(to: entry.position, at: time)
             return once(command, index: entry.index)
         } catch {

@@ -46,7 +46,10 @@ extension StateMachine {
             comparison.begin(at: index)
             noted = NotedHash(index: index, hash: hash)
         case .reportHash(let report): comparison.add(report, from: configuration)
-        case .upgrade(let contents): logContents = max(logContents, contents)
+        case .purge(let command): return perform(command)
+        case .upgrade(let contents):
+            logContents = max(logContents, contents)
+            if logContents >= .format8, purges.mark.index == 0 { purges = PurgeState(at: purgeMark) }
         }
         return .noted
     }
@@ -103,7 +106,7 @@ extension StateMachine {
         case .underLease(_, _, let operation), .expiring(_, let operation): extraOutcomeBytes(of: operation)
         case .deleteAll: logContents >= .backups ? Key.maximumEtcdCount : Key.maximumCount
         case .put, .delete, .mcpSession, .token, .announce, .publishSettings, .compareHashes, .reportHash, .upgrade,
-            .etcd, .backup, .expireSessions:
+            .etcd, .backup, .expireSessions, .purge:
             0
         }
     }

@@ -26,6 +26,7 @@ extension StateMachine {
         state.sessionStages = SessionStages()
         state.alarms = EtcdAlarms()
         state.backups = BackupState()
+        state.purges = PurgeState(at: purges.mark)
         return state
     }
 }

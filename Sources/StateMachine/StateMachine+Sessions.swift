@@ -11,6 +11,7 @@ extension StateMachine {
         switch command.action {
         case .append(let entry, let head, let expectedIndex, _):
             if let tagging = command.tagging, !heapTags.admits(tagging) { return .heap(.tooMany) }
+            if let rejection = sizeRejection(of: command, { $0.size + entry.storedSize }) { return rejection }
             let outcome: SessionOutcome = sessionLogs.append(
                 entry, to: name, expecting: head, at: expectedIndex, moment, history: &history)
             if outcome.appendedStep != nil, let tagging = command.tagging {
@@ -18,7 +19,7 @@ extension StateMachine {
                 _ = heapTags.perform(tagging, revision: index, history: &history)
             }
             return .session(outcome)
-        case .write(let write): return perform(write, on: name, under: claim, moment)
+        case .write(let write): return perform(write, of: command, under: claim, moment)
         case .fork(let target, let last):
             return .session(
                 sessionLogs.fork(name, to: target, through: last, knowsOrigin: true, moment, history: &history))
@@ -29,7 +30,17 @@ extension StateMachine {
         case .deleteIf(let condition):
             return refusal(of: condition, forSession: name) ?? deleteSession(name, index: index)
         case .delete: return deleteSession(name, index: index)
-        case .stage(let batch): return .session(sessionStages.append(batch, to: name, moment))
+        case .stage(let batch):
+            let rejection = sizeRejection(of: command) { _ in
+                batch.entries.reduce(sessionStages.get(batch.stage.id, of: name)?.size ?? 0) {
+                    $0 + $1.entry.storedSize
+                }
+            }
+            // The retry of an applied batch must get its mismatch.
+            if let rejection, sessionStages.get(batch.stage.id, of: name)?.count ?? 0 == batch.stage.count {
+                return rejection
+            }
+            return .session(sessionStages.append(batch, to: name, moment))
         case .discardStage(let id):
             return .session(.deleted(revision: index, deleted: sessionStages.remove(id, of: name)))
         }
@@ -56,8 +67,9 @@ extension StateMachine {
 
     /// Checks everything before it changes anything. Keys come first, since their events are numbered from 0.
     private mutating func perform(
-        _ write: SessionWrite, on name: [UInt8], under claim: LeaseClaim?, _ moment: SessionMoment
+        _ write: SessionWrite, of command: SessionCommand, under claim: LeaseClaim?, _ moment: SessionMoment
     ) -> Outcome {
+        let name = command.session
         let header = sessionLogs.get(name)?.header
         let status = header?.status ?? .open
         if write.binds == true, claim == nil { return .leaseLost }
@@ -65,7 +77,8 @@ extension StateMachine {
             return .session(rejection)
         }
         if let refusal = refusal(of: write.condition, forSession: name) { return refusal }
-        let state: SessionState = (header?.state ?? SessionState()).applying(write.stateChanges)
+        let state: SessionState = (header?.state ?? SessionState()).applying(
+            write.stateChanges, hashesPairs: logContents >= .format8)
         guard state.byteCount <= SessionState.maximumBytes else {
             return .session(.stateTooLarge(byteCount: UInt64(state.byteCount)))
         }
@@ -76,8 +89,14 @@ extension StateMachine {
             let indexes = sessionLogs.get(name)?.indexes ?? 0..<0
             let end = min(indexes.upperBound, write.truncation ?? .max)
             guard end <= indexes.lowerBound || end == stage.first else { return .session(.indexMismatch(next: end)) }
-            sessionStages.remove(staged.id, of: name)
         }
+        let rejection = sizeRejection(of: command) { log in
+            let removed = log.size(from: write.truncation ?? .max) + (header?.state.byteCount ?? 0)
+            let added = write.messages.reduce(state.byteCount + (stage?.size ?? 0)) { $0 + SessionEntry($1).storedSize }
+            return log.size - removed + added
+        }
+        if let rejection { return rejection }
+        if let staged = write.staged { sessionStages.remove(staged.id, of: name) }
         if !write.keys.isEmpty {
             // discarded: puts and deletes without comparisons cannot fail
             _ = keys.perform(write.keyTransaction, revision: moment.revision, history: &history)
@@ -87,6 +106,14 @@ extension StateMachine {
                 sessionLogs.write(
                     write, state: state, status: status.after(write, under: claim), stage: stage, to: name, moment,
                     history: &history)))
+    }
+
+    /// A log that is above the limit already accepts the writes that do not grow it.
+    private func sizeRejection(of command: SessionCommand, _ newSize: (SessionLog) -> Int) -> Outcome? {
+        guard let limit = command.sizeLimit else { return nil }
+        let log = sessionLogs.get(command.session) ?? SessionLog()
+        let isTooLarge = newSize(log) > max(log.size, Int(clamping: limit))
+        return isTooLarge ? .session(.logTooLarge(name: command.session, limit: limit)) : nil
     }
 
     private func refusal(of condition: Condition, forSession name: [UInt8]) -> Outcome? {

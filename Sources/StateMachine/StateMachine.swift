@@ -52,6 +52,7 @@ public struct StateMachine: Sendable {
     var alarms = EtcdAlarms()
     public internal(set) var backups: BackupState = BackupState()
     public internal(set) var settings: PublishedSettings = PublishedSettings()
+    public internal(set) var purges: PurgeState = PurgeState()
     /// The contents that the log may have, as far as it has told that.
     public internal(set) var logContents = FormatFile.LogContents.first
 
@@ -102,6 +103,7 @@ extension StateMachine {
         case backups = 20
         case settings = 21
         case sessionStages = 22
+        case purges = 23
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -120,7 +122,7 @@ extension StateMachine {
         case .mcpSessions: mcpSessions.bytes
         case .tokens: tokens.bytes
         case .leases: leases.bytes
-        case .logContents, .alarms, .backups, .settings: 0
+        case .logContents, .alarms, .backups, .settings, .purges: 0
         case .keyLives: 0  // Counted with their keys.
         case .keyRevisions: history.revisions.bytes
         case .heapContents: contents.bytes
@@ -150,6 +152,7 @@ extension StateMachine {
         case .alarms: alarms.hash
         case .backups: backups.hash
         case .settings: settings.hash
+        case .purges: purges.hash
         }
     }
 
@@ -167,7 +170,7 @@ extension StateMachine {
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
         case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings,
-            .sessionStages:
+            .sessionStages, .purges:
             []
         }
     }
@@ -182,8 +185,8 @@ extension StateMachine {
         case .retryOutcomes: return retries.encodeOutcomes(from: &cursor, into: &writer)
         case .idempotencyTable: return idempotencyTable.encode(from: &cursor, into: &writer)
         case .keyEvents: return history.encodeKeyEvents(from: &cursor, into: &writer, keys)
-        case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer)
-        case .sessionStages: return sessionStages.logs.encode(from: &cursor, into: &writer)
+        case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer, sharing: logContents >= .format8)
+        case .sessionStages: return sessionStages.logs.encode(from: &cursor, into: &writer, sharing: true)
         case .heapTags: return heapTags.encode(from: &cursor, into: &writer)
         case .resourceChanges:
             return history.encodeResourceChanges(from: &cursor, into: &writer, withDetails: !hasOldMembers)
@@ -198,6 +201,9 @@ extension StateMachine {
             return true
         case .backups:
             backups.encode(into: &writer)
+            return true
+        case .purges:
+            purges.encode(into: &writer)
             return true
         case .settings:
             settings.encode(into: &writer)

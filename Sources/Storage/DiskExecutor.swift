@@ -29,14 +29,14 @@ public final class DiskExecutor: Sendable {
     /// Performs all operations, or stops at the first that fails; what came before it is done.
     /// Adjacent writes that continue each other leave in one call.
     /// - Parameters:
-    ///   - stallsAtAnyError: true if only a failed sync is a failure.
+    ///   - stallsAtAnyError: true if only a failed sync is a failure. Removing an absent file then succeeds.
     ///   - isGentle: true to write in small slices. That takes longer, and a sync of the log beside waits for one at most.
     public func perform(_ operations: [DiskOperation], stallsAtAnyError: Bool = false, isGentle: Bool = false)
         -> DiskOutcome
     {
         state.withLock { state in
             if let failure = state.failedSync { return .failed(failure) }
-            var job = DiskJobExecution(files: state.files, isGentle: isGentle)
+            var job = DiskJobExecution(files: state.files, isGentle: isGentle, toleratesAbsence: stallsAtAnyError)
             let result = Result { () throws(DiskFailure) in try job.perform(operations) }
             state.files = job.files
             state.files.trim()
@@ -116,6 +116,8 @@ struct FileCache: Sendable {
     mutating func forget(_ path: String) {
         files.removeAll { $0.path == path }
     }
+
+    mutating func closeAll() { files = [] }
 
     /// Closes what may not stay open between jobs.
     mutating func trim() {

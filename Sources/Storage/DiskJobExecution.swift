@@ -10,12 +10,14 @@ struct DiskJobExecution {
 
     var files: FileCache
     private let isGentle: Bool
+    private let toleratesAbsence: Bool
     private(set) var timings = DiskTimings()
     private(set) var hasFailedToSync = false
     /// The number of operations done.
     private(set) var completed = 0
 
-    init(files: FileCache, isGentle: Bool) {
+    init(files: FileCache, isGentle: Bool, toleratesAbsence: Bool) {
+        self.toleratesAbsence = toleratesAbsence
         self.isGentle = isGentle
         self.files = files
     }
@@ -156,15 +158,17 @@ struct DiskJobExecution {
     }
 
     private mutating func rename(_ from: String, to: String) throws(DiskFailure) {
-        files.forget(from)
-        files.forget(to)
+        // A rename begins a segment. Another executor removes the previous ones, which must not stay open here.
+        files.closeAll()
         let root = files.root.descriptor
         guard renameat(root, from, root, to) == 0 else { throw failure("rename to \(to):", from, code: errno) }
     }
 
     private mutating func remove(_ path: String) throws(DiskFailure) {
         files.forget(path)
-        guard unlinkat(files.root.descriptor, path, 0) == 0 else { throw failure("remove", path, code: errno) }
+        guard unlinkat(files.root.descriptor, path, 0) == 0 || toleratesAbsence && errno == ENOENT else {
+            throw failure("remove", path, code: errno)
+        }
     }
 
     private func failure(_ operation: String, _ path: String, code: Int32) -> DiskFailure {

@@ -6,6 +6,9 @@ public enum NodeDirectory {
     public static let restoreMarker: String = "restored"
     /// With the node id, the name of a directory whose restore is running or has failed.
     public static let restoringPrefix: String = "restoring-"
+    /// Follow the name of a data directory: the old one after a recovery (with a number), and the new one during it.
+    public static let beforeRecoverySuffix: String = ".before-recovery-"
+    public static let recoveringSuffix: String = ".recovering"
     private static let alone = "sessions"
     private static let memberPrefix = "cluster-"
 
@@ -15,6 +18,20 @@ public enum NodeDirectory {
     /// The node id in the name of a member's directory; `nil` for other names.
     public static func memberID(inName name: String) -> String? {
         name.hasPrefix(memberPrefix) ? String(name.dropFirst(memberPrefix.count)) : nil
+    }
+
+    /// The paths of the copies of data that recoveries and restores have left beside a data directory.
+    public static func leftovers(beside path: String) -> [String] {
+        let parent = PrivateFolder.parent(of: path)
+        let own = String(path.split(separator: "/").last ?? "")
+        let prefixes = [own + beforeRecoverySuffix, own + recoveringSuffix, restoringPrefix]
+        do {
+            return try PrivateFolder.names(in: parent).filter { prefixes.contains(where: $0.hasPrefix) }.sorted().map {
+                "\(parent)/\($0)"
+            }
+        } catch {
+            return ["\(parent)/\(prefixes[0])* (not checked: \(error))"]
+        }
     }
 
     /// True if a directory of this name belongs to a node.

@@ -27,7 +27,7 @@ struct RaftctlCommand: ParsableCommand {
                 name: "Data",
                 subcommands: [
                     GetCommand.self, PutCommand.self, DeleteCommand.self, ListCommand.self, TransactionCommand.self,
-                    WatchCommand.self,
+                    WatchCommand.self, UsageCommand.self, PurgeDataCommand.self,
                 ]),
             CommandGroup(
                 name: "Agents",

@@ -34,6 +34,8 @@ import Testing
 
         func write(_ bytes: [UInt8]) { output += bytes }
         func spool(_ bytes: [UInt8]) { spooled += bytes }
+        func store(_: [UInt8]) -> Range<UInt64> { preconditionFailure("only exports from backups store chunks") }
+        func load(_: Range<UInt64>) -> [UInt8] { [] }
         func warn(_: String) {}
 
         func endSpool(isKept: Bool) {

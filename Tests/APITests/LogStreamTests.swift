@@ -25,6 +25,8 @@ struct LogStreamTests {
         #expect(sse.ending == .complete && sse.events.last?.data.hasSuffix(#""streamClosed":true}"#) == true)
         #expect(try world.read("live=sse&values=true&offset=-1", "Last-Event-ID: \(poll.offset)").batches == ["[3]"])
         #expect(try world.read("live=sse", "Last-Event-ID: \(sse.offset)").status == 204)
+        #expect(try world.read("values=true&other=1&lastEventId=\(poll.offset)").text == "[3]")
+        #expect(try world.read("values=true&offset=now", "Last-Event-ID: -1").text == "[1,2,3]")
         #expect(world.streams.count == 0 && world.openCalls.count == 0)
     }
 

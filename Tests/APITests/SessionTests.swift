@@ -11,7 +11,7 @@ import Testing
     private let absent = #"200 {"entries":[],"next":null,"revision":null,"epoch":null,"next_index":0}"#
     /// Of every log before the upgrade to disk format 7.
     private let header =
-        #""revision":0,"epoch":0,"changed_at":"2023-11-14T22:13:20.123Z","ttl":null,"expires_in":null,"closed":null,"writer":null"#
+        #""revision":0,"epoch":0,"changed_at":"2023-11-14T22:13:20.123Z","ttl":null,"expires_in":null,"closed":null,"writer":null,"size":30"#
 
     @Test func anEntryComesBackAsItWasGiven() throws {
         var world = APIWorld()

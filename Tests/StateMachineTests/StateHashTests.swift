@@ -88,7 +88,11 @@ struct StateHashTests {
             ("TTL of a session log", { $0.putLog(key) { $0.header?.ttl = 1 } }),
             (
                 "state of a session log",
-                { $0.putLog(key) { $0.header?.state = SessionState().applying([.init(name: [], value: [])]) } }
+                {
+                    $0.putLog(key) {
+                        $0.header?.state = SessionState().applying([.init(name: [], value: [])], hashesPairs: false)
+                    }
+                }
             ),
             ("tags", { $0.heapTags.put(key, TagSet([HeapTag(key: [1], value: [2])])) }),
             ("value of a tag", { $0.heapTags.put(key, TagSet([HeapTag(key: [1], value: [3])])) }),

@@ -16,6 +16,7 @@ extension ClientRequest.Body {
     var administration: String? {
         switch self {
         case .write(.token(let command), _): command.words
+        case .write(.purge(.request), _): "purge deleted data"
         case .read(.snapshot, _): "take a backup"
         case .write(.backup(.unschedule), _): "remove the backup schedule"
         default: nil

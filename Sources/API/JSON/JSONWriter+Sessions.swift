@@ -29,6 +29,7 @@ extension JSONWriter {
                 json.pair("lost", summary.isWriterLost)
             }
         }
+        pair("size", UInt64(summary.size))
         if let state = summary.state { pair(state: state) }
     }
 

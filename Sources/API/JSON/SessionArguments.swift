@@ -41,7 +41,8 @@ extension SessionOutcome {
         case .sourceEmpty: "source_empty"
         case .entryMissing: "entry_missing"
         case .appended, .appendedToEmpty, .headMismatch, .indexMismatch, .trimmed, .deleted, .written,
-            .revisionMismatch, .stateTooLarge, .logTruncated, .staged, .stageMismatch, .logClosed, .logHasWriter:
+            .revisionMismatch, .stateTooLarge, .logTruncated, .staged, .stageMismatch, .logClosed, .logHasWriter,
+            .logTooLarge:
             nil
         }
     }
@@ -56,6 +57,8 @@ extension SessionOutcome {
             "the session log is bound to a writer: wait for it, close the log, or take over after its lease has ended"
         case .stateTooLarge(let byteCount):
             "the session's state would have \(byteCount) bytes, and the limit is \(SessionState.maximumBytes): unset some names"
+        case .logTooLarge(let name, let limit):
+            "the session log `\(String(decoding: name, as: UTF8.self))` would exceed \(limit) bytes (--max-session-size): trim it, or continue in another log"
         case .logTruncated:
             "the session log was truncated, so expected_index cannot detect other writers: use its revision instead"
         case .stageMismatch(let count?):

@@ -84,6 +84,7 @@ enum ErrorCodes {
         `writer` after the lease has ended
         log_reset | 410 | The session log was truncated, re-created or restored since the offset | Discard its \
         entries, and read from offset -1
+        log_too_large | 413 | The session log would exceed `--max-session-size` | Trim it, or continue in another log
         log_trimmed | 410 | The entries after the offset were deleted | Read from offset -1
         log_truncated | 409 | `expected_index` cannot guard a log that was truncated | Guard a step with \
         `expected_head`, or a message with `If-Match`
@@ -106,6 +107,8 @@ enum ErrorCodes {
         client or the proxy
         origin_not_allowed | 403 | A web page from another origin called the node | Add the origin to \
         `--allowed-origins`
+        outcome_erased | 409 | A retried write was already executed, and a purge has erased its outcome | Do not \
+        retry; read the current state
         outcome_unknown | 504 | The write may or may not have been applied | Retry with the same `Idempotency-Key`, \
         or read to find out
         overloaded | 503 | The node has too many connections or requests in flight | Retry after `Retry-After`, with \

@@ -141,7 +141,7 @@ enum OpenAPI {
         var errors: [Int] = [400, 403, 408, 414, 421, 431, 500, 503] + operation.errors
         if route.access != .everybody { errors.append(401) }
         switch tag.kind {
-        case .data: errors += [404, 412, 413, 415, 422, 504, 507]
+        case .data: errors += [404, 412, 413, 415, 422, 504, 507] + (writes ? [409] : [])
         case .administration: errors += writes ? [413, 415, 504, 507] : []
         case .other: break
         case .mcp:

@@ -50,6 +50,9 @@ struct OpenAPITag: Sendable {
     let operations: [OpenAPIOperation]
 
     static var all: [OpenAPITag] {
-        [keys, sessions, heaps, leases, tokens, backups, cluster, membership, probes, mcp, gateway, etcdProbes, node]
+        [
+            keys, sessions, heaps, leases, tokens, backups, storage, cluster, membership, probes, mcp, gateway,
+            etcdProbes, node,
+        ]
     }
 }

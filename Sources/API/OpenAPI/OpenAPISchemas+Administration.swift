@@ -33,6 +33,16 @@ extension OpenAPISchemas {
             "location": {"type": "string", "maxLength": \(BackupState.maximumLocationBytes)}, "scheduled": "boolean"}}}
         """
 
+    static let storage: String = """
+        {"PurgeStarted": {"fields": {"index": "count"}},
+         "Purge": {"fields": {"index": "count", "done": "boolean", "members": [{"fields": {"node_id": "string",
+            "done": "boolean", "reason": "string|null", "leftovers": ["string"]}}]}},
+         "Usage": {"fields": {"size": "count", "sessions": "UsageGroup", "keys": "UsageGroup", "heaps": "UsageGroup"}},
+         "UsageGroup": {"fields": {"count": "count", "size": "count",
+            "prefixes": [{"fields": {"prefix": "string", "count": "count", "size": "count"}}],
+            "largest": [{"fields": {"name": "string", "size": "count"}}]}}}
+        """
+
     /// The schemas of `/v1/cluster` and `/raft`.
     static let cluster: String = """
         {"Cluster": {"fields": {"status": {"enum": ["healthy", "degraded", "critical"]}, "verdict": "string",
@@ -41,6 +51,7 @@ extension OpenAPISchemas {
                 "cure": "string"}}],
             "asked": "string", "cluster_id": "string|null", "leader_id": "string|null", "term": "count",
             "fault_tolerance": "count", "backups": "object|null", "format_hold": "string|null",
+            "purge_pending": ["string"],
             "members": [{"fields": {"node_id": "string", "address": "string",
                 "role": {"enum": ["leader", "follower", "candidate", "learner", "removed", "starting", "silent"]},
                 "silent_for": "number|null", "lag": "integer|null", "client_address": "string|null",

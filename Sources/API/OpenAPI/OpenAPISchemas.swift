@@ -4,7 +4,7 @@ import StateMachine
 /// The schemas of `/openapi.json`, in the notation of ``SchemaText``.
 enum OpenAPISchemas {
     static var all: JSONObject {
-        let tables: [String] = [common, keys, sessions, heaps, leases, tokens, backups, cluster, protocols]
+        let tables: [String] = [common, keys, sessions, heaps, leases, tokens, backups, storage, cluster, protocols]
         var schemas = JSONObject(tables.flatMap(SchemaText.schemas))
         schemas["ErrorCode"] = ErrorCodes.schema
         return schemas
@@ -71,7 +71,7 @@ enum OpenAPISchemas {
         "latest": {"anyOf": [{"fields": {"output_heap": "string", "timestamp": "time"}}, "null"]},
         "forked_from": {"anyOf": [{"fields": {"session": "string", "through": "count"}}, "null"]},
         "revision": "count", "epoch": "count", "changed_at": {"anyOf": ["time", "null"]},
-        "ttl": "number|null", "expires_in": "number|null",
+        "ttl": "number|null", "expires_in": "number|null", "size": "count",
         "closed": {"anyOf": [{"fields": {"reason": "string|null", "stopped": "boolean"}}, "null"]},
         "writer": {"anyOf": [{"fields": {"token": "count", "lost": "boolean"}}, "null"]}
         """
@@ -110,7 +110,8 @@ enum OpenAPISchemas {
                 {"fields": {"input_heap?": "Name|null", "output_heap": "Name", "output_fs?": "Name|null",
                     "code": "string", "meta?": "object|null", \(stagedTime)}}]}}}},
          "WriteConflict": {"fields": {"error": "string",
-            "code": {"enum": ["log_closed", "log_has_writer", "stage_mismatch"]}, "count?": "integer|null"}},
+            "code": {"enum": ["log_closed", "log_has_writer", "stage_mismatch", "outcome_erased"]},
+            "count?": "integer|null"}},
          "StreamPage": {"type": "array", "items": "any", "description": "Entries, or their data with `values=true`."},
          "OffsetGone": {"fields": {"error": "string", "code": {"enum": ["log_reset", "log_trimmed"]},
             "first_index?": "count"}},

@@ -62,6 +62,27 @@ extension OpenAPITag {
     }
 
     @_optimize(none)
+    static var storage: OpenAPITag {
+        OpenAPITag(
+            name: "storage", title: "Purges and usage",
+            description: "Erasing deleted data, and finding what fills the store.", kind: .administration,
+            operations: [
+                .init(
+                    request: "POST /v1/purge", id: "startPurge",
+                    summary: "Starts erasing all that was deleted, expired, overwritten or truncated so far.",
+                    answer: "PurgeStarted"),
+                .init(
+                    request: "GET /v1/purge", id: "getPurge",
+                    summary: "Reports whether each member has completed a purge, and why not.", answer: "Purge",
+                    errors: [404]),
+                .init(
+                    request: "GET /v1/usage", id: "getUsage",
+                    summary: "Returns the largest prefixes, session logs, keys and heaps. It scans all names.",
+                    answer: "Usage"),
+            ])
+    }
+
+    @_optimize(none)
     static var cluster: OpenAPITag {
         OpenAPITag(
             name: "cluster", title: "Cluster", description: "The status of the cluster and of this node.", kind: .other,

@@ -128,7 +128,7 @@ extension Caller {
         // A caller finds only its own sessions.
         case .mcpSession: break
         case .token, .backup, .lease(.expire), .contents(.sweep), .announce, .publishSettings, .compareHashes,
-            .reportHash, .upgrade, .expireSessions:
+            .reportHash, .upgrade, .expireSessions, .purge:
             throw forbidden("administer the cluster")
         }
     }

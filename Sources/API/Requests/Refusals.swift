@@ -57,6 +57,10 @@ extension APIError {
                     .serviceUnavailable, "retry_table_full",
                     "too many idempotency keys are stored; the write was not applied",
                     [HTTPHeader("Retry-After", "60")])
+            case .erased:
+                APIError(
+                    .conflict, "outcome_erased",
+                    "this request was already executed, and a purge has erased its outcome: read the current state")
             case .leaseLost:
                 APIError(
                     .preconditionFailed, "lease_lost",
@@ -68,7 +72,7 @@ extension APIError {
                     .conflict, "too_many_keys",
                     "at most \(Lease.maximumKeys) keys may be attached to one lease; acquire another lease for more")
             case .put, .delete, .deletedAll, .transaction, .session, .heap, .contents, .etcd, .mcpSession, .token,
-                .lease, .backup, .noted:
+                .lease, .backup, .noted, .purgeRequested:
                 .unexpectedAnswer
             }
     }

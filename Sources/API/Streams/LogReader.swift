@@ -104,7 +104,6 @@ struct LogReader {
         let isEvents = request.mode == .events
         var text: [UInt8] = []
         text.reserveCapacity(768)
-        if isEvents, !hasHead { StreamControl(at: start, of: log).appendEvent(cursor: request.cursor, to: &text) }
         if isEvents, batch == nil { text += "event: data\ndata: ".utf8 }
         let maxBytes = isEvents ? limits.stepBytes : limits.pageBytes
         var batch = batch.take() ?? EntryBatch(log.page(from: start.next, maxBytes: maxBytes))

@@ -47,7 +47,7 @@ public struct StreamRequest {
         let interval = (max(request.clock(), Self.cursorEpoch) - Self.cursorEpoch) / 20_000
         cursor = String(max(interval, (echoed.flatMap { UInt64($0) } ?? 0) &+ 1))
         repeatsFinalPoll = echoed == Self.finalCursor
-        if mode == .events, http.headers.first("last-event-id")?.hasSuffix(StreamOffset.endSuffix) == true {
+        if mode == .events, request.lastEventID?.hasSuffix(StreamOffset.endSuffix) == true {
             throw APIError(HTTPResponse(.noContent, headers: ServerSentEvents.head.headers))
         }
     }
@@ -62,7 +62,8 @@ public struct StreamRequest {
     }
 
     private static func start(_ request: APIRequest) throws(APIError) -> Start {
-        if let id = request.http.headers.first("last-event-id"), !id.isEmpty {
+        if let id = request.lastEventID, !id.isEmpty {
+            if id == "-1" { return .first }
             guard let offset = StreamOffset(id) else {
                 throw .badRequest("invalid_event_id", "Last-Event-ID must be the id of an event of this stream")
             }
@@ -106,6 +107,9 @@ public struct StreamRequest {
 }
 
 extension APIRequest {
+    /// Polyfills of `EventSource` send it in the query.
+    fileprivate var lastEventID: String? { http.headers.first("last-event-id") ?? text("lastEventId") }
+
     fileprivate func text(_ name: String) -> String? {
         parameters.first(name).map { String(decoding: $0, as: UTF8.self) }
     }

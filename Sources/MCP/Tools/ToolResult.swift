@@ -27,6 +27,8 @@ struct ToolResult: Sendable {
                 """)
         case .outcome(.superseded):
             failed("The outcome is unknown: an earlier attempt already received its response. Read the current state.")
+        case .outcome(.erased):
+            failed("This call was already executed, and a purge has erased its result. Read the current state.")
         case .outcome(.keyReused):
             failed(
                 "This idempotency_key was recently used for a different call. Nothing was done; use a new key.")

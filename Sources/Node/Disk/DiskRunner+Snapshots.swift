@@ -48,12 +48,12 @@ extension DiskRunner {
     }
 
     /// Frees a large value on a worker. The caller must hold the only reference to it.
-    func release<Value: Sendable>(_ value: inout Value?) {
+    func release<Value: Sendable>(_ value: inout Value?, then completion: @escaping () -> Void) {
         let released = Released(value.take())
         worker.submit(.side) {
             released.free()
         } completion: {
-            // Nothing to do.
+            completion()
         }
     }
 }

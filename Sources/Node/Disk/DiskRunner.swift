@@ -82,6 +82,10 @@ final class DiskRunner {
         worker.submit(.side, work, completion: completion)
     }
 
+    func findLeftovers(completion: @escaping ([String]) -> Void) {
+        worker.submit(.side, { [image] in NodeDirectory.leftovers(beside: image.directory) }, completion: completion)
+    }
+
     func executor(for jobClass: DiskWorker.JobClass) -> DiskExecutor {
         guard let executor = executors[jobClass] else { preconditionFailure("no executor for \(jobClass)") }
         return executor

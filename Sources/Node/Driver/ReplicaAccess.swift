@@ -21,8 +21,8 @@ protocol ReplicaAccess: ReplicaClient {
     /// Forwards a client's message to the node that holds its stream.
     func relay(_ message: RelayedMessage, completion: @escaping (HTTPResponse) -> Void)
 
-    /// Answers with the health of the whole cluster.
-    func survey(_ node: NodeState, for handle: ResponseHandle)
+    /// Finds the health of the whole cluster.
+    func survey(_ node: NodeState, then completion: @escaping ClusterSurvey.Completion)
     func addMetrics(to document: inout MetricsDocument)
 }
 

@@ -19,6 +19,8 @@ extension ReplicaDriver {
         case .apply(let job): loop.workers.run(.apply, job.perform) { [weak self] in self?.receive(.entryApplied($0)) }
         case .free(let value, let returnsMemory):
             loop.workers.release(value) { [loop] in if returnsMemory { loop.workers.returnFreeMemory() } }
+        case .returnMemory: loop.workers.returnFreeMemory()
+        case .findLeftovers: disk.findLeftovers { [weak self] in self?.receive(.leftoversFound($0)) }
         case .send(let request, let address, let channel, let context):
             links.send(request, to: address, channel, context)
         case .reply(let response, let token): answer(response, to: token)
@@ -96,7 +98,7 @@ extension ReplicaDriver {
     /// Frees the state that a snapshot has replaced, on a worker, since it may be large.
     func releaseRetired() {
         guard retired != nil, !replica.isInstallingSnapshot else { return }
-        disk.release(&retired)
+        disk.release(&retired) { [loop] in loop.workers.returnFreeMemory() }
     }
 
     // MARK: What the disk says

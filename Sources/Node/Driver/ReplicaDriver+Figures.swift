@@ -6,7 +6,6 @@ import Reactor
 import Replica
 import StateMachine
 import Storage
-import Transport
 
 /// The report of this node about itself.
 extension ReplicaDriver {
@@ -82,5 +81,7 @@ extension ReplicaDriver {
         if events.count > ReplicaDriver.maximumEvents { events.removeFirst() }
     }
 
-    func survey(_ node: NodeState, for handle: ResponseHandle) { survey.answer(node, to: handle) }
+    func survey(_ node: NodeState, then completion: @escaping ClusterSurvey.Completion) {
+        survey.answer(node, then: completion)
+    }
 }

@@ -2,10 +2,11 @@ import API
 import HTTP
 import Reactor
 import Replica
-import Transport
 
 /// Answers `GET /v1/cluster`: asks all members at once. Who asks meanwhile, or soon after, gets the same answer.
 final class ClusterSurvey {
+    typealias Completion = (ClusterHealth, _ encoded: HTTPResponse) -> Void
+
     /// The answers of the members to one question.
     private final class Round {
         var answers: [[UInt8]?]
@@ -22,9 +23,9 @@ final class ClusterSurvey {
 
     private let loop: EventLoop
     private let links: PeerLinks
-    private var waiting: [ResponseHandle] = []
+    private var waiting: [Completion] = []
     /// The last response, the status that it is based on, and when it expires.
-    private var last: (response: HTTPResponse, status: ReplicaStatus, end: UInt64)?
+    private var last: (health: ClusterHealth, response: HTTPResponse, status: ReplicaStatus, end: UInt64)?
 
     init(on loop: EventLoop, _ links: PeerLinks) {
         self.loop = loop
@@ -32,14 +33,14 @@ final class ClusterSurvey {
     }
 
     /// - Parameter node: the state of this node, whose view of the members counts.
-    func answer(_ node: NodeState, to handle: ResponseHandle) {
+    func answer(_ node: NodeState, then completion: @escaping Completion) {
         if let last, loop.nowNanoseconds < last.end, last.status.leaderID == node.status.leaderID,
             last.status.faultTolerance == node.status.faultTolerance,
             last.status.configuration == node.status.configuration
         {
-            return handle.respond(last.response)
+            return completion(last.health, last.response)
         }
-        waiting.append(handle)
+        waiting.append(completion)
         guard waiting.count == 1 else { return }
         let peers = node.status.peers
         guard !peers.isEmpty else { return finish(node, []) }
@@ -54,9 +55,10 @@ final class ClusterSurvey {
     }
 
     private func finish(_ node: NodeState, _ answers: [[UInt8]?]) {
-        let response = ClusterHealth(node, answers: answers).response
-        last = (response, node.status, loop.nowNanoseconds + ClusterSurvey.interval)
-        for handle in waiting { handle.respond(response) }
+        let health = ClusterHealth(node, answers: answers)
+        let response = health.response
+        last = (health, response, node.status, loop.nowNanoseconds + ClusterSurvey.interval)
+        for completion in waiting { completion(health, response) }
         waiting = []
     }
 }

@@ -20,7 +20,7 @@ final class APIServer {
     private static let shortParseBytes: Int = 2 << 20
 
     private let loop: EventLoop
-    private let workers: Workers
+    let workers: Workers
     let replica: any ReplicaAccess
     private let options: Options
     private let connections: ConnectionLimit
@@ -320,7 +320,9 @@ final class APIServer {
         case .download: try transfers.download(request, handle)
         case .metrics: handle.respond(metrics)
         case .page: handle.respond(Self.page.response)
-        case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress), for: handle)
+        case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress)) { handle.respond($1) }
+        case .purgeStatus: try reportPurge(request, handle)
+        case .usage: try reportUsage(request, handle)
         case .mcp:
             guard let mcp else { throw routes.notFound(request.http) }
             try mcp.handle(request.http, by: request.caller, handle)

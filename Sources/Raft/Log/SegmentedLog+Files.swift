@@ -140,6 +140,26 @@ extension SegmentedLog {
         return operations + removeSegments(below: segment.number)
     }
 
+    /// Makes the next batch or seal begin a new segment.
+    /// - Returns: false, with nothing changed, if no file is prepared for it.
+    public mutating func closeSegment() -> Bool {
+        guard case .ready = nextFile else { return false }
+        tail?.limit = nil
+        isUnsealed = true
+        return true
+    }
+
+    /// The index that a snapshot must cover so that all files with entries up to `index` can be removed; `nil` while the
+    /// last segment is among them.
+    public func endOfClosedSegment(containing index: LogIndex) -> LogIndex? {
+        segments.first { $0.firstIndex > index }.map { $0.firstIndex - 1 }
+    }
+
+    /// True if a file has entries up to `index`, or is left before the first segment with void entries.
+    public func hasFiles(through index: LogIndex) -> Bool {
+        firstIndex <= index || older.first?.number ?? .max < segments.first?.number ?? .max
+    }
+
     /// The number of segments that a snapshot of `index` covers.
     /// - Complexity: O(segments)
     public func segmentCount(through index: LogIndex) -> Int {

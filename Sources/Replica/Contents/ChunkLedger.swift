@@ -37,6 +37,8 @@ struct ChunkLedger: Sendable {
         /// Looked up; iterated only where the order does not show.
         var entries: [Chunk.ID: Entry] = [:]
         var garbage: Set<Chunk.ID> = []
+        /// The part of it that a purge waits for.
+        var toPurge: Set<Chunk.ID> = []
     }
 
     static let shardCount: Int = 256
@@ -75,6 +77,7 @@ struct ChunkLedger: Sendable {
         if new.isMissing, !old.isMissing { wanted.append(id) }
         let shard: Int = Int(id.bucket)
         if new.isGarbage { shards[shard].garbage.insert(id) } else if old.isGarbage { shards[shard].garbage.remove(id) }
+        if old.isGarbage, !new.isGarbage { shards[shard].toPurge.remove(id) }
         let isKept: Bool = new.references > 0 || new.takesRoom
         shards[shard].entries[id] = isKept ? new : nil
         count += (isKept ? 1 : 0) - (known == nil ? 0 : 1)
@@ -158,6 +161,7 @@ struct ChunkLedger: Sendable {
             }
         }
         ledger.leastMark = leastMark
+        if hasGarbageToPurge { ledger.noteGarbageToPurge() }
         self = ledger
     }
 
@@ -170,6 +174,19 @@ struct ChunkLedger: Sendable {
 
     mutating func markGarbage(_ sweep: UInt64) {
         leastMark = max(leastMark, sweep)
+    }
+
+    var hasGarbageToPurge: Bool { shards.contains { !$0.toPurge.isEmpty } }
+
+    /// Makes a purge wait for all present garbage.
+    mutating func noteGarbageToPurge() {
+        for shard in shards.indices { shards[shard].toPurge = shards[shard].garbage }
+    }
+
+    /// Takes back a chunk whose file could not be removed.
+    mutating func noteFailedRemoval(of id: Chunk.ID) {
+        change(id, size: self[id]?.size ?? 0) { $0.file = .doubtful }
+        if self[id]?.isGarbage == true { shards[Int(id.bucket)].toPurge.insert(id) }
     }
 
     /// The one rule for removal: no heap names the chunk, two sweeps have come since its mark, and no backup may need

@@ -6,7 +6,8 @@ import StateMachine
 struct ChunkWriter {
     enum Work {
         case writing([Chunk.ID])
-        case removing
+        /// Without ids for an unfinished file.
+        case removing([Chunk.ID])
     }
 
     /// The most files of one job, and the bytes from which on it takes no more: a sync of the log may have to wait for it.
@@ -24,6 +25,12 @@ struct ChunkWriter {
     fileprivate var stall: (reason: String, until: Instant)?
     /// The last time that a chunk found no room, and why.
     fileprivate(set) var shortage: (reason: String, at: Instant)?
+    /// The reason why the last removal failed.
+    fileprivate(set) var removalFailure: String?
+
+    /// The chunks that wait for the disk, in any order.
+    var ids: [Chunk.ID] { Array(pending.keys) }
+    var isRemoving: Bool { if case .removing = job?.work { true } else { false } }
 
     /// True if the disk is so far behind that no more is taken into memory.
     var isCongested: Bool { pendingBytes >= 64 << 20 }
@@ -67,7 +74,7 @@ extension Replica {
         if contents.writer.hasWrittenLast || contents.writer.queue.isEmpty {
             contents.writer.hasWrittenLast = false
             let swept = takeSwept(atMost: ChunkWriter.maximumFiles)
-            guard swept.isEmpty else { return start(.removing, swept.map { .remove(path: ChunkFile.path(of: $0)) }) }
+            guard swept.isEmpty else { return startRemoving(swept) }
         }
         var (ids, operations, byteCount): ([Chunk.ID], [DiskOperation], Int) = ([], [], 0)
         while ids.count < ChunkWriter.maximumFiles, byteCount < ChunkWriter.maximumBytes,
@@ -81,6 +88,10 @@ extension Replica {
         start(.writing(ids), operations)
     }
 
+    private func startRemoving(_ ids: [Chunk.ID]) {
+        start(.removing(ids), ids.map { .remove(path: ChunkFile.path(of: $0)) })
+    }
+
     private func start(_ work: ChunkWriter.Work, _ operations: [DiskOperation]) {
         guard !operations.isEmpty else { return }
         contents.writer.job = (emitJob(.contents, operations + [.syncDirectory(path: ChunkFile.directory)]), work)
@@ -88,6 +99,7 @@ extension Replica {
 
     func chunkWritesCompleted(now: Instant) {
         contents.wake()
+        if !contents.ledger.hasGarbageToPurge { contents.writer.removalFailure = nil }
         guard case .writing(let ids) = contents.writer.job.take()?.work else { return }
         for id in ids {
             contents.ledger.change(id) { ($0.file, $0.checkedAt) = (.durable, now) }
@@ -98,10 +110,13 @@ extension Replica {
     /// The disk has refused an operation. Nothing waits for it to recover: other members may have room.
     func chunkWritesStalled(_ job: DiskJob, completed: Int, reason: String, now: Instant) {
         contents.wake()
-        guard case .writing(let ids) = contents.writer.job.take()?.work else {
-            // Most likely the file was gone already. If not, the next start finds it.
-            return start(.removing, job.operations[completed...].dropFirst().dropLast().map(\.self))
+        let work = contents.writer.job.take()?.work
+        if case .removing(let ids) = work, let failed = ids.prefix(completed + 1).last {
+            contents.ledger.noteFailedRemoval(of: failed)
+            contents.writer.removalFailure = reason
+            return startRemoving(Array(ids.dropFirst(completed + 1)))
         }
+        guard case .writing(let ids) = work else { return }
         contents.writer.stall = (reason, now.advanced(byMilliseconds: settings.stallRetryMilliseconds))
         var unfinished: [DiskOperation] = []
         var named = 0
@@ -111,7 +126,7 @@ extension Replica {
         }
         for id in ids.prefix(named) { contents.ledger.change(id) { $0.file = .doubtful } }
         for id in ids + contents.writer.queue.removeAll() { endWrite(of: id, now: now) }
-        start(.removing, unfinished)
+        start(.removing([]), unfinished)
     }
 
     private func endWrite(of id: Chunk.ID, now: Instant) {

@@ -44,6 +44,11 @@ struct Fetches {
     fileprivate var asked = FIFO<(fetch: Fetch, member: Member.Number, until: Instant)>()
     /// The members whose last answer was late, or did not come. They are asked last.
     fileprivate var slow: Set<Member.Number> = []
+
+    /// In any order.
+    var ids: [Chunk.ID] { Array(running.keys) }
+
+    func isRunning(_ id: Chunk.ID) -> Bool { running[id] != nil }
 }
 
 extension Replica {

@@ -52,7 +52,9 @@ extension Replica {
             return contents.sweeps.garbageSince = nil
         }
         var interval = settings.contents.sweepMilliseconds
-        if isRoomShort(now: now) { interval = min(interval, settings.contents.urgentSweepMilliseconds) }
+        if isRoomShort(now: now) || contents.ledger.hasGarbageToPurge {
+            interval = min(interval, settings.contents.urgentSweepMilliseconds)
+        }
         var since = contents.sweeps.garbageSince ?? now
         if now.milliseconds(since: since) >= interval {
             if mayLog(format: .upgrades) { startWrite(.contents(.sweep(after: sweep)), now: now) }

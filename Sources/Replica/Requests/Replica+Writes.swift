@@ -83,7 +83,10 @@ extension Replica {
     func startWrite(
         _ operation: Operation, key: IdempotencyKey? = nil, for client: ClientRequest.ID? = nil, now: Instant
     ) -> PendingWrites.Number? {
-        let operation = admission.isUpgraded ? operation : operation.forOldMembers
+        var operation = admission.isUpgraded ? operation : operation.forOldMembers
+        if let limit = settings.maxSessionSize, mayLog(format: .format8) {
+            operation = operation.limitingSessionSize(to: limit)
+        }
         // An older leader would not refuse it.
         if let client, let reason = upgradeRefusal(of: operation) {
             answer(.failed(.unavailable(reason: reason)), to: client)
@@ -110,6 +113,10 @@ extension Replica {
     func finishWrite(_ number: PendingWrites.Number, _ outcome: Outcome, now: Instant) {
         if case .contents(.notHeld(let sweep)) = outcome, let client = removeWrite(number)?.client {
             return repeatUpload(of: client, under: sweep, now: now)
+        }
+        // Its client still waits, so a purge has redacted the outcome of an earlier copy.
+        if case .superseded = outcome {
+            return finishWrite(number, .failed(.outcomeUnknown(reason: "its outcome is no longer stored")))
         }
         guard case .lease(.grantedBefore(let token)) = outcome, let write = removeWrite(number),
             let client = write.client, let name = write.operation.grantedLease

@@ -163,7 +163,9 @@ extension Replica {
         if case .removing = receiver.phase { return }
         receiver.reset()
         guard receiver.hasFile else { return }
-        receiver.phase = .removing(job: emitJob(.bulk, [.remove(path: SnapshotFile.receivingPath)]))
+        receiver.phase = .removing(
+            job: emitJob(
+                .bulk, [.remove(path: SnapshotFile.receivingPath), .syncDirectory(path: SnapshotFile.directory)]))
     }
 
     func refuseSnapshot(_ reason: String) {

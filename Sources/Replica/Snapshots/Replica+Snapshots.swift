@@ -20,7 +20,7 @@ struct Snapshots {
     /// A copy of the state whose entries are not all durable here yet.
     private var waiting: SnapshotWriter?
     /// The one that is being written.
-    private var writing: UInt64?
+    private var writing: (id: UInt64, index: LogIndex)?
     private var nextID: UInt64 = 1
     private var retryAt = Instant.zero
     /// The reason why the last one could not be made.
@@ -33,6 +33,11 @@ struct Snapshots {
     /// False if there is nothing to write and nothing to remove, as in most turns.
     @inline(__always)
     var hasWork: Bool { waiting != nil || !retired.isEmpty }
+
+    /// True if a snapshot of an earlier state is on disk, whole or in part.
+    func hasFile(before index: LogIndex) -> Bool {
+        min(newestIndex, writing?.index ?? .max) < index || retired.contains { $0.position.index < index }
+    }
 
     /// True if another may be begun.
     @inline(__always)
@@ -51,7 +56,7 @@ struct Snapshots {
     mutating func takeWriter(durable index: LogIndex) -> SnapshotWriter? {
         guard let writer = waiting, writer.position.index <= index else { return nil }
         waiting = nil
-        writing = writer.id
+        writing = (writer.id, writer.position.index)
         return writer
     }
 
@@ -61,7 +66,7 @@ struct Snapshots {
     /// Ends the writing of snapshot `id`.
     /// - Returns: false if it was not being written
     mutating func finishWriting(_ id: UInt64) -> Bool {
-        guard writing == id else { return false }
+        guard writing?.id == id else { return false }
         writing = nil
         return true
     }
@@ -120,7 +125,7 @@ extension Replica {
     var isSnapshotDue: Bool {
         let applied = stateMachine.lastApplied - snapshots.newestIndex
         guard applied > 0 else { return false }
-        if snapshots.trouble != nil { return true }
+        if snapshots.trouble != nil || snapshots.newestIndex < cleanup.snapshotIndex { return true }
         if isDiskFull,
             log.segmentCount(through: stateMachine.lastApplied) > log.segmentCount(through: snapshots.newestIndex)
         {
@@ -167,7 +172,7 @@ extension Replica {
     /// Removes the segments that nobody needs. Only between two log jobs: a job under way may still cut the end of a segment.
     func compactLog(now: Instant) {
         guard disk.inFlight == nil, !receiver.isInstalling, let newest = snapshots.newest, log.segmentCount > 1,
-            log.firstIndex <= newest.position.index
+            log.hasFiles(through: newest.position.index)
         else { return }
         let operations = log.compact(through: min(newest.position.index, retainedIndex(newest, now: now)))
         guard !operations.isEmpty else { return }
@@ -182,11 +187,12 @@ extension Replica {
 
     /// The index from which on a follower still needs the log: one that is being sent a snapshot, or one that lags a little and would
     /// need a snapshot otherwise. A bounded part of the log is kept for them.
-    private func retainedIndex(_ newest: Snapshots.Stored, now: Instant) -> LogIndex {
+    func retainedIndex(_ newest: Snapshots.Stored, now: Instant) -> LogIndex {
         guard raft.isLeader else { return .max }
         let timeout = settings.raft.electionTimeoutMaxMilliseconds
         let lagging = raft.progress.lazy.filter {
             $0.state != .snapshot && now.milliseconds(since: $0.lastContact) < timeout
+                && $0.matchIndex >= self.cleanup.releasedIndex
         }.map { (index: $0.matchIndex, limit: self.retainedBytes(of: newest)) }
         let needed =
             snapshotTransfers.all.map { (index: $0.snapshot.position.index, limit: retainedBytes(of: $0)) } + lagging

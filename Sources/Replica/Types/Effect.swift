@@ -19,6 +19,10 @@ public enum Effect: Sendable {
     /// Release a value on a worker, since it may be large.
     /// - Parameter returnsMemory: true to give free memory back to the system afterwards.
     indirect case free(any Sendable, returnsMemory: Bool = false)
+    /// Give free memory back to the system.
+    case returnMemory
+    /// List the copies of data that recoveries and restores have left; answered by `Input.leftoversFound`.
+    case findLeftovers
     case send(PeerRequest, to: String, Channel, SendContext)
     case reply(PeerResponse, token: UInt64)
     case answer(Answer, to: ClientRequest.ID)

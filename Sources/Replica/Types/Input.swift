@@ -26,6 +26,8 @@ public enum Input: Sendable {
     case logRead(LogRead, [UInt8]?, for: Member.Number)
     /// The result of an `Effect.chunkJob`.
     case chunkJobDone(id: UInt64, ChunkJob.Result)
+    /// The result of an `Effect.findLeftovers`.
+    case leftoversFound([String])
 
     // MARK: Snapshots
 

@@ -5,6 +5,9 @@ public struct ReplicaSettings: Sendable {
     public var raft: RaftSettings
     public var log: SegmentedLog.Settings
     public var contents = ContentsSettings()
+    public var purge: PurgeSettings = PurgeSettings()
+    /// `--max-session-size`
+    public var maxSessionSize: UInt64?
     /// The time after which a client's request is answered as unavailable or unknown.
     public var requestTimeoutMilliseconds: UInt64
     /// The time that a request may take longer while committed entries wait to be applied.

@@ -21,6 +21,11 @@ struct ClusterLog {
     var lastCommitted: LogIndex { LogIndex(committed.count) }
     var elections: Int { leaders.count }
 
+    /// Searches all entries that stood anywhere.
+    func hasEntry(after index: LogIndex, where matches: (LogEntry) -> Bool) -> Bool {
+        entries.dropFirst(Int(index)).joined().contains(where: matches)
+    }
+
     /// Election Safety: at most one leader a term. Returns whether it is news that the term has one.
     @discardableResult
     mutating func noteLeader(_ leader: Identity, term: Term) throws(Violation) -> Bool {

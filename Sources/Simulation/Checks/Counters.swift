@@ -75,6 +75,7 @@ public enum Counter: String, CaseIterable, Sendable {
     case replyStopped = "readers that saw a stopped reply"
     case writerLost = "readers that saw a lost writer"
     case logReset = "readers whose log was reset"
+    case purgeCompleted = "purges completed by a member"
     case leaseGranted = "leases granted"
     case leaseLost = "owners that had lost their lease"
 }

@@ -95,8 +95,8 @@ public final class SimulatedNode {
     /// Performs operations in order, as long as there is space for them. Returns how many.
     func perform(_ operations: [DiskOperation]) -> Int {
         for (place, operation) in operations.enumerated() {
-            if hasNoSpace && disk.needsSpace(for: operation) || isGone(operation) { return place }
-            disk.perform(operation)
+            if hasNoSpace && disk.needsSpace(for: operation) { return place }
+            if !isGone(operation) { disk.perform(operation) }
         }
         return operations.count
     }

@@ -76,7 +76,9 @@ extension Simulation {
                 [place = node.place, boot = node.boot] in
                 $0.deliver(.entryApplied(job.perform()), to: place, boot: boot)
             }
-        case .free: break
+        case .free, .returnMemory: break
+        case .findLeftovers:
+            queue.add(.input(.leftoversFound([]), node: node.place, boot: node.boot), at: diskTime(node))
         case .writeSnapshot(let writer): write(writer, at: node)
         case .loadSnapshot(let load):
             queue.add(.snapshotLoad(load, node: node.place, boot: node.boot), at: diskTime(node))

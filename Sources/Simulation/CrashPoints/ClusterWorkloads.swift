@@ -1,5 +1,6 @@
 import Raft
 import Replica
+import StateMachine
 
 /// Whole nodes at work: what the shipped `Replica` has its disk do, in a simulated cluster.
 extension Workload {
@@ -23,6 +24,9 @@ extension Workload {
             },
             Workload(name: "contents", summary: "a whole node stores, promises, fetches, mends and sweeps chunks") {
                 try contents()
+            },
+            Workload(name: "purge", summary: "a whole node replaces its segments, snapshot and chunks in a purge") {
+                try purge()
             },
         ]
     }
@@ -124,6 +128,26 @@ extension Workload {
         try recorder.run(forMilliseconds: 1)
         simulation.spoil([node.disk.chunks[0]], at: 2, byRot: false)
         try recorder.run("the scrub") { node.disk.chunks.count == 3 }
+        try recorder.seal()
+        return recorder.trace
+    }
+
+    private static func purge() throws -> DiskTrace {
+        var settings = world(nodes: 1)
+        settings.publishesAttributes = true
+        settings.replica.purge.delayMilliseconds = 500
+        settings.replica.contents.urgentSweepMilliseconds = 100
+        let recorder = ClusterRecorder(settings, seed: 6, watching: 0)
+        let simulation = recorder.simulation
+        try recorder.start([0])
+        try recorder.run("the cluster") { simulation.hasConverged }
+        for size in [10, 20] {
+            try recorder.store([size], at: 0)
+            try recorder.put(size, at: 0)
+        }
+        simulation.submit(.write(.purge(.request)), to: 0)
+        try recorder.run("the purge") { simulation.nodes[0].replica?.completedPurge != nil }
+        try recorder.put(30, at: 0)
         try recorder.seal()
         return recorder.trace
     }

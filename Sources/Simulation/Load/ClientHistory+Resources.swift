@@ -49,6 +49,7 @@ extension HistorySessionResult {
         case .trimmed(let revision, let removed): self = .trimmed(revision: revision, removed: removed)
         case .deleted(let revision, let deleted): self = .deleted(revision: revision, deleted: deleted)
         case .appendedToEmpty, .written, .revisionMismatch, .stateTooLarge, .logTruncated, .logClosed, .logHasWriter,
+            .logTooLarge,
             .staged, .stageMismatch:
             preconditionFailure("only ConversationLoad leads to \(outcome)")
         }

@@ -78,7 +78,7 @@ extension HistoryResult {
     /// `nil` for an answer that the request cannot have.
     init?(_ answer: Answer, of request: HistoryRequest, _ symbols: inout SymbolTable) {
         switch (answer, request) {
-        case (.failed(.outcomeUnknown), _) where request.isWrite: self = .unknown
+        case (.failed(.outcomeUnknown), _) where request.isWrite, (.outcome(.erased), _): self = .unknown
         case (.failed(.unavailable), _), (.failed(.overloaded), _), (.failed(.forbidden), _): self = .refused
         case (.failed(.noSpace), _) where request.isWrite, (.failed(.quotaExceeded), _) where request.isWrite:
             self = .refused

@@ -10,6 +10,16 @@ extension ClientLoad {
     private static let watcherCount = 3
 
     func startWatching() {
+        simulation.onTurnEnd.append { [weak self] node in
+            guard let self, let replica = node.replica, replica.stateMachine.lastApplied > recorder.until else {
+                return
+            }
+            do throws(Violation) {
+                while try recorder.read(replica.stateMachine, limit: 1000) {}
+            } catch {
+                simulation.fail(error)
+            }
+        }
         for client in 0..<ClientLoad.watcherCount {
             watchers.append(newWatcher(client))
             scheduleWatch(client)
@@ -87,6 +97,7 @@ extension ClientLoad {
             }
             record(watchers[client])
         }
+        record(recorder)
         watchers = []
     }
 
@@ -168,6 +179,7 @@ struct WatchClient {
             events += page
             return isNew
         case .belowFloor(let floor):
+            if floor <= state.purges.latest.erasedThrough + 1 { return false }
             throw Violation("a watch cannot go on after \(position): changes are kept from revision \(floor) on only")
         }
     }

@@ -30,6 +30,8 @@ public final class ClientLoad {
     var random: SeededRandom
     /// The clients that watch, by number.
     var watchers: [WatchClient] = []
+    /// Sees each change before a purge can evict it.
+    var recorder: WatchClient = WatchClient(client: 0, prefix: RandomRequests.prefix, from: 1, at: .zero)
     private let clients: Int
     private(set) var requests: RandomRequests
     /// Looked up by id; searched where a node dies, in the order of the ids.

@@ -53,7 +53,7 @@ final class ConversationLoad {
                 retry ?? (nextOperation(), IdempotencyKey(scope: ConversationModel.prefix + label(), fingerprint: 1))
             let node: Int = Int.random(in: simulation.nodes.indices, using: &random)
             simulation.ask(.write(operation, key: key), at: node) { [unowned self] answer in
-                guard case .outcome(let outcome) = answer, outcome != .superseded else {
+                guard case .outcome(let outcome) = answer, outcome != .erased else {
                     return sendLater(random.chance(80) ? (operation, key) : nil)
                 }
                 check(outcome, of: operation, key)

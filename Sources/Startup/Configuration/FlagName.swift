@@ -26,6 +26,8 @@ enum FlagName: String, CaseIterable, Sendable {
     case maxHeapSize = "max-heap-size"
     case maxContentsSize = "max-contents-size"
     case sweepInterval = "sweep-interval"
+    case purgeAfter = "purge-after"
+    case maxSessionSize = "max-session-size"
     case segmentSize = "segment-size"
     case snapshotEntries = "snapshot-entries"
     case maxFormat = "max-format"

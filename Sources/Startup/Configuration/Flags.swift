@@ -47,7 +47,7 @@ struct DaemonFlags: SettingsCommand {
             .clientCA: security.clientCA, .progressInterval: timing.watchProgressInterval,
             .insecure: security.insecure ? "true" : nil, .sessionDBPath: storage.sessionDBPath,
             .maxValueSize: storage.maxValueSize, .maxAppendSize: storage.maxAppendSize,
-            .maxHeapSize: storage.maxHeapSize,
+            .maxHeapSize: storage.maxHeapSize, .maxSessionSize: storage.maxSessionSize, .purgeAfter: storage.purgeAfter,
             .maxContentsSize: storage.maxContentsSize, .sweepInterval: storage.sweepInterval,
             .maxHistorySize: storage.maxHistorySize, .maxTxnOps: clients.maxTxnOps,
             .advertiseClientURLs: Self.text(of: clients.advertiseClientUrls),
@@ -217,6 +217,17 @@ struct StorageFlags: ParsableArguments {
             "The garbage collection interval. Unreferenced heap contents are deleted after one to two intervals, or sooner if space is low. (default: 600000)",
         value: "ms")
     var sweepInterval: String?
+
+    @Option(
+        help:
+            "Erase deleted data from all files and histories within this time, 1m or more. A third of it remains as history. (default: 30d, and the histories are not shortened)",
+        value: "time")
+    var purgeAfter: String?
+
+    @Option(
+        help: "The maximum size of one session log, 1KiB or more; a write beyond it gets 413. (default: no limit)",
+        value: "size")
+    var maxSessionSize: String?
 
     @Option(help: "Take a snapshot and compact the log after this many entries. (default: 100000)", value: "n")
     var snapshotEntries: String?

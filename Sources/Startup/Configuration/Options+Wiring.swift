@@ -23,6 +23,8 @@ extension Options {
         settings.maxStateSize = maxStateSize ?? MemoryLimit.available / 4
         if maxStateSize == nil { settings.outgrownStateSize = MemoryLimit.ofMachine / 4 }
         settings.maxHistorySize = maxHistorySize
+        settings.maxSessionSize = maxSessionSize
+        settings.purge.deadlineMilliseconds = purgeMilliseconds
         settings.maxFormat = maxFormat
         settings.clientURLs = clientURLs.map(\.description)
         if let maxContentsSize { settings.contents.maxSize = maxContentsSize }

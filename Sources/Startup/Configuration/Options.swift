@@ -21,6 +21,9 @@ public struct Options: Sendable, Equatable {
     public let maxContentsSize: UInt64?
     /// Nil for the default.
     public let sweepMilliseconds: UInt64?
+    /// `--purge-after`
+    public let purgeMilliseconds: UInt64?
+    let maxSessionSize: UInt64?
     public let segmentSize: UInt64
     /// The number of applied entries after which the log is compacted, if it is larger than the last snapshot.
     public let snapshotEntries: UInt64

@@ -27,7 +27,7 @@ public final class DataDirectory {
     }
 
     /// The path where `raftd recover` writes the new directory, before it replaces the one at `path`.
-    static func recoveringPath(of path: String) -> String { "\(path).recovering" }
+    static func recoveringPath(of path: String) -> String { path + NodeDirectory.recoveringSuffix }
 
     /// Creates the directory if necessary, locks it, and reads or writes its `FORMAT`.
     /// - Parameter lockWaitMilliseconds: nil for the default of the mode.

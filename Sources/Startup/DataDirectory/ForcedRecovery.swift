@@ -114,8 +114,8 @@ public struct ForcedRecovery {
 
     private func keptPath() throws(DiskFailure) -> String {
         var number = 1
-        while try PrivateFolder.exists("\(path).before-recovery-\(number)") { number += 1 }
-        return "\(path).before-recovery-\(number)"
+        while try PrivateFolder.exists("\(path)\(NodeDirectory.beforeRecoverySuffix)\(number)") { number += 1 }
+        return "\(path)\(NodeDirectory.beforeRecoverySuffix)\(number)"
     }
 }
 

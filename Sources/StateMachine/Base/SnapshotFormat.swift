@@ -81,6 +81,8 @@ struct SnapshotCursor: Sendable {
     var place = 0
     /// The next thing to be written of what belongs to the item at `key` or `place`; `nil` while nothing of that item was.
     var innerPlace: UInt64?
+    /// The numbers of the shared objects that were written. Looked up, never iterated.
+    var numbers: [ObjectIdentifier: UInt64] = [:]
 
     /// Writes the entries of a map, from this place on, until the frame is full.
     /// - Returns: `true` when nothing is left.

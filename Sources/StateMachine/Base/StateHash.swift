@@ -49,7 +49,9 @@ struct ElementHasher {
     enum Kind: UInt64 {
         case head = 1
         case entry, put, delete, session, answer, keyed, logEntry, log, heap, mcpSession, token, tokenTable, lease,
-            logContents, contents, sweep, keyLife, keyChange, keyRevisions, alarm, backups, memberSettings, sessionState
+            logContents, contents, sweep, keyLife, keyChange, keyRevisions, alarm, backups, memberSettings,
+            sessionState,
+            statePair, purges, redactedScope
     }
 
     // The first 256 bits of the fraction of π: no choice of ours.

@@ -23,6 +23,7 @@ public enum Operation: Sendable, Equatable {
     case lease(LeaseCommand)
     case etcd(EtcdCommand)
     indirect case backup(BackupCommand)
+    indirect case purge(PurgeCommand)
     /// Carried out only if the claimed lease is still held. It may end with that: if nothing comes of the operation, it does not.
     indirect case underLease(LeaseClaim, ends: Bool = false, Operation)
     /// A put or a transaction, whose keys expire.
@@ -59,7 +60,7 @@ public enum Operation: Sendable, Equatable {
         case .deleteAll(let prefix), .deleteSessions(let prefix): prefix.count
         case .announce(let attributes): attributes.byteCount
         case .publishSettings(let settings): settings.byteCount
-        case .compareHashes, .expireSessions: 0
+        case .compareHashes, .expireSessions, .purge: 0
         case .reportHash: HashReport.byteCount
         case .upgrade: 1
         }
@@ -78,7 +79,7 @@ public enum Operation: Sendable, Equatable {
         case .underLease(_, _, let operation), .expiring(_, let operation): operation.mayGrowState
         // MCP sessions, tokens and backups have limits of their own.
         case .delete, .deleteAll, .mcpSession, .token, .backup, .announce, .publishSettings, .compareHashes,
-            .reportHash, .upgrade, .deleteSessions, .expireSessions:
+            .reportHash, .upgrade, .deleteSessions, .expireSessions, .purge:
             false
         }
     }
@@ -104,7 +105,7 @@ extension Operation {
         case .put, .delete, .transaction, .session, .heap, .contents, .lease, .expiring, .deleteAll, .deleteSessions:
             true
         case .underLease, .etcd, .mcpSession, .token, .backup, .announce, .publishSettings, .compareHashes, .reportHash,
-            .upgrade, .expireSessions:
+            .upgrade, .expireSessions, .purge:
             false
         }
     }
@@ -117,6 +118,7 @@ extension Operation {
         case .session(let command): command.requiredFormat
         case .upgrade(let format): format
         case .contents, .etcd: .upgrades
+        case .purge: .format8
         case .backup, .publishSettings, .deleteSessions, .expireSessions: .backups
         case .put, .delete, .transaction, .heap, .mcpSession, .announce, .compareHashes, .reportHash: .first
         }
@@ -128,6 +130,16 @@ extension Operation {
         case .session: true
         case .underLease(_, _, let operation): operation.changesSessionLog
         default: false
+        }
+    }
+
+    /// The same operation, which is rejected if it grows a session log beyond `limit` bytes.
+    public func limitingSessionSize(to limit: UInt64) -> Operation {
+        switch self {
+        case .session(let command): .session(SessionCommand(command.session, command.action, sizeLimit: limit))
+        case .underLease(let claim, let ends, let inner):
+            .underLease(claim, ends: ends, inner.limitingSessionSize(to: limit))
+        default: self
         }
     }
 
@@ -183,6 +195,7 @@ extension Operation: ByteEncodable {
         case .publishSettings(let settings): writer.append(kind: 19, settings)
         case .deleteSessions(let prefix): writer.append(kind: 20, prefix)
         case .expireSessions: writer.append(kind: 21)
+        case .purge(let command): writer.append(kind: 22, command)
         case .upgrade(let contents):
             writer.append(kind: 15)
             writer.append(UInt8(contents.rawValue))
@@ -234,6 +247,7 @@ extension Operation: ByteEncodable {
         case 19: self = .publishSettings(try MemberSettings(reading: &reader))
         case 20: self = .deleteSessions(prefix: try reader.readName())
         case 21: self = .expireSessions
+        case 22: self = .purge(try PurgeCommand(reading: &reader))
         default: throw .unknown("the operation \(number) is unknown")
         }
     }

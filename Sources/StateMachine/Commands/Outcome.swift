@@ -34,6 +34,9 @@ public enum Outcome: Sendable, Equatable {
     case keyReused
     /// Nothing changed: the table of idempotency keys is full of young ones.
     case retryTableFull
+    case purgeRequested(index: UInt64)
+    /// Nothing changed: the request was executed before, and a purge has erased its outcome.
+    case erased
 
     init(_ end: KeyValueStore.TransactionEnd, revision: UInt64) {
         switch end {
@@ -69,7 +72,7 @@ public enum Outcome: Sendable, Equatable {
         case .lease(.held(let lease)): lease.byteCount
         case .deletedAll(_, _, let next): next?.count ?? 0
         case .put, .delete, .preconditionFailed, .superseded, .mcpSession, .token, .lease, .leaseLost, .noted,
-            .keyReused, .retryTableFull, .backup:
+            .keyReused, .retryTableFull, .backup, .purgeRequested, .erased:
             0
         }
     }
@@ -96,7 +99,8 @@ public enum Outcome: Sendable, Equatable {
 //     10 session, 11 heap, 12 mcpSession, 13 token, 14 lease, 17 contents, 19 backup   see the file of the command
 //     16 deletedAll           revision u64, count u64, u8 (0: nothing remains), next key (length, bytes) if it is 1
 //     18 etcd                 length, protobuf as in EtcdCommand.swift
-//     4 superseded, 7 noted, 8 keyReused, 9 retryTableFull, 15 leaseLost   nothing
+//     4 superseded, 7 noted, 8 keyReused, 9 retryTableFull, 15 leaseLost, 21 erased   nothing
+//     20 purgeRequested       index u64
 extension Outcome {
     /// The longest reason, in bytes of UTF-8.
     private static let maximumReasonCount = 1024
@@ -138,6 +142,8 @@ extension Outcome {
             for piece in pieces { writer.append(bytes: piece) }
         case .backup(let outcome): writer.append(kind: 19, outcome)
         case .leaseLost: writer.append(kind: 15)
+        case .purgeRequested(let index): writer.append(kind: 20, index)
+        case .erased: writer.append(kind: 21)
         case .deletedAll(let revision, let count, let next): writer.append(kind: 16, revision, count, next)
         }
     }
@@ -182,6 +188,8 @@ extension Outcome {
         case 17: self = .contents(try ContentsOutcome(reading: &reader))
         case 18: self = .etcd(try reader.readMessage())
         case 19: self = .backup(try BackupOutcome(reading: &reader))
+        case 20: self = .purgeRequested(index: try reader.readUInt64())
+        case 21: self = .erased
         default: throw .malformed("the outcome \(number) is unknown")
         }
     }

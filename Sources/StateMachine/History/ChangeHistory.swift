@@ -54,6 +54,13 @@ struct ChangeHistory: Sendable {
         resources.trim(keeping: newest)
     }
 
+    /// Drops the changes up to an entry, at which etcd's API was at `etcdRevision`.
+    mutating func evict(through index: UInt64, etcdRevision: Int64) {
+        keys.evict(through: index)
+        resources.evict(through: index)
+        revisions.evict(through: etcdRevision)
+    }
+
     /// Forgets all changes: the history is complete from these revisions on.
     mutating func restart(keysFrom keyFloor: UInt64, resourcesFrom resourceFloor: UInt64) {
         keys = EventHistory(floor: keyFloor, limits: keys.limits)

@@ -77,6 +77,14 @@ struct EventHistory: Sendable, SnapshotItems {
         }
     }
 
+    /// Drops the events up to a revision. The floor follows the last one, since etcd's first revision derives from it.
+    mutating func evict(through revision: UInt64) {
+        while count > 0, chunks[0].records[evicted].revision <= revision {
+            floor = chunks[0].records[evicted].revision + 1
+            evictFirst()
+        }
+    }
+
     private mutating func evictFirst() {
         bytes -= Int(chunks[0].records[evicted].byteCount)
         hash -= chunks[0].records[evicted].hash

@@ -59,6 +59,11 @@ struct KeyRevisions: Sendable {
         if compacted > floor { evict(before: compacted) }
     }
 
+    /// Evicts the changes up to a revision, which may be the present one.
+    mutating func evict(through revision: Int64) {
+        if count > 0, log[start].revision <= revision { evict(before: Swift.min(revision, present) + 1) }
+    }
+
     private mutating func evict(before revision: Int64) {
         floor = revision
         start = log.places(from: revision).lowerBound

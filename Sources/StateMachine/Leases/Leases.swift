@@ -82,6 +82,20 @@ struct Leases: Sendable {
         return lease.keys
     }
 
+    /// Removes keys from all leases, and the leases that existed only for such a key.
+    /// - Complexity: O(leases and their keys).
+    mutating func dropKeys(where isStale: (LeasedKey) -> Bool) {
+        let all = leases
+        all.forEach { name, lease in
+            guard lease.keys.contains(where: isStale) else { return true }
+            let isEmpty = keepKeys(of: name) { !isStale($0) }.isEmpty
+            if isEmpty, name.starts(with: Lease.keyPrefix), lease.owner == name, let removed = leases.remove(name) {
+                forget(name, removed)
+            }
+            return true
+        }
+    }
+
     private mutating func noteGrant(of name: [UInt8], token: UInt64, _ milliseconds: UInt64) {
         if latest.token != token { latest = LeaseGrants(token: token, milliseconds: milliseconds) }
         latest.names.append(name)

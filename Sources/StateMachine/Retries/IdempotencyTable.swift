@@ -80,14 +80,14 @@ struct IdempotencyTable: Sendable {
     }
 
     /// The fingerprint of the request that had this key; `nil` if there was none.
-    func fingerprint(of scope: [UInt8]) -> UInt64? { kept.get(scope)?.fingerprint }
+    func fingerprint(of scope: [UInt8]) -> UInt64? { find(scope)?.kept.fingerprint }
 
     /// Tells whether a key is new.
     mutating func verdict(on key: IdempotencyKey, at now: UInt64) -> Verdict {
-        guard let known = kept.get(key.scope) else { return .new }
+        guard let (scope, known) = find(key.scope) else { return .new }
         if isOver(known.time, at: now) {
             // All that is older has to go first, so that the queue keeps its order.
-            while kept.get(key.scope) != nil { forgetOldest() }
+            while kept.get(scope) != nil { forgetOldest() }
             return .new
         }
         return known.fingerprint == key.fingerprint ? .repeated(known.outcome) : .reused
@@ -144,6 +144,47 @@ extension IdempotencyTable {
         hasher.add(scope)
         kept.outcome.add(to: &hasher)
         return hasher.finish()
+    }
+}
+
+// MARK: Purges
+
+extension IdempotencyTable {
+    /// Begins the hash that replaces a scope. No client's scope does, since it is not UTF-8.
+    private static let redactionMark: UInt8 = 0xFF
+
+    /// Removes names and values from the entries up to a time. They stay, or a retry would be executed again.
+    /// - Complexity: O(n log n).
+    mutating func redact(through time: UInt64) {
+        var table = IdempotencyTable(limits: limits)
+        expiries.forEach(from: 0) { expiry in
+            guard let known = kept.get(expiry.scope) else { preconditionFailure("a key that is to expire is not kept") }
+            let redacts = known.time <= time && expiry.scope.first != Self.redactionMark
+            let key = IdempotencyKey(
+                scope: redacts ? Self.redacted(expiry.scope) : expiry.scope, fingerprint: known.fingerprint)
+            // If hashes collide, the first entry answers the retries of both.
+            guard table.kept.get(key.scope) == nil else { return true }
+            table.record(redacts && known.outcome.carriesData ? .erased : known.outcome, for: key, at: known.time)
+            return true
+        }
+        self = table
+    }
+
+    private func find(_ scope: [UInt8]) -> (scope: [UInt8], kept: Kept)? {
+        if let known = kept.get(scope) { return (scope, known) }
+        // Redacted entries are the oldest.
+        guard expiries.first?.scope.first == Self.redactionMark else { return nil }
+        let redacted = Self.redacted(scope)
+        return kept.get(redacted).map { (redacted, $0) }
+    }
+
+    private static func redacted(_ scope: [UInt8]) -> [UInt8] {
+        var hasher = ElementHasher(.redactedScope)
+        hasher.add(scope)
+        let hash = hasher.finish()
+        var writer = ByteWriter(reserving: 17)
+        writer.append(kind: redactionMark, hash.high, hash.low)
+        return writer.bytes
     }
 }
 

@@ -88,6 +88,19 @@ public struct RetryTable: Sendable, Equatable {
         bytes += sessions[place].bytes - bytesBefore
     }
 
+    /// Replaces the outcomes that carry data. A late copy of such a command is reported as of unknown outcome.
+    mutating func redact() {
+        self = RetryTable(
+            restoring: sessions.map { session in
+                var redacted = RetrySession(instance: session.instance, boot: session.boot, lastUsed: session.lastUsed)
+                redacted.complete(below: session.completedBelow)
+                for answer in session.kept {
+                    redacted.record(answer.outcome.carriesData ? .superseded : answer.outcome, of: answer.sequence)
+                }
+                return redacted
+            })
+    }
+
     private func isSession(of request: RequestID, at place: Int) -> Bool {
         place < sessions.count && sessions[place].instance == request.instance && sessions[place].boot == request.boot
     }

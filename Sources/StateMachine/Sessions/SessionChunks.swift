@@ -1,4 +1,4 @@
-/// The closed chunks of all session logs, each of them once: forks share those before the fork, also after a start from a snapshot, which has every log whole.
+/// The closed chunks of all session logs, each of them once: forks share those before the fork.
 struct SessionChunks: Sendable {
     private struct Shared {
         let chunk: SessionLog.Chunk
@@ -38,6 +38,11 @@ struct SessionChunks: Sendable {
         guard left == 0 else { return }
         chunks.remove(chunk.key)
         bytes -= chunk.byteCount
+    }
+
+    /// True if several logs have the chunk.
+    func hasSeveralOwners(_ chunk: SessionLog.Chunk) -> Bool {
+        chunk.isClosed && chunks.get(chunk.key).map { $0.chunk === chunk && $0.count > 1 } ?? false
     }
 
     /// False for a chunk whose key another one has.

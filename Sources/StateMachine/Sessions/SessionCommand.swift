@@ -26,8 +26,11 @@ public struct SessionCommand: Sendable, Equatable {
     /// A ``Name``.
     public let session: [UInt8]
     public let action: Action
+    /// `--max-session-size` of the node that received the request, in bytes.
+    let sizeLimit: UInt64?
 
-    public init(_ session: [UInt8], _ action: Action) {
+    public init(_ session: [UInt8], _ action: Action, sizeLimit: UInt64? = nil) {
+        self.sizeLimit = sizeLimit
         self.session = session
         self.action = action
     }
@@ -42,7 +45,9 @@ public struct SessionCommand: Sendable, Equatable {
     }
 
     /// See ``Operation/requiredFormat``.
-    var requiredFormat: FormatFile.LogContents {
+    var requiredFormat: FormatFile.LogContents { sizeLimit == nil ? actionFormat : .format8 }
+
+    private var actionFormat: FormatFile.LogContents {
         switch action {
         case .append(let entry, _, let index, let tags):
             index == nil && entry.meta == nil && tags.isEmpty ? .first : .tokens
@@ -102,6 +107,7 @@ public enum ExpectedHead: Sendable, Equatable {
 // The bytes of a change of a session log. Integers are little-endian; a length is a varint.
 //
 //     session        length, bytes
+//     size limit     u8 12 and u64, if there is one
 //     action         u8   1: append, 2: copy, 3: trim, 4: delete, 5: append with more, 6: fork,
 //                         7: deleteIf, with a condition as in Condition.swift, 8: write, as in SessionWrite.swift,
 //                         9: extended write, 10: stage, as in StageBatch.swift,
@@ -116,9 +122,10 @@ public enum ExpectedHead: Sendable, Equatable {
 extension SessionCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         writer.appendLengthPrefixed(session)
+        if let sizeLimit { writer.append(kind: 12, sizeLimit) }
         switch action {
         case .append(let entry, let expected, let index, let tags):
-            let hasMore = requiredFormat != .first
+            let hasMore = actionFormat != .first
             writer.append(hasMore ? 5 : 1 as UInt8)
             if hasMore {
                 index.encode(into: &writer)
@@ -140,29 +147,31 @@ extension SessionCommand: ByteEncodable {
     }
 
     init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
-        let session = try reader.readName()
-        let kind = try reader.readUInt8()
+        session = try reader.readName()
+        let first = try reader.readUInt8()
+        sizeLimit = first == 12 ? try reader.readUInt64() : nil
+        let kind = first == 12 ? try reader.readUInt8() : first
         switch kind {
         case 1:
             let expected = try ExpectedHead(reading: &reader)
-            self.init(session, .append(try SessionEntry(reading: &reader), expecting: expected))
+            action = .append(try SessionEntry(reading: &reader), expecting: expected)
         case 5:
             let index = try reader.readFlag() ? try reader.readUInt64() : nil
             let tags = try reader.readTags()
             let expected = try ExpectedHead(reading: &reader)
             var entry = try SessionEntry(reading: &reader)
             if try reader.readFlag() { try entry.readMeta(from: &reader) }
-            self.init(session, .append(entry, expecting: expected, at: index, tags: tags))
-        case 2: self.init(session, .copy(to: try reader.readName()))
+            action = .append(entry, expecting: expected, at: index, tags: tags)
+        case 2: action = .copy(to: try reader.readName())
         case 6:
             let target = try reader.readName()
-            self.init(session, .fork(to: target, through: try reader.readFlag() ? try reader.readUInt64() : nil))
-        case 3: self.init(session, .trim(before: try reader.readUInt64()))
-        case 4: self.init(session, .delete)
-        case 7: self.init(session, .deleteIf(try Condition(reading: &reader)))
-        case 8, 9: self.init(session, .write(try SessionWrite(reading: &reader, isExtended: kind == 9)))
-        case 10: self.init(session, .stage(try StageBatch(reading: &reader)))
-        case 11: self.init(session, .discardStage(id: try reader.readName()))
+            action = .fork(to: target, through: try reader.readFlag() ? try reader.readUInt64() : nil)
+        case 3: action = .trim(before: try reader.readUInt64())
+        case 4: action = .delete
+        case 7: action = .deleteIf(try Condition(reading: &reader))
+        case 8, 9: action = .write(try SessionWrite(reading: &reader, isExtended: kind == 9))
+        case 10: action = .stage(try StageBatch(reading: &reader))
+        case 11: action = .discardStage(id: try reader.readName())
         default: throw .unknown("the change \(kind) of a session log is unknown")
         }
     }

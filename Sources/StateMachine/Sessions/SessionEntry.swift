@@ -82,6 +82,9 @@ extension SessionEntry {
         meta = try reader.readText("the meta of an entry", validates: validates)
     }
 
+    /// The bytes that it adds to the size of a log.
+    var storedSize: Int { encode(timestamp: 0).count + SessionLog.entryOverhead }
+
     /// The entry as a log keeps it.
     func encode(timestamp: UInt64) -> [UInt8] {
         var writer = ByteWriter(reserving: 32 + byteCount)

@@ -70,12 +70,14 @@ struct SessionHeader: Sendable, Equatable {
     }
 
     private var flags: UInt8 {
-        (isTruncated ? 1 : 0) | (status.writer == nil ? 0 : 2) | (status.closure == nil ? 0 : 4)
+        let statusFlag: UInt8 = status.writer != nil ? 2 : status.closure != nil ? 4 : 0
+        return (isTruncated ? 1 : 0) | statusFlag | (state.hashesPairs ? 8 : 0)
     }
 }
 
 // The bytes of a header: revision, epoch, time of change, TTL and deadline as varints; flags u8 (1: truncated,
-// 2: bound, 4: closed); state (length, bytes); then the writer's lease or the closure, if there is one.
+// 2: bound, 4: closed, 8: the state is hashed by pairs); state (length, bytes);
+// then the writer's lease or the closure, if there is one.
 extension SessionHeader: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         for number in [revision, epoch, changedAt, ttl, deadline] { writer.appendVarint(number) }
@@ -91,8 +93,8 @@ extension SessionHeader: ByteEncodable {
         (ttl, deadline) = (try reader.readVarint(), try reader.readVarint())
         let flags = try reader.readUInt8()
         isTruncated = flags & 1 != 0
-        state = try SessionState(reading: &reader)
-        switch flags & ~1 {
+        state = try SessionState(reading: &reader, hashesPairs: flags & 8 != 0)
+        switch flags & ~9 {
         case 0: break
         case 2: status = .bound(try LeaseClaim(reading: &reader))
         case 4: status = .closed(try SessionClosure(reading: &reader))

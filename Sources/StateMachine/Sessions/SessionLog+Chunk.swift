@@ -7,7 +7,7 @@ extension SessionLog {
     final class Chunk: @unchecked Sendable {
         private static let maximumCount: UInt64 = 256
         /// The size that they have on average, if their entries are not too small.
-        private static let usualBytes: UInt64 = 64 << 10
+        static let usualBytes: UInt64 = 64 << 10
 
         /// True if an entry is the last of its chunk. It depends on nothing else, so that logs with the same entries have the same chunks, however they came
         /// to be: drawn from its index, with a probability that grows with its size.
@@ -42,7 +42,9 @@ extension SessionLog {
         var next: UInt64 { first + UInt64(entries.count) }
         /// Names its contents.
         var key: [UInt8] {
-            KeyOrder.key(of: first) + KeyOrder.key(of: next) + KeyOrder.key(of: hash.high) + KeyOrder.key(of: hash.low)
+            var writer = ByteWriter(reserving: 32)
+            for word in [first, next, hash.high, hash.low] { writer.append(word.byteSwapped) }
+            return writer.bytes
         }
         /// About how many bytes its entries take.
         var byteCount: Int { entries.byteCount + entries.count * SessionLog.entryOverhead }

@@ -8,6 +8,8 @@ struct SessionLog: Sendable {
     /// The bytes that an entry takes beside its own, and a log beside its name and entries.
     static let entryOverhead = 16
     static let overhead = 256
+    /// The bytes of a log's reference to a chunk.
+    static let referenceOverhead: Int = 16
 
     /// The least index that is still there; `next` when there is none.
     private(set) var first: UInt64
@@ -17,6 +19,8 @@ struct SessionLog: Sendable {
     private(set) var chunks: [Chunk] = []
     /// The sum over the entries.
     private(set) var entriesHash = StateHash.zero
+    /// The sum of ``Chunk/byteCount``.
+    private var entryBytes: Int = 0
 
     /// The log that it was forked from; `nil` for one that was begun, or forked by a release before 0.3.
     private(set) var origin: SessionOrigin?
@@ -46,6 +50,27 @@ struct SessionLog: Sendable {
     /// The revision of the last change.
     var revision: UInt64 { header?.revision ?? SessionHeader.implied.revision }
 
+    /// The bytes of its entries and state, whether forks share them or not.
+    var size: Int { entryBytes + (header?.state.byteCount ?? 0) }
+
+    /// The part of ``size`` that a truncation at `index` removes.
+    /// - Complexity: O(chunks from there on).
+    func size(from index: UInt64) -> Int {
+        guard index < next, !isEmpty else { return 0 }
+        let dropped = chunks[place(of: index)...]
+        let cut = dropped[dropped.startIndex]
+        let kept = (cut.first..<max(cut.first, index)).reduce(0) { $0 + cut[$1].count + Self.entryOverhead }
+        return dropped.reduce(0) { $0 + $1.byteCount } - kept
+    }
+
+    /// The work of sharing or freeing some entries, in chunks of the usual size.
+    func cost(of range: Range<UInt64>) -> Int {
+        let range = range.clamped(to: indexes)
+        guard !range.isEmpty else { return 0 }
+        let count = place(of: range.upperBound - 1) - place(of: range.lowerBound) + 1
+        return count * max(1, entryBytes / chunks.count / Int(Chunk.usualBytes))
+    }
+
     var status: SessionStatus { header?.status ?? .open }
 
     /// Gives the log a new revision, and restarts its TTL.
@@ -72,6 +97,7 @@ struct SessionLog: Sendable {
         }
         chunks[chunks.count - 1].append(encoded, hash: hash, following: following)
         entriesHash += hash
+        entryBytes += encoded.count + Self.entryOverhead
         defer { next += 1 }
         return (next, hash)
     }
@@ -81,6 +107,7 @@ struct SessionLog: Sendable {
         precondition(openChunk == nil && chunk.first == next, "a chunk at \(chunk.first) does not follow \(indexes)")
         chunks.append(chunk)
         entriesHash += chunk.hash
+        entryBytes += chunk.byteCount
         next = chunk.next
     }
 
@@ -97,21 +124,22 @@ struct SessionLog: Sendable {
     /// - Returns: the closed chunks that went, and the one that came in the place of the last of them, if that was cut.
     /// - Complexity: O(chunks), and O(bytes) of the chunk that is cut.
     mutating func trim(before index: UInt64) -> (gone: [Chunk], rest: Chunk?) {
+        let index = min(index, next)
         guard index > first else { return ([], nil) }
-        let before = chunks
-        keep(min(index, next)..<next)
-        let rest = chunks.first.flatMap { chunk in before.contains { $0 === chunk } ? nil : chunk }
-        let goneCount = before.count - chunks.count + (rest == nil ? 0 : 1)
-        return (before.prefix(goneCount).filter(\.isClosed), rest.flatMap { $0.isClosed ? $0 : nil })
+        let last = place(of: index - 1)
+        let rest = chunks[last].slice(index..<chunks[last].next)
+        first = index
+        return (replaceChunks(0..<last + 1, by: rest), rest.isClosed ? rest : nil)
     }
 
     /// Drops the entries from `index` on.
     /// - Returns: the closed chunks that were dropped or cut.
     /// - Precondition: `index` is among ``indexes``.
-    /// - Complexity: O(chunks), and O(bytes) of the chunk that is cut.
+    /// - Complexity: O(chunks dropped), and O(bytes) of the chunk that is cut.
     mutating func truncate(from index: UInt64) -> [Chunk] {
-        let dropped: [Chunk] = closedChunks.filter { $0.next > index }
-        keep(first..<index)
+        let start = place(of: index)
+        let dropped = replaceChunks(start..<chunks.count, by: chunks[start].slice(chunks[start].first..<index))
+        next = index
         if let known = origin, known.last >= index {
             origin = index == 0 ? nil : SessionOrigin(session: known.session, last: index - 1)
         }
@@ -123,23 +151,25 @@ struct SessionLog: Sendable {
     /// - Complexity: O(chunks), and O(bytes) of the chunk that is cut.
     func prefix(through last: UInt64, origin: SessionOrigin?) -> SessionLog {
         var log = self
-        log.keep(first..<last + 1)
+        if last + 1 < next { _ = log.truncate(from: last + 1) }  // discarded: the source keeps them
         log.origin = origin
         return log
     }
 
-    /// Drops all entries but these.
-    private mutating func keep(_ kept: Range<UInt64>) {
-        chunks = chunks.compactMap { chunk in
-            let part = kept.clamped(to: chunk.first..<chunk.next)
-            if part == chunk.first..<chunk.next { return chunk }
+    /// Replaces chunks by the part that remains of them, which may be empty.
+    /// - Returns: the closed ones among them.
+    private mutating func replaceChunks(_ places: Range<Int>, by rest: Chunk) -> [Chunk] {
+        let closed = chunks[places].filter(\.isClosed)
+        for chunk in chunks[places] {
             entriesHash -= chunk.hash
-            guard !part.isEmpty else { return nil }
-            let rest = chunk.slice(part)
-            entriesHash += rest.hash
-            return rest
+            entryBytes -= chunk.byteCount
         }
-        (first, next) = (kept.lowerBound, kept.upperBound)
+        entriesHash += rest.hash
+        entryBytes += rest.byteCount
+        chunks.replaceSubrange(places, with: rest.first == rest.next ? [] : [rest])
+        // A short fork of a long log must not keep its capacity.
+        if chunks.capacity > 4 * chunks.count + 16 { chunks = chunks.map { $0 } }
+        return closed
     }
 
     /// Calls `body` with the entries from `index` on as they are kept, in order, until it returns `false`.
@@ -189,7 +219,7 @@ struct SessionLog: Sendable {
     }
 
     /// The chunk that has the entry at `index`.
-    private func place(of index: UInt64) -> Int {
+    func place(of index: UInt64) -> Int {
         var low = 0
         var high = chunks.count - 1
         while low < high {

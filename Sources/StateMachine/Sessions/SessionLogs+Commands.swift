@@ -149,7 +149,7 @@ extension SessionLogs {
     /// Deletes logs whose deadline has passed, the earliest first, as many as one entry may.
     /// - Returns: their names.
     mutating func expire(at moment: SessionMoment, history: inout ChangeHistory) -> [[UInt8]] {
-        let names = expiryBatch(at: moment)
+        let names = expiryBatch(at: moment.clock)
         for name in names where remove(name) {
             history.append(Resource(.session, name), .removed, .expiry, revision: moment.revision)
         }
@@ -169,11 +169,11 @@ extension SessionLogs {
     }
 
     /// The earliest expired logs that one entry may delete.
-    func expiryBatch(at moment: SessionMoment) -> [[UInt8]] {
+    func expiryBatch(at clock: UInt64) -> [[UInt8]] {
         var batch: PageFill = PageFill(limit: Self.maximumDeleted.logs, maxBytes: Self.maximumDeleted.chunks)
         var names: [[UInt8]] = []
         deadlines.forEach { name, deadline in
-            guard deadline <= moment.clock, batch.admits(get(name)?.chunks.count ?? 0) else { return false }
+            guard deadline <= clock, batch.admits(get(name)?.chunks.count ?? 0) else { return false }
             names.append(name)
             return true
         }

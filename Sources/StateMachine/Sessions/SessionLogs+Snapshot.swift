@@ -1,19 +1,25 @@
-import Bytes
+public import Bytes
 
 // An item is a log: 1, name (length, bytes), first index, next index; one that knows its origin: 3, the same, then the other log's name and
 // the last entry that came from it; or the next entry of the log that came last: 2, length, bytes as in SessionEntry.swift. A log with a header:
 // 4, as 1, then u8 (0: no origin), the origin if it is 1, and the header as in SessionHeader.swift. The logs ascend by name.
+//
+// From disk format 8 on, a chunk that several logs have is written once, in place of the first log's entries: 5, its number (from 0 on), then
+// (length, bytes) of its entries, each as (length, bytes). Later logs have 6 and that number.
 extension SessionLogs {
     private enum ItemKind {
         static let log: UInt8 = 1
         static let entry: UInt8 = 2
         static let fork: UInt8 = 3
         static let withHeader: UInt8 = 4
+        static let sharedChunk: UInt8 = 5
+        static let reference: UInt8 = 6
     }
 
-    func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
+    func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter, sharing: Bool) -> Bool {
         var isOver = true
         var next = SnapshotCursor()
+        swap(&next.numbers, &cursor.numbers)
         logs.forEach(from: cursor.key) { name, log in
             guard writer.count < SnapshotFormat.frameSize else {
                 next.key = name
@@ -31,21 +37,42 @@ extension SessionLogs {
                 log.origin?.encode(into: &writer)
                 log.header?.encode(into: &writer)
             }
-            log.forEach(from: start ?? log.first) { index, encoded in
-                guard writer.count < SnapshotFormat.frameSize else {
-                    next.key = name
-                    next.innerPlace = index
-                    isOver = false
-                    return false
-                }
-                writer.append(ItemKind.entry)
-                writer.appendLengthPrefixed(encoded)
-                return true
-            }
+            next.innerPlace = encode(log, from: start ?? log.first, into: &writer, sharing: sharing, &next.numbers)
+            next.key = name
+            isOver = next.innerPlace == nil
             return isOver
         }
         cursor = next
         return isOver
+    }
+
+    /// Writes the entries of a log from `start` on, until the frame is full.
+    /// - Returns: the index of the first one that is left.
+    private func encode(
+        _ log: SessionLog, from start: UInt64, into writer: inout ByteWriter, sharing: Bool,
+        _ numbers: inout [ObjectIdentifier: UInt64]
+    ) -> UInt64? {
+        for chunk in log.chunks[log.place(of: start)...] {
+            guard writer.count < SnapshotFormat.frameSize else { return max(start, chunk.first) }
+            if let number = numbers[ObjectIdentifier(chunk)] {
+                writer.append(ItemKind.reference)
+                writer.appendVarint(number)
+            } else if sharing, chunks.hasSeveralOwners(chunk) {
+                var entries = ByteWriter(reserving: chunk.byteCount)
+                for index in chunk.first..<chunk.next { entries.appendLengthPrefixed(chunk[index]) }
+                writer.append(ItemKind.sharedChunk)
+                writer.appendVarint(UInt64(numbers.count))
+                writer.appendLengthPrefixed(entries.bytes)
+                numbers[ObjectIdentifier(chunk)] = UInt64(numbers.count)
+            } else {
+                for index in max(start, chunk.first)..<chunk.next {
+                    guard writer.count < SnapshotFormat.frameSize else { return index }
+                    writer.append(ItemKind.entry)
+                    writer.appendLengthPrefixed(chunk[index])
+                }
+            }
+        }
+        return nil
     }
 
     /// An item of a snapshot.
@@ -53,6 +80,8 @@ extension SessionLogs {
         /// A log without its entries, which follow up to the index `next`.
         case log(name: [UInt8], SessionLog, next: UInt64)
         case entry(encoded: ArraySlice<UInt8>)
+        /// The next entries of the log; `nil` if an earlier item of this number had them.
+        case sharedChunk(number: UInt64, entries: ArraySlice<UInt8>?)
 
         /// - Parameter end: the last index applied.
         init(reading reader: inout ByteReader, end: UInt64, isStage: Bool) throws(ByteReader.Failure) {
@@ -74,6 +103,11 @@ extension SessionLogs {
                 let header: SessionHeader? = hasHeader ? try SessionHeader(reading: &reader, end: end) : nil
                 self = .log(name: name, SessionLog(first: first, origin: origin, header: header), next: next)
             case ItemKind.entry: self = .entry(encoded: try reader.readLengthPrefixedSlice(maxCount: reader.remaining))
+            case ItemKind.sharedChunk:
+                self = .sharedChunk(
+                    number: try reader.readVarint(),
+                    entries: try reader.readLengthPrefixedSlice(maxCount: reader.remaining))
+            case ItemKind.reference: self = .sharedChunk(number: try reader.readVarint(), entries: nil)
             default: throw .malformed("an item \(kind) of the session logs is unknown")
             }
         }
@@ -83,6 +117,7 @@ extension SessionLogs {
     struct Loader: Sendable {
         private var logs = SessionLogs()
         private var last: (name: [UInt8], log: SessionLog, next: UInt64)?
+        private var shared: [SessionLog.Chunk] = []
 
         /// - Parameter end: the last index applied.
         mutating func restore(
@@ -95,14 +130,27 @@ extension SessionLogs {
                 }
                 try finishLast()
                 last = (name, log, next)
-            case .entry(let encoded):
-                guard let last, last.log.next < last.next else {
-                    throw .malformed("an entry belongs to no session log")
+            case .entry(let encoded): try append(try LoggedSessionEntry(index: last?.log.next ?? 0, encoded))
+            case .sharedChunk(let number, let entries?):
+                let first = last?.log.next ?? 0
+                for entry in try LoggedSessionEntry.all(in: entries, from: first) { try append(entry) }
+                guard number == shared.count, let chunk = last?.log.chunks.last, chunk.isClosed, chunk.first == first
+                else {
+                    throw .malformed("the shared chunk \(number) is out of order, or not one whole chunk")
                 }
-                // It must be one: whoever reads it later relies on that.
-                let entry = try LoggedSessionEntry(index: last.log.next, encoded)
-                self.last?.log.append(entry.entry.encode(timestamp: entry.timestamp))
+                shared.append(chunk)
+            case .sharedChunk(let number, nil):
+                guard number < shared.count, last?.log.openChunk == nil, shared[Int(number)].first == last?.log.next
+                else {
+                    throw .malformed("the shared chunk \(number) is unknown, or does not continue its session log")
+                }
+                last?.log.append(shared[Int(number)])
             }
+        }
+
+        private mutating func append(_ logged: LoggedSessionEntry) throws(ByteReader.Failure) {
+            guard logged.index < last?.next ?? 0 else { throw .malformed("an entry belongs to no session log") }
+            last?.log.append(logged.entry.encode(timestamp: logged.timestamp))
         }
 
         private mutating func finishLast() throws(ByteReader.Failure) {
@@ -121,5 +169,20 @@ extension SessionLogs {
             defer { self = Loader() }
             return logs
         }
+    }
+}
+
+extension LoggedSessionEntry {
+    /// Decodes the entries of a shared chunk, the first of which has the index `first`.
+    public static func all(in bytes: ArraySlice<UInt8>, from first: UInt64) throws(ByteReader.Failure)
+        -> [LoggedSessionEntry]
+    {
+        var reader = ByteReader(bytes)
+        var entries: [LoggedSessionEntry] = []
+        while !reader.isAtEnd {
+            let encoded = try reader.readLengthPrefixedSlice(maxCount: reader.remaining)
+            entries.append(try LoggedSessionEntry(index: first + UInt64(entries.count), encoded))
+        }
+        return entries
     }
 }

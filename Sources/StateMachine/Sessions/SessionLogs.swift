@@ -3,7 +3,7 @@ import Bytes
 /// All session logs, by name, with their size, hash and order of expiry.
 struct SessionLogs: Sendable {
     private(set) var logs = OrderedMap<SessionLog>()
-    private var chunks = SessionChunks()
+    private(set) var chunks = SessionChunks()
     private(set) var deadlines: SessionDeadlines = SessionDeadlines()
     /// The bytes beside the closed chunks.
     private var ownBytes = 0
@@ -72,8 +72,9 @@ struct SessionLogs: Sendable {
     }
 
     private static func ownBytes(_ name: [UInt8], _ log: SessionLog) -> Int {
-        (log.openChunk?.byteCount ?? 0) + name.count + SessionLog.overhead + (log.origin?.session.count ?? 0)
-            + (log.header?.state.byteCount ?? 0) + log.status.byteCount
+        let entries: Int = (log.openChunk?.byteCount ?? 0) + log.chunks.count * SessionLog.referenceOverhead
+        let header: Int = (log.origin?.session.count ?? 0) + (log.header?.state.byteCount ?? 0) + log.status.byteCount
+        return SessionLog.overhead + name.count + entries + header
     }
 }
 

@@ -34,6 +34,8 @@ public enum SessionOutcome: Sendable, Equatable {
     case stageMismatch(count: UInt64?)
     /// Nothing changed: see ``SessionStatus``.
     case logClosed, logHasWriter
+    /// Nothing changed: the log would grow beyond `limit` bytes.
+    indirect case logTooLarge(name: [UInt8], limit: UInt64)
 
     /// The index and revision of a step that was appended; `nil` for other outcomes.
     public var appendedStep: (index: UInt64, revision: UInt64)? {
@@ -48,6 +50,7 @@ public enum SessionOutcome: Sendable, Equatable {
     var extraByteCount: Int {
         switch self {
         case .headMismatch(let head?): head.count
+        case .logTooLarge(let name, _): name.count
         case .written: 64
         default: 0
         }
@@ -60,7 +63,7 @@ public enum SessionOutcome: Sendable, Equatable {
 //                         8: indexMismatch, 9: entryMissing, 10: written, as in SessionWrite.swift,
 //                         11: revisionMismatch, 12: stateTooLarge, 13: logTruncated, 14: appendedToEmpty, as forked,
 //                         15: staged, with the count u64, 16: stageMismatch, as revisionMismatch, 17: logClosed,
-//                         18: logHasWriter
+//                         18: logHasWriter, 19: logTooLarge, with the name (length, bytes) and the limit u64
 //       appended     index u64, revision u64
 //       headMismatch head u8 (0: none), then length and bytes if it is 1
 //       forked       revision u64
@@ -90,6 +93,7 @@ extension SessionOutcome: ByteEncodable {
         case .stageMismatch(let count): writer.append(kind: 16, count)
         case .logClosed: writer.append(kind: 17)
         case .logHasWriter: writer.append(kind: 18)
+        case .logTooLarge(let name, let limit): writer.append(kind: 19, name, limit)
         }
     }
 
@@ -117,6 +121,7 @@ extension SessionOutcome: ByteEncodable {
         case 16: self = .stageMismatch(count: try reader.readFlag() ? try reader.readUInt64() : nil)
         case 17: self = .logClosed
         case 18: self = .logHasWriter
+        case 19: self = .logTooLarge(name: try reader.readName(), limit: try reader.readUInt64())
         default: throw .malformed("the outcome \(kind) of a session log is unknown")
         }
     }

@@ -53,7 +53,12 @@ struct SessionStages: Sendable {
     }
 
     /// Removes abandoned stages, as many as one entry may.
-    mutating func expire(at moment: SessionMoment) { remove(logs.expiryBatch(at: moment)) }
+    mutating func expire(at moment: SessionMoment) { remove(logs.expiryBatch(at: moment.clock)) }
+
+    /// The work of removing all stages of a log; see ``SessionLog/cost(of:)``.
+    func cost(of session: [UInt8]) -> Int {
+        logs.count == 0 ? 0 : stages(of: session).reduce(0) { $0 + (logs.get($1.key)?.cost(of: 0 ..< .max) ?? 0) }
+    }
 
     /// Reads the key of a stage in a snapshot.
     static func readKey(from reader: inout ByteReader) throws(ByteReader.Failure) -> [UInt8] {

@@ -24,6 +24,8 @@ public struct SessionSummary: Sendable, Equatable {
     public let remaining: UInt64?
     /// `nil` if it was not asked for.
     public let state: SessionState?
+    /// The bytes of its entries and state.
+    public let size: Int
     public let status: SessionStatus
     /// True if the log is bound to a lease that has ended.
     public let isWriterLost: Bool
@@ -40,6 +42,7 @@ public struct SessionSummary: Sendable, Equatable {
         ttl = header.ttl == 0 ? nil : header.ttl
         remaining = ttl.map { _ in header.deadline - min(header.deadline, moment.clock) }
         state = withState ? header.state : nil
+        size = log.size
         status = header.status
         isWriterLost = status.writer.map(isHeld) == false
     }

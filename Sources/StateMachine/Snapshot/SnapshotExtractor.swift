@@ -11,7 +11,11 @@ public struct SnapshotExtractor: Sendable {
         case log(
             name: [UInt8], indexes: Range<UInt64>, changedAt: UInt64?, ttl: UInt64?, state: SessionState,
             closure: SessionClosure?)
-        case entry(LoggedSessionEntry)
+        /// Unix time in milliseconds.
+        case entry(SessionEntry, timestamp: UInt64)
+        /// Entries that several logs have, for ``LoggedSessionEntry/all(in:from:)``. Only the first item of a number
+        /// has them, and it is reported even if its log is skipped.
+        case sharedChunk(number: UInt64, entries: ArraySlice<UInt8>?)
         /// A key that expires with a lease of `ttl` milliseconds, if it has this revision; `nil` for any.
         case leasedKey([UInt8], revision: UInt64?, ttl: UInt64)
         /// Items are missing here.
@@ -30,8 +34,7 @@ public struct SnapshotExtractor: Sendable {
     private var crc: CRC32C = CRC32C()
     private var isDamaged: Bool = false
     private var isAfterKeys: Bool = false
-    /// The index of the next entry; `nil` while entries are skipped.
-    private var nextIndex: UInt64?
+    private var skipsEntries: Bool = true
     /// In milliseconds, by lease ID.
     private var etcdTTLs: [Int64: UInt64] = [:]
 
@@ -61,7 +64,7 @@ public struct SnapshotExtractor: Sendable {
             } catch {
                 items.append(.damage(SnapshotFailure(offset: offset, reason: error.description)))
                 isDamaged = true
-                nextIndex = nil
+                skipsEntries = true
             }
             consume(size)
         }
@@ -119,15 +122,17 @@ public struct SnapshotExtractor: Sendable {
     private mutating func readSessionItem(_ reader: inout ByteReader) throws(ByteReader.Failure) -> Item? {
         switch try SessionLogs.Item(reading: &reader, end: .max, isStage: false) {
         case .log(let name, let log, let next):
-            nextIndex = includesLog(name) ? log.first : nil
+            skipsEntries = !includesLog(name)
             let header = log.header ?? .implied
             return .log(
                 name: name, indexes: log.first..<next, changedAt: log.header?.changedAt,
                 ttl: header.ttl == 0 ? nil : header.ttl, state: header.state, closure: header.status.closure)
         case .entry(let encoded):
-            guard let index = nextIndex else { return nil }
-            nextIndex = index + 1
-            return .entry(try LoggedSessionEntry(index: index, encoded))
+            guard !skipsEntries else { return nil }
+            let logged = try LoggedSessionEntry(index: 0, encoded)
+            return .entry(logged.entry, timestamp: logged.timestamp)
+        case .sharedChunk(let number, let entries):
+            return skipsEntries && entries == nil ? nil : .sharedChunk(number: number, entries: entries)
         }
     }
 }

@@ -63,6 +63,7 @@ struct StateLoader: Sendable {
         case .alarms: try state.alarms.restore(from: &reader)
         case .backups: try state.backups.restore(from: &reader)
         case .settings: try state.settings.restore(from: &reader)
+        case .purges: state.purges = try PurgeState(reading: &reader, end: end)
         case .logContents: state.logContents = try FormatFile.LogContents(reading: &reader)
         }
     }

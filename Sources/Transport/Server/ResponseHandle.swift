@@ -134,8 +134,7 @@ public struct ResponseStream {
     /// Ends the body; the client sees that it is complete.
     public func end() { responder.endStream(id, isComplete: true) }
 
-    /// Sends what was written, and closes the connection without the last chunk. Over HTTP/2 the stream ends normally,
-    /// since a reset would discard its data.
+    /// Sends what was written, and closes the connection without the last chunk.
     public func endIncomplete() { responder.endStream(id, isComplete: false) }
 
     /// Resets the connection; the client sees that the body is incomplete.

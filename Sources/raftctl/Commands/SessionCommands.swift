@@ -24,7 +24,7 @@ struct SessionsCommand: ClusterCommand {
         let prefix = RequestTarget.percentEncoded(prefix.utf8)
         let target: String = "/v1/sessions?detail=true&prefix=\(prefix)\(recent ? "&order=changed" : "")"
         let list = PagedList(target: target, member: "sessions", isStale: stale)
-        let columns = ["SESSION", "ENTRIES", "LATEST HEAP", "LAST ENTRY", "FORKED FROM"]
+        let columns = ["SESSION", "ENTRIES", "LATEST HEAP", "LAST ENTRY", "FORKED FROM", "SIZE"]
         try list.show(on: client, as: cluster.output, columns: columns, SessionsCommand.row)
     }
 
@@ -36,6 +36,7 @@ struct SessionsCommand: ClusterCommand {
             ShownText.shown(latest?["output_heap"]?.string.flatMap { $0.isEmpty ? nil : $0 }),
             latest?["timestamp"]?.string ?? "-",
             origin.map { "\(ShownText.shown($0["session"]?.string)) through \($0["through"]?.uint64 ?? 0)" } ?? "-",
+            session["size"]?.uint64.map(Printable.size) ?? "-",
         ]
     }
 }

@@ -50,6 +50,9 @@ struct StatusReport {
             lines += [TextTable([head] + health.members.map(contentsRow)).text, ""]
         }
         if let hold = health.document["format_hold"]?.string { lines.append(ShownText.line(hold)) }
+        if let pending = health.document["purge_pending"]?.array, !pending.isEmpty {
+            lines.append("purge pending on " + pending.map { ShownText.shown($0.string) }.joined(separator: ", "))
+        }
         if let backups = health.document["backups"]?.object { lines.append(StatusReport.line(ofBackups: backups)) }
         let id = health.document["cluster_id"]?.string ?? "not formed yet"
         let leader = health.leaderID.map { "led by \($0)" } ?? "without a leader"

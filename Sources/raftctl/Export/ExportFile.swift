@@ -3,12 +3,15 @@ import Bytes
 import Console
 import Export
 import Glibc
+import Storage
 
 /// The output of `raftctl export`: a new file, or standard output.
 final class ExportFile: ExportOutput {
     /// `nil` for standard output.
     private let file: NewFile?
     private var spool: (folder: StagingFolder, file: FileSink)?
+    private var shared: (folder: StagingFolder, file: FileSink)?
+    private var sharedSize: UInt64 = 0
     private var size: UInt64 = 0
 
     init(_ path: String) throws { file = path == "-" ? nil : try NewFile(StandardIO.resolved(path)) }
@@ -37,6 +40,26 @@ final class ExportFile: ExportOutput {
         guard isKept, let spool else { return }
         try spool.file.flush()
         try write(contentsOf: spool.file.path)
+    }
+
+    func store(_ bytes: [UInt8]) throws -> Range<UInt64> {
+        if shared == nil {
+            let folder = try StagingFolder.temporary()
+            shared = (folder, try FileSink(folder.newPath()))
+        }
+        try shared?.file.append(bytes)
+        defer { sharedSize += UInt64(bytes.count) }
+        return sharedSize..<sharedSize + UInt64(bytes.count)
+    }
+
+    func load(_ range: Range<UInt64>) throws -> [UInt8] {
+        guard let path = shared?.file.path else { preconditionFailure("a range is loaded before it was stored") }
+        let file = try OpenFile(path, fullPath: path, flags: O_RDONLY)
+        let bytes = try FileReader.bytes(of: file, offset: range.lowerBound, count: range.count, path: path)
+        guard bytes.count == range.count else {
+            throw ToolFailure("the temporary file \(path) was truncated: export again")
+        }
+        return bytes
     }
 
     func write(contentsOf path: String) throws {

@@ -64,6 +64,10 @@ struct EntryDescription {
         case .contents(let command): return words(command)
         case .mcpSession(let command): return words(command)
         case .token(let command): return words(command)
+        case .purge(.request): return "request a purge"
+        case .purge(.run(let mark, _)): return "purge through index \(mark)"
+        case .purge(.report(let instance, let purge)):
+            return "\(instance) has completed the purge at index \(purge.entry)"
         case .backup(let command): return "backup \(ShownText.line("\(command)"))"
         case .lease(let command): return words(command)
         case .underLease(let claim, let ends, let operation):

@@ -213,7 +213,7 @@ final class StubReplica: ReplicaAccess {
     func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) { preconditionFailure("no operator asks") }
     func connectionClosed(by _: InstanceID) { preconditionFailure("no node connects") }
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("nobody asks") }
-    func survey(_: NodeState, for _: ResponseHandle) { preconditionFailure("nobody asks") }
+    func survey(_: NodeState, then _: @escaping ClusterSurvey.Completion) { preconditionFailure("nobody asks") }
     func addMetrics(to _: inout MetricsDocument) { preconditionFailure("nobody asks") }
 }
 

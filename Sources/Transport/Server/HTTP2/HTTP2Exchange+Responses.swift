@@ -71,10 +71,11 @@ extension HTTP2Exchange {
         if let permit { session.hold(permit, for: stream) }
     }
 
-    func endStream(_: RequestID, isComplete _: Bool) {
+    func endStream(_: RequestID, isComplete: Bool) {
         guard stage == .streaming else { return }
-        stage = .answered
         writer = nil
+        guard isComplete else { return resetsOnceSent = true }
+        stage = .answered
         session.end(stream)
     }
 

@@ -21,6 +21,8 @@ final class HTTP2Exchange: Responder {
     /// See `RequestPolicy.responseHeaders`.
     private(set) var responseHeaders: [HTTPHeader] = []
     var closeHook: (() -> Void)?
+    /// True for a body that has ended incomplete. An immediate reset would discard its last part.
+    var resetsOnceSent: Bool = false
     /// Present while the stage is `streaming`.
     var writer: ServerSession.OpenStream?
     /// The pending bytes at which the stream stops being writable.
@@ -161,6 +163,7 @@ final class HTTP2Exchange: Responder {
     /// Checks the deadlines of the client.
     /// - Parameter isBlocked: true if the connection is not read, or its socket is full. That is no fault of this stream.
     func sweep(now: UInt64, isBlocked: Bool) {
+        if resetsOnceSent, pendingBytes == 0 { return abortStream(.first) }
         if isBlocked || stream.pendingBytes == 0 || stream.framedBytes != framedBytes { stalledSince = now }
         if isBlocked { waitingSince = now }
         framedBytes = stream.framedBytes

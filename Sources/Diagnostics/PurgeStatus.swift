@@ -1,0 +1,53 @@
+public import Bytes
+import Raft
+import StateMachine
+
+/// The progress of a purge on one node.
+public struct PurgeStatus: Sendable {
+    /// The reason why the node has not completed it, as a clause; `nil` if it has nothing to do.
+    public var obstacle: String?
+    /// The directories with old data that the operator must remove.
+    public var leftovers: [String] = []
+
+    public init() {}
+}
+
+extension ClusterHealth {
+    /// The response to `GET /v1/purge`. Completion follows from `status` alone; the members supply only the reasons.
+    public func purgeDocument(index: UInt64, _ status: ReplicaStatus) -> JSONValue {
+        let pending = status.purges.pendingMembers(of: status.configuration, through: index)
+        let rows: [JSONValue] = status.configuration.members.map { member in
+            let isDone = !pending.contains(member)
+            let report = report(of: member.name)
+            return [
+                "node_id": .string(member.name), "done": .bool(isDone),
+                "reason": isDone ? .null : .string(Self.obstacle(of: report, index: index, status.purges.latest)),
+                "leftovers": isDone ? [] : report?.document["purge_leftovers"] ?? [],
+            ]
+        }
+        return ["index": JSONValue(index), "done": .bool(pending.isEmpty), "members": .array(rows)]
+    }
+
+    private static func obstacle(of report: MemberReport?, index: UInt64, _ latest: PurgeProgress) -> String {
+        guard let report else { return "it is unreachable" }
+        if let obstacle = report.document["purge_obstacle"]?.string { return obstacle }
+        guard latest.erasedThrough >= index, report.number("last_applied") < latest.entry else {
+            return "it has not started yet"
+        }
+        return "it is behind the leader" + (report.troubles.first.map { " (\($0.message))" } ?? "")
+    }
+}
+
+extension Trouble {
+    public static func purgeOverdue(_ nodeID: String, reason: String) -> Trouble {
+        Trouble(
+            .degraded, "\(nodeID) has not erased deleted data in time: \(reason).",
+            cure: "Fix the reported cause, or raise --purge-after")
+    }
+
+    public static func needsFormat8(_ nodeID: String, flag: String) -> Trouble {
+        Trouble(
+            .degraded, "--\(flag) of \(nodeID) has no effect while the disk format is held.",
+            cure: "Remove --max-format from all members, or remove --\(flag)")
+    }
+}

@@ -1,0 +1,34 @@
+import API
+import HTTP
+import Reactor
+import Replica
+import StateMachine
+import Transport
+
+// `GET /v1/purge` and `GET /v1/usage`.
+extension APIServer {
+    func reportPurge(_ request: APIRequest, _ handle: ResponseHandle) throws(APIError) {
+        let index = try Purges.index(request)
+        afterReadBarrier(handle) { [self] in
+            let node = replica.nodeState(clientAddress: clientAddress)
+            replica.survey(node) { health, _ in handle.respond(Purges.response(index: index, node.status, health)) }
+        }
+    }
+
+    func reportUsage(_ request: APIRequest, _ handle: ResponseHandle) throws(APIError) {
+        let usage = try UsageRequest(request)
+        afterReadBarrier(handle) { [self] in
+            workers.run(.long, while: { handle.isConnected }) { [state = replica.stateMachine] in
+                usage.response(state)
+            } then: {
+                handle.respond($0)
+            }
+        }
+    }
+
+    private func afterReadBarrier(_ handle: ResponseHandle, _ respond: @escaping () -> Void) {
+        replica.readBarrier { result in
+            if case .failure(let failure) = result { handle.respond(APIError(failure).response) } else { respond() }
+        }
+    }
+}

@@ -1,0 +1,157 @@
+import Raft
+public import StateMachine
+
+/// This node's part in purges: docs/decisions/0046-purges.md.
+struct PurgeUpkeep {
+    /// The erasure of this node's files after one purge. A later purge waits for it, so that none starves.
+    struct Erasure {
+        enum Stage {
+            case log
+            /// These chunks may still reach the disk.
+            case chunksInFlight([Chunk.ID])
+            case garbage
+            case leftovers(isListing: Bool)
+            case done
+        }
+
+        let purge: PurgeProgress
+        let begunAt: Instant
+        /// Running etcd watches can read changes before this revision until they are released.
+        let historyFloor: Int64
+        var stage: Stage = .log
+    }
+
+    /// The state's mark, and the time at which this node first saw it as leader.
+    fileprivate var mark: (index: LogIndex, since: Instant)?
+    fileprivate var erasure: Erasure?
+    fileprivate var run: OwnWrite = OwnWrite()
+    fileprivate var report: OwnWrite = OwnWrite()
+    fileprivate(set) var status: PurgeStatus = PurgeStatus()
+    fileprivate(set) var trouble: Trouble?
+    fileprivate(set) var deadline: Instant = .zero
+
+    var writes: [OwnWrite] { [run, report] }
+}
+
+extension Replica {
+    /// The purge that this node has completed and is reporting.
+    public var completedPurge: PurgeProgress? {
+        if case .done = purge.erasure?.stage { purge.erasure?.purge } else { nil }
+    }
+
+    /// Once a turn. It polls, so that other turns cost one comparison.
+    func drivePurges(now: Instant, wallClock: UInt64) {
+        guard now >= purge.deadline else { return }
+        var isBusy = false
+        if !isStopping, !admission.isRemoved {
+            schedulePurge(now: now, wallClock: wallClock)
+            driveErasure(now: now)
+            isBusy = !isCorrupt && reclaimSpace(now: now) || stateMachine.purges.isRequested
+            isBusy = isBusy || purge.erasure != nil && purge.status.leftovers.isEmpty
+        }
+        purge.trouble = purgeTrouble(now: now)
+        purge.deadline = now.advanced(byMilliseconds: settings.purge.delayMilliseconds / (isBusy ? 50 : 5))
+    }
+
+    // MARK: The leader
+
+    private func schedulePurge(now: Instant, wallClock: UInt64) {
+        // A snapshot would keep an empty node from accepting an invitation.
+        guard raft.isLeader, mayLog(format: .format8), takeover.hasData || raft.configuration.members.count > 1 else {
+            return purge.mark = nil
+        }
+        let mark = stateMachine.purges.mark
+        if purge.mark?.index != mark.index { purge.mark = (mark.index, now) }
+        let waited = now.milliseconds(since: purge.mark?.since ?? now)
+        let includesHistory = settings.purge.deadlineMilliseconds != nil
+        // A single node has no mark until a command raises its format. A mark in the future is from a wrong clock.
+        let isDue =
+            mark.index == 0
+            ? includesHistory || waited >= PurgeSettings.firstMarkMilliseconds
+            : max(wallClock, mark.timestamp) - min(wallClock, mark.timestamp) >= settings.purge.intervalMilliseconds
+        guard isDue || stateMachine.purges.isRequested, waited >= settings.purge.delayMilliseconds,
+            mayAttempt(purge.run), now >= purge.run.nextAttempt
+        else { return }
+        purge.run = attempt(.purge(.run(mark: mark.index, includesHistory: includesHistory)), now: now)
+    }
+
+    // MARK: Every member
+
+    private func driveErasure(now: Instant) {
+        let reported = stateMachine.purges[identity.instance]
+        if let erasure = purge.erasure, erasure.purge.entry <= reported.entry {
+            purge.erasure = nil
+            purge.status = PurgeStatus()
+            report(.info, "completed the purge at index \(erasure.purge.entry)")
+            effects.append(.returnMemory)
+        }
+        let latest = stateMachine.purges.latest
+        guard latest.entry > reported.entry else { return }
+        // Only the operator can remove leftovers, so later purges do not wait for that.
+        if purge.erasure == nil || purge.erasure?.purge != latest && !purge.status.leftovers.isEmpty {
+            purge.erasure = PurgeUpkeep.Erasure(
+                purge: latest, begunAt: purge.erasure?.begunAt ?? now, historyFloor: stateMachine.historyStatus.floor)
+            purge.status = PurgeStatus()
+        }
+        guard let erasure = purge.erasure else { return }
+        purge.status.obstacle = isCorrupt ? "its state is corrupt" : advance(erasure, after: reported, now: now)
+    }
+
+    /// - Returns: the reason why the purge is not complete here.
+    private func advance(_ erasure: PurgeUpkeep.Erasure, after reported: PurgeProgress, now: Instant) -> String {
+        switch erasure.stage {
+        case .log:
+            if let obstacle = removeFiles(through: erasure.purge.entry, now: now) { return obstacle }
+            purge.erasure?.stage = .chunksInFlight(contents.fetches.ids + contents.writer.ids)
+        case .chunksInFlight(let ids):
+            let remaining = ids.filter { contents.fetches.isRunning($0) || contents.writer.bytes(of: $0) != nil }
+            purge.erasure?.stage = remaining.isEmpty ? .garbage : .chunksInFlight(remaining)
+            guard remaining.isEmpty else { return "it is receiving heap contents" }
+            contents.ledger.noteGarbageToPurge()
+            contents.wake()
+        case .garbage:
+            if contents.ledger.hasGarbageToPurge || contents.writer.isRemoving { return garbageObstacle }
+            if stateMachine.historyStatus.evictedBytes > 0, stateMachine.keyspace.eventFloor < erasure.historyFloor {
+                return "it keeps history for running etcd watches"
+            }
+            let includesHistory = erasure.purge.erasedThrough > reported.erasedThrough
+            purge.erasure?.stage = includesHistory ? .leftovers(isListing: false) : .done
+        case .leftovers(let isListing):
+            if !isListing { effects.append(.findLeftovers) }
+            purge.erasure?.stage = .leftovers(isListing: true)
+            let paths = purge.status.leftovers.joined(separator: ", ")
+            if !paths.isEmpty { return "a recovery or restore has left old data in \(paths), which you must remove" }
+        case .done:
+            if mayAttempt(purge.report), now >= purge.report.nextAttempt {
+                purge.report = attempt(.purge(.report(identity.instance, erasure.purge)), now: now)
+            }
+            return "it is reporting to the leader"
+        }
+        return "it is checking its files"
+    }
+
+    func leftoversFound(_ paths: [String]) {
+        guard case .leftovers = purge.erasure?.stage else { return }
+        purge.status.leftovers = paths
+        purge.erasure?.stage = paths.isEmpty ? .done : .leftovers(isListing: false)
+    }
+
+    private var garbageObstacle: String {
+        if let failure = contents.writer.removalFailure { return "it cannot remove heap contents: \(failure)" }
+        if !stateMachine.backups.holds.isEmpty { return "a running backup holds deleted heap contents" }
+        return "it is removing deleted heap contents, which waits for running uploads and downloads"
+    }
+
+    private func purgeTrouble(now: Instant) -> Trouble? {
+        if settings.purge.deadlineMilliseconds != nil || settings.maxSessionSize != nil, !mayLog(format: .format8),
+            formatHold(below: .format8) != nil
+        {
+            return .needsFormat8(
+                identity.nodeID, flag: settings.maxSessionSize == nil ? "purge-after" : "max-session-size")
+        }
+        guard let erasure = purge.erasure, let obstacle = purge.status.obstacle,
+            now.milliseconds(since: erasure.begunAt) > settings.purge.intervalMilliseconds
+        else { return nil }
+        return .purgeOverdue(identity.nodeID, reason: obstacle)
+    }
+}

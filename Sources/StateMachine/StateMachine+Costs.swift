@@ -1,0 +1,39 @@
+// The entries that a worker applies, since they would take too long on the event loop (decision 0035).
+
+extension StateMachine {
+    /// True if an operation may change more than `limit` keys, or chunks of session logs.
+    func isLong(_ operation: Operation, limit: Int) -> Bool {
+        switch operation {
+        case .session(let command): return cost(of: command) > limit
+        case .deleteSessions(let prefix): return deletionCost { $0.deletionBatch(prefix: prefix).names } > limit
+        // The entry's own time is not applied yet.
+        case .expireSessions: return deletionCost { $0.expiryBatch(at: clock.now + LogClock.maximumStep) } > limit
+        case .purge(.run): return true
+        case .underLease(_, _, let inner): return isLong(inner, limit: limit)
+        default: return changesManyKeys(operation, limit: limit)
+        }
+    }
+
+    private func cost(of command: SessionCommand) -> Int {
+        func cost(of indexes: Range<UInt64>) -> Int { sessionLogs.get(command.session)?.cost(of: indexes) ?? 0 }
+        var stages: Int { sessionStages.cost(of: command.session) }
+        return switch command.action {
+        case .append: 0
+        case .write(let write):
+            (write.truncation.map { cost(of: $0 ..< .max) } ?? 0) + (write.staged == nil ? 0 : stages)
+        case .trim(let index): cost(of: 0..<index)
+        case .fork, .copy: cost(of: 0 ..< .max)
+        case .delete, .deleteIf: cost(of: 0 ..< .max) + stages
+        // A new stage may evict another.
+        case .stage(let batch): batch.stage.count == 0 ? stages : 0
+        case .discardStage: stages
+        }
+    }
+
+    private func deletionCost(of batch: (SessionLogs) -> [[UInt8]]) -> Int {
+        var sum = 0
+        for name in batch(sessionLogs) { sum += cost(of: SessionCommand(name, .delete)) }
+        for key in batch(sessionStages.logs) { sum += sessionStages.logs.get(key)?.cost(of: 0 ..< .max) ?? 0 }
+        return sum
+    }
+}

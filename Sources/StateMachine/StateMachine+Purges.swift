@@ -1,0 +1,31 @@
+import Raft
+
+// The erasure of deleted data from the replicated state: docs/decisions/0046-purges.md.
+
+extension StateMachine {
+    /// The entry that is being applied.
+    var purgeMark: PurgeState.Mark {
+        PurgeState.Mark(index: lastApplied, etcdRevision: etcdRevision, clock: clock.now, timestamp: lastTimestamp)
+    }
+
+    mutating func perform(_ command: PurgeCommand) -> Outcome {
+        switch command {
+        case .request:
+            purges.request(at: purgeMark)
+            return .purgeRequested(index: lastApplied)
+        case .run(let mark, let includesHistory):
+            if mark == purges.mark.index { purge(includingHistory: includesHistory || purges.isRequested) }
+        case .report(let instance, let progress): purges.report(progress, of: instance, in: configuration)
+        }
+        return .noted
+    }
+
+    private mutating func purge(includingHistory: Bool) {
+        let mark = purges.mark
+        if includingHistory { history.evict(through: mark.index, etcdRevision: mark.etcdRevision) }
+        idempotencyTable.redact(through: mark.clock)
+        retries.redact()
+        leases.dropKeys { [keys] in keys.get($0.key)?.revision != $0.revision }
+        purges.noteRun(at: purgeMark, includesHistory: includingHistory)
+    }
+}

@@ -1,0 +1,48 @@
+import ArgumentParser
+import Bytes
+import Console
+import HTTP
+
+/// `raftctl usage`: shows what fills the store.
+struct UsageCommand: ClusterCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "usage", abstract: "Shows the largest prefixes, session logs, keys and heaps.",
+        discussion:
+            "Names are grouped up to the next / or : after the prefix. Shared data counts for each fork or heap.")
+
+    @Argument(help: "The name prefix. Omit it for the whole store.")
+    var prefix: String = ""
+
+    @Option(help: ArgumentHelp("The number of rows in each table, up to 1000.", valueName: "n"))
+    var limit: Int = 10
+
+    @OptionGroup var cluster: ClusterOptions
+
+    func validate() throws {
+        guard (1...1000).contains(limit) else { throw ValidationError("--limit must be 1 to 1000") }
+    }
+
+    func run(on client: ClusterClient) throws {
+        let target = "/v1/usage?limit=\(limit)&prefix=\(RequestTarget.percentEncoded(prefix.utf8))"
+        let usage = try client.send(HTTPClientRequest(.get, target), effect: .none).document()
+        guard cluster.output == .table else { return Console.say(JSONValue.object(usage).text) }
+        Console.say("state: \(Self.size(usage))")
+        for (member, noun) in [("sessions", "session log"), ("keys", "key"), ("heaps", "heap")] {
+            guard let group = usage[member]?.object else { continue }
+            Console.say("\n\(ShownText.count(group["count"]?.uint64 ?? 0, noun)): \(Self.size(group))")
+            Self.show(group["prefixes"], columns: ["SIZE", "COUNT", "PREFIX"]) {
+                [Self.size($0), "\($0["count"]?.uint64 ?? 0)", ShownText.line($0["prefix"]?.string)]
+            }
+            Self.show(group["largest"], columns: ["SIZE", "NAME"]) {
+                [Self.size($0), ShownText.line($0["name"]?.string)]
+            }
+        }
+    }
+
+    private static func size(_ object: JSONObject) -> String { Printable.size(object["size"]?.uint64 ?? 0) }
+
+    private static func show(_ list: JSONValue?, columns: [String], _ row: (JSONObject) -> [String]) {
+        let rows = (list?.array ?? []).compactMap(\.object).map(row)
+        if !rows.isEmpty { Console.say(TextTable([columns] + rows).text) }
+    }
+}

@@ -1,0 +1,163 @@
+import Bytes
+import Raft
+import StateMachine
+import Testing
+
+@testable import Replica
+@testable import Simulation
+
+/// The removal of deleted data from the members' files.
+struct ErasureTests {
+    private let secret = "the secret"
+
+    private func cluster(_ change: (inout SimulationSettings) -> Void = { _ in }) throws -> Simulation {
+        var settings = SimulationSettings()
+        settings.publishesAttributes = true
+        settings.replica.purge.delayMilliseconds = 500
+        settings.replica.contents.urgentSweepMilliseconds = 200
+        change(&settings)
+        let simulation = Simulation(settings, seed: 1)
+        let founders = 0..<(settings.founders ?? settings.nodes)
+        for place in founders { simulation.start(place) }
+        try simulation.wait {
+            simulation.hasConverged
+                && founders.allSatisfy { simulation.nodes[$0].replica?.mayLog(format: .format8) == true }
+        }
+        return simulation
+    }
+
+    private func storeHeap(_ text: String, in simulation: Simulation) throws {
+        let put = Operation.contents(.put(heap: [0x68], Manifest(), .none))
+        #expect(
+            try simulation.ask(.contents(.store(Array(text.utf8), put, key: nil)), at: 0).acknowledgedRevision != nil)
+    }
+
+    private func overwriteSecret(in simulation: Simulation, at place: Int = 0) throws {
+        for value in [secret, "public"] { _ = try simulation.put("key", value, at: place) }
+    }
+
+    private func requestPurge(_ simulation: Simulation) throws {
+        _ = try simulation.ask(.write(.purge(.request)), at: try simulation.roles().leader)
+    }
+
+    private func pending(_ simulation: Simulation) -> [String]? {
+        guard let state = simulation.leader?.replica?.stateMachine else { return nil }
+        return state.purges.pendingMembers(of: state.configuration, through: max(1, state.purges.requested)).map(\.name)
+    }
+
+    /// The files with the secret, also those that a crash would bring back.
+    private func traces(_ node: SimulatedNode) -> [String] {
+        (Array(node.disk.names) + Array(node.disk.durableNames)).filter {
+            BytePattern(Array(secret.utf8)).isIn(node.disk.files[$0.value].contents[...])
+        }.map(\.key)
+    }
+
+    /// Checks each node at the moment at which it considers itself done.
+    private func awaitErasure(_ simulation: Simulation) throws {
+        var checked: Set<Int> = []
+        try simulation.wait {
+            for node in simulation.nodes
+            where node.replica?.completedPurge != nil && checked.insert(node.place).inserted {
+                #expect(traces(node) == [], "\(node.nodeID)")
+            }
+            return pending(simulation) == []
+        }
+        #expect(simulation.nodes.flatMap(traces) == [])
+    }
+
+    @Test("A purge under load on slow disks reports only what is durable", arguments: [1, 3])
+    func underLoad(nodes: Int) throws {
+        let simulation = try cluster {
+            $0.nodes = nodes
+            $0.diskMicroseconds = 60_000...90_000
+        }
+        try overwriteSecret(in: simulation)
+        for step: UInt64 in 0..<300 {
+            simulation.after(milliseconds: 5 * step) { $0.submit(.put("other", "x"), to: 0) }
+        }
+        try requestPurge(simulation)
+        try awaitErasure(simulation)
+        #expect(try simulation.get("key", at: 0) == "public")
+    }
+
+    @Test("A learner that is down stays pending, and erases its garbage after its restart")
+    func learner() throws {
+        let simulation = try cluster { $0.founders = 2 }
+        simulation.nodes[2].joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: true)
+        simulation.start(2)
+        try simulation.wait { simulation.members.count == 3 && simulation.hasConverged }
+        for text in [secret, "public"] { try storeHeap(text, in: simulation) }
+        simulation.run(forMilliseconds: 500)
+        simulation.kill(2)
+        try requestPurge(simulation)
+        simulation.run(forMilliseconds: 5000)
+        #expect(pending(simulation) == ["n3"] && traces(simulation.nodes[2]) != [])
+        simulation.start(2)
+        try awaitErasure(simulation)
+    }
+
+    @Test("A backup's hold keeps its chunks and delays the report")
+    func hold() throws {
+        let simulation = try cluster()
+        try storeHeap(secret, in: simulation)
+        _ = try simulation.ask(.write(.backup(.begin(id: 1, interval: nil))), at: 0)
+        try storeHeap("public", in: simulation)
+        try requestPurge(simulation)
+        simulation.run(forMilliseconds: 5000)
+        #expect(pending(simulation)?.count == 3 && simulation.nodes.allSatisfy { traces($0) != [] })
+        #expect(try simulation.replica(0).purge.status.obstacle?.contains("backup") == true)
+        _ = try simulation.ask(.write(.backup(.cancel(id: 1))), at: 0)
+        try awaitErasure(simulation)
+    }
+
+    @Test("An abandoned snapshot transfer is removed")
+    func abandonedTransfer() throws {
+        let simulation = try cluster()
+        let follower = try simulation.roles().followers[0]
+        simulation.nodes[follower].disk.perform(try simulation.replica(follower).receiver.write(Array(secret.utf8)))
+        try requestPurge(simulation)
+        try awaitErasure(simulation)
+    }
+
+    @Test("A follower with a full disk holds back only itself")
+    func fullDisk() throws {
+        let simulation = try cluster()
+        let (leader, followers) = try simulation.roles()
+        try overwriteSecret(in: simulation)
+        simulation.nodes[followers[0]].hasNoSpace = true
+        for _ in 0..<11 { _ = try simulation.put("other", String(repeating: "x", count: 3000), at: leader) }
+        try requestPurge(simulation)
+        try simulation.wait { pending(simulation) == [simulation.nodes[followers[0]].nodeID] }
+        simulation.nodes[followers[0]].hasNoSpace = false
+        try awaitErasure(simulation)
+    }
+
+    @Test("The deadline erases without a request, and a late member is a problem", arguments: [1, 3])
+    func deadline(nodes: Int) throws {
+        let simulation = try cluster {
+            $0.nodes = nodes
+            $0.replica.purge.deadlineMilliseconds = 6000
+        }
+        try overwriteSecret(in: simulation)
+        simulation.run(forMilliseconds: 6000)
+        #expect(try simulation.nodes.flatMap(traces) == [] && simulation.replica(0).troubles == [])
+        simulation.nodes[0].hasNoSpace = true
+        try simulation.wait { simulation.nodes[0].replica?.troubles.contains { $0.message.contains("erased") } == true }
+    }
+
+    @Test("Disk space returns once after the state has shrunk")
+    func space() throws {
+        let simulation = try cluster {
+            $0.nodes = 1
+            $0.replica.purge.slackBytes = 8 << 10
+        }
+        let step = SessionEntry(
+            inputHeap: nil, outputHeap: [0x68], outputFS: nil, code: Array(String(repeating: secret, count: 1200).utf8))
+        _ = try simulation.ask(.write(.session(SessionCommand([0x61], .append(step, expecting: .anything)))), at: 0)
+        simulation.run(forMilliseconds: 25_000)
+        #expect(simulation.snapshotsWritten == 0)
+        _ = try simulation.ask(.write(.session(SessionCommand([0x61], .delete))), at: 0)
+        simulation.run(forMilliseconds: 60_000)
+        #expect(simulation.snapshotsWritten == 1 && traces(simulation.nodes[0]) == [])
+    }
+}
