@@ -1,9 +1,11 @@
 """The client of raftd, a replicated store for AI agents."""
 
 from ._async.client import AsyncClient
+from ._async.follower import AsyncFollower
 from ._async.heaps import AsyncHeap, AsyncHeaps
 from ._async.session import AsyncSession
 from ._async.watch import AsyncWatch
+from ._async.writer import AsyncWriter
 from ._contents import Contents, HeapInfo, ListedHeap
 from ._conversations.user import ConversationInfo, ConversationPage, UserData
 from ._errors import (
@@ -14,12 +16,18 @@ from ._errors import (
     LeaseHeld,
     LeaseLost,
     LocalClusterError,
+    LogClosed,
+    LogHasWriter,
+    LogReset,
+    LogTrimmed,
     NotFound,
     RaftdError,
     SessionChanged,
     SourceChanged,
+    Stopped,
     Unauthorized,
     Unavailable,
+    WriterLost,
     WrongAddress,
 )
 from ._events import (
@@ -36,6 +44,7 @@ from ._events import (
     SessionTruncate,
     SessionUpdate,
 )
+from ._following import FollowedEntry
 from ._heaps import TaggedHeap
 from ._keys import KeyValue
 from ._lease import Claim, Lease
@@ -43,11 +52,13 @@ from ._leases import Holder
 from ._local.cluster import AsyncLocalCluster, LocalCluster, local
 from ._session_views import SessionContents
 from ._session_writes import Message, WriteResult
-from ._sessions import UNSET, Entry, Origin, SessionInfo
+from ._sessions import UNSET, Closure, Entry, Origin, SessionInfo, WriterInfo
 from ._sync.client import Client
+from ._sync.follower import Follower
 from ._sync.heaps import Heap, Heaps
 from ._sync.session import Session
 from ._sync.watch import Watch
+from ._sync.writer import Writer
 from ._transactions import (
     Condition,
     Delete,
@@ -65,13 +76,16 @@ from ._version import __version__
 __all__ = [
     "__version__",
     "AsyncClient",
+    "AsyncFollower",
     "AsyncHeap",
     "AsyncHeaps",
     "AsyncLocalCluster",
     "AsyncSession",
     "AsyncWatch",
+    "AsyncWriter",
     "Claim",
     "Client",
+    "Closure",
     "Compacted",
     "Condition",
     "Conflict",
@@ -82,6 +96,8 @@ __all__ = [
     "Entry",
     "Event",
     "Exists",
+    "FollowedEntry",
+    "Follower",
     "Forbidden",
     "Get",
     "Heap",
@@ -101,6 +117,10 @@ __all__ = [
     "local",
     "LocalCluster",
     "LocalClusterError",
+    "LogClosed",
+    "LogHasWriter",
+    "LogReset",
+    "LogTrimmed",
     "Message",
     "Missing",
     "NotFound",
@@ -121,6 +141,7 @@ __all__ = [
     "SessionTruncate",
     "SessionUpdate",
     "SourceChanged",
+    "Stopped",
     "TaggedHeap",
     "TransactionResult",
     "Unauthorized",
@@ -129,7 +150,10 @@ __all__ = [
     "UserData",
     "ValueIs",
     "Watch",
+    "Writer",
     "WriteResult",
+    "WriterInfo",
+    "WriterLost",
     "WrongAddress",
 ]
 

@@ -43,6 +43,7 @@ _MAPPING = _Rule("a dict", (Mapping,))
 _RULES = {
     **dict.fromkeys(["code", "output_heap", "to", "transaction_key", "session_prefix", "session_id", "title"], _TEXT),
     **dict.fromkeys(["input_heap", "output_fs", "expected_head", "owner", "idempotency_key", "id"], _TEXT.or_none),
+    **dict.fromkeys(["session", "reason"], _TEXT.or_none),
     **dict.fromkeys(["key", "name"], _NAME),
     **dict.fromkeys(["content_type", "after"], _NAME.or_none),
     **dict.fromkeys(["keys", "sessions", "heaps", "contains"], _FILTER.or_none),
@@ -51,8 +52,8 @@ _RULES = {
     **dict.fromkeys(["expected_index", "through"], _IN_JSON.or_none),
     **dict.fromkeys(["expected_revision", "from_revision", "start_after"], _IN_URL.or_none),
     **dict.fromkeys(["limit_per_page", "after_token"], _IN_URL.or_none),
-    **dict.fromkeys(["timeout", "wait", "lease_ttl"], _SECONDS),
-    **dict.fromkeys(["if_exists", "state"], _Rule("a bool", (bool,))),
+    **dict.fromkeys(["timeout", "wait", "lease_ttl", "writer_lease_ttl", "interval"], _SECONDS),
+    **dict.fromkeys(["if_exists", "state", "take_over", "close"], _Rule("a bool", (bool,))),
     "stop": _INTEGER._replace(tolerated_floats=lambda stop: stop == inf or stop.is_integer()).or_none,
     "session_ttl": _SECONDS.or_none,
     "set": _MAPPING.or_none,
@@ -77,6 +78,7 @@ _RULES = {
 _PARAMETERS = {
     "lease_value": "value",
     "lease_ttl": "ttl",
+    "writer_lease_ttl": "lease_ttl",
     "after_token": "after",
     "transaction_key": "key",
     "session_prefix": "prefix",

@@ -72,7 +72,7 @@ def attempts(
 
     Every attempt of a write has the same Idempotency-Key, the caller's or a new one, so it happens only once."""
     request = call.request
-    if request.is_write:
+    if request.is_write and call.needs_key:
         request = replace(request, headers={"Idempotency-Key": str(uuid4()), **request.headers})
     deadline = clock() + timeout + call.wait - spent
     is_unknown = False

@@ -11,6 +11,7 @@ from ._events import E, Event, KeyChange, Readers
 from ._json import loads
 from ._messages import Call, Request, query
 from ._queues import Lane
+from ._sse import Parser
 
 SILENCE_SECONDS = 15.0
 """raftd says something every ten seconds. A node that is silent for longer is given up."""
@@ -31,24 +32,24 @@ class Changes(Generic[E]):
         self._prefixes = prefixes
         self._from_revision = from_revision
         self._last_id = after
-        self._rest = b""
+        self._parser = Parser()
 
     def call(self) -> Call[None]:
         """Opens the stream, or goes on with it."""
         headers = {} if self._last_id is None else {"Last-Event-ID": self._last_id}
         path = "/v1/watch" + query(**self._prefixes, from_revision=self._from_revision)
         # What a broken connection has left of an event comes again.
-        self._rest = b""
-        subject = "watch " + ", ".join(f"{prefix}*" for prefix in self._prefixes.values())
+        self._parser = Parser()
+        subject = "watch " + ", ".join(
+            name if kind == "session" else f"{name}*" for kind, name in self._prefixes.items()
+        )
         return Call(Request(subject, "GET", path, headers, lane=Lane.WATCH), lambda answer: None)
 
     def take(self, received: bytes) -> None:
-        *blocks, self._rest = (self._rest + received).split(b"\n\n")
-        for block in blocks:
-            self._take_block(block.decode())
+        for fields in self._parser.take(received):
+            self._take_event(fields)
 
-    def _take_block(self, block: str) -> None:
-        fields = dict(line.split(": ", 1) for line in block.split("\n") if ": " in line)
+    def _take_event(self, fields: dict[str, str]) -> None:
         if read := self._readers.get(fields.get("event", "")):
             self.events.append(replace(read(loads(fields["data"])), id=fields["id"]))
         # An event `error` needs nothing here: the node ends the stream, and tells the reason when it is asked again.
@@ -59,6 +60,10 @@ class Changes(Generic[E]):
 
 def of_keys(prefix: str, from_revision: int | None, after: str | None) -> Changes[KeyChange]:
     return Changes(events.KEYS, from_revision, after, prefix=prefix)
+
+
+def of_session(session: str, from_revision: int | None, after: str | None) -> Changes[Event]:
+    return Changes(events.ALL, from_revision, after, session=session)
 
 
 def of_all(

@@ -35,6 +35,39 @@ class SessionChanged(Conflict):
         """The log's current revision. None if the log does not exist."""
 
 
+class LogClosed(Conflict):
+    """The session log is closed, so its entries are final."""
+
+
+class LogHasWriter(Conflict):
+    """The session log is bound to a writer. Only that writer or its successor can append or truncate."""
+
+
+class Stopped(RaftdError):
+    """The session log was stopped before its writer had finished."""
+
+    def __init__(self, message: str, *, reason: str | None):
+        super().__init__(message)
+        self.reason = reason
+
+
+class WriterLost(RaftdError):
+    """Every entry was delivered, but the log is incomplete: its writer's lease ended before the log was closed."""
+
+
+class LogReset(RaftdError):
+    """The log was truncated, created again or restored. Discard the entries received, and follow it from the start."""
+
+
+class LogTrimmed(RaftdError):
+    """The next entry of a followed log has been trimmed."""
+
+    def __init__(self, message: str, *, first_index: int):
+        super().__init__(message)
+        self.first_index = first_index
+        """The oldest entry that remains."""
+
+
 class LeaseLost(RaftdError):
     """The lease has expired or was released, and another owner may hold it. A write that depended on it changed
     nothing."""

@@ -82,7 +82,7 @@ class SessionTruncate(Change):
 
 @dataclass(frozen=True)
 class SessionUpdate(Change):
-    """The state or the TTL of a session log was changed, or an empty log was created."""
+    """The state or the TTL of a session log was changed, it was bound or closed, or an empty log was created."""
 
     session: str
     revision: int

@@ -88,6 +88,8 @@ class Call(Generic[T]):
     """Whether the result says that it was done. A transaction may find that its conditions are not met."""
     accepts: Callable[[Answer], bool] = lambda _: False
     """Whether `read` takes an answer that would otherwise be an error, or be tried again."""
+    needs_key: bool = True
+    """False for a write whose own condition makes a retry safe without an Idempotency-Key."""
 
 
 @dataclass(frozen=True)

@@ -7,9 +7,14 @@ from ._errors import (
     InvalidRequest,
     LeaseHeld,
     LeaseLost,
+    LogClosed,
+    LogHasWriter,
+    LogReset,
+    LogTrimmed,
     NotFound,
     RaftdError,
     Unauthorized,
+    WriterLost,
 )
 from ._messages import Answer, Request
 
@@ -18,6 +23,12 @@ KINDS: dict[int, tuple[type[RaftdError], str]] = {
     403: (Forbidden, "Create a token with this permission: see `raftctl token create`."),
     404: (NotFound, "Check the name."),
     507: (RaftdError, "Delete data, or increase the cluster's capacity."),
+}
+CODES: dict[str, tuple[type[RaftdError], str]] = {
+    "log_closed": (LogClosed, "Nothing was changed."),
+    "log_has_writer": (LogHasWriter, "Nothing was changed."),
+    "log_reset": (LogReset, "Call follow() again without `after`."),
+    "writer_lost": (WriterLost, "Pass `wait` to wait for a successor."),
 }
 OTHERS = (InvalidRequest, "Correct the request: a retry would be rejected too.")
 
@@ -29,6 +40,11 @@ def refusal(request: Request, answer: Answer, is_unknown: bool) -> RaftdError:
         return LeaseHeld(f"{what}. Wait until it is released or expires.", owner=answer.error["owner"])
     if answer.error["code"] == "lease_lost":
         return LeaseLost(f"{what}. Stop the work: the next holder will resume it.")
+    if answer.error["code"] == "log_trimmed":
+        return LogTrimmed(what, first_index=answer.error["first_index"])
+    if answer.error["code"] in CODES:
+        kind, advice = CODES[answer.error["code"]]
+        return kind(f"{what}. {advice}")
     if answer.status in (409, 412) and answer.error["code"] != "too_many_keys":
         # The outcome of the write itself, whichever attempt it was.
         return Conflict(f"{what}. Nothing was changed: read the current state before you retry.")

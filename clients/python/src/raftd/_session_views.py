@@ -23,6 +23,8 @@ class SessionContents:
     epoch: int
     """The revision at which the log was created or last truncated."""
     next_index: int
+    store_revision: int | None = field(default=None, compare=False)
+    """The store's revision at the read: watch from it plus 1 to miss no change. None from a server before 0.6."""
 
 
 @dataclass(frozen=True)
@@ -34,13 +36,15 @@ class View:
     revision: int
     epoch: int
     next_index: int
+    store_revision: int | None
 
     def data(self) -> list[Any]:
         """Of the messages. Steps are skipped."""
         return [data_of(row) for row in self.rows if is_message(row)]
 
     def contents(self) -> SessionContents:
-        return SessionContents(list(map(entry_of, self.rows)), self.state, self.revision, self.epoch, self.next_index)
+        entries = list(map(entry_of, self.rows))
+        return SessionContents(entries, self.state, self.revision, self.epoch, self.next_index, self.store_revision)
 
 
 def page(session: str, fields: str | None, limit: int, before: int | None) -> Call[tuple[View | None, bool]]:
@@ -50,7 +54,8 @@ def page(session: str, fields: str | None, limit: int, before: int | None) -> Ca
         document = answer.json()
         if document["revision"] is None:
             return None, False
-        head = document["revision"], document["epoch"], document["next_index"]
+        store_revision = int(text) if (text := answer.headers.get("raftd-revision")) else None
+        head = document["revision"], document["epoch"], document["next_index"], store_revision
         return View(document["entries"], document.get("state") or {}, *head), document["next"] is not None
 
     state = "true" if before is None else None

@@ -12,13 +12,14 @@ from ._arguments import check, list_of
 from ._errors import Conflict, SessionChanged
 from ._keys import if_revision
 from ._messages import Answer, Call, Request
-from ._sessions import UNSET, Unset, path_of, time_of
+from ._sessions import UNSET, Closure, Unset, path_of, time_of
 from ._transactions import Operation
 
 T = TypeVar("T")
 
 MAX_ENTRIES = 1000
 """Of one write."""
+MAX_REASON_BYTES = 512
 MAX_VALUES = 200_000
 """The JSON values that the entries of one write send as `data`. With their names and the largest state, a body stays
 below raftd's limit of a million."""
@@ -64,6 +65,9 @@ class Write:
     keys: Sequence[Operation] = ()
     stage: str | None = None
     """The id of a stage that holds the entries of `append`."""
+    close: Closure | None = None
+    as_writer: bool = False
+    """Binds the log to the lease of the request."""
 
     @cached_property
     def body(self) -> bytes:
@@ -75,10 +79,25 @@ class Write:
             document["ttl"] = None if self.ttl is None else float(self.ttl)
         if self.stage is not None:
             document["staged"] = {"id": self.stage, "count": len(self.append)}
+        if self.close is not None:
+            document["close"] = {name: value for name, value in vars(self.close).items() if value} or True
+        if self.as_writer:
+            document["writer"] = True
         parts = [_json.dumps(document)[1:-1].encode()] if document else []
         if self.append and self.stage is None:
             parts.append(b'"append":[%b]' % b",".join(encoded(self.append)))
         return b"{%b}" % b",".join(parts)
+
+
+def closure(reason: str | None, stopped: bool = False) -> Closure:
+    check(reason=reason)
+    if reason is not None and not 0 < len(reason.encode()) <= MAX_REASON_BYTES:
+        raise ValueError(f"reason must have 1 to {MAX_REASON_BYTES} bytes, or be None")
+    return Closure(reason, stopped)
+
+
+def message_of(data: Any) -> Message:
+    return data if isinstance(data, Message) else Message(dict(data) if isinstance(data, Mapping) else data)
 
 
 def messages_of(name: str, entries: Iterable[Any]) -> list[Message]:

@@ -48,6 +48,25 @@ class Origin:
 
 
 @dataclass(frozen=True)
+class Closure:
+    """How a session log was closed."""
+
+    reason: str | None
+    stopped: bool
+    """True if it was stopped, False if it is complete."""
+
+
+@dataclass(frozen=True)
+class WriterInfo:
+    """The writer that an open session log is bound to."""
+
+    token: int
+    """The fencing token of its lease."""
+    lost: bool
+    """True if that lease has expired or was released."""
+
+
+@dataclass(frozen=True)
 class SessionInfo:
     """The metadata and state of a session log, without its entries."""
 
@@ -66,6 +85,11 @@ class SessionInfo:
     """Approximate seconds until the log expires. None without a TTL."""
     state: dict[str, Any] | None = field(default=None, compare=False)
     """None in a listing without `state=True`."""
+    closed: Closure | None = field(default=None, compare=False)
+    """None while the log is open."""
+    writer: WriterInfo | None = field(default=None, compare=False)
+    size: int | None = field(default=None, compare=False)
+    """In bytes. None from a server before 0.6."""
 
 
 def names(prefix: str, start_after: str | None = None, order: Order = "name") -> Call[Page[str]]:
@@ -211,11 +235,15 @@ def time_of(text: str | None) -> datetime | None:
 
 def _info_of(name: str, members: dict[str, Any]) -> SessionInfo:
     origin = members["forked_from"]
+    closed = members.get("closed")
+    writer = members.get("writer")
     return SessionInfo(
         members["first_index"],
         members["next_index"],
         Origin(**origin) if origin else None,
         name,
         changed_at=time_of(members.get("changed_at")),
-        **{member: members.get(member) for member in ("revision", "epoch", "ttl", "expires_in", "state")},
+        closed=Closure(closed["reason"], closed["stopped"]) if closed else None,
+        writer=WriterInfo(writer["token"], writer["lost"]) if writer else None,
+        **{member: members.get(member) for member in ("revision", "epoch", "ttl", "expires_in", "state", "size")},
     )

@@ -35,10 +35,10 @@ async def holding(
         lease = await transport.acquire(asking)
     except Unavailable:
         # The time of the call is over, so nobody waits for this.
-        _in_background(transport.release(asking))
+        in_background(transport.release(asking))
         raise
     except BaseException:
-        await _despite_cancellation(transport.release(asking))
+        await despite_cancellation(transport.release(asking))
         raise
     try:
         # It never runs out by itself: whoever keeps the lease ends it.
@@ -52,7 +52,7 @@ async def holding(
                 if getpid() == process:
                     keeper.cancel()
                     if asking.may_hold or not keeper.done():
-                        await _despite_cancellation(_end(transport, asking, keeper))
+                        await despite_cancellation(_end(transport, asking, keeper))
     except TimeoutError:
         lease.check()
         raise
@@ -78,7 +78,7 @@ def _tied_to_task(transport: AsyncTransport, lease: Lease) -> Iterator[None]:
             logging.getLogger("raftd").warning("%s.", message, exc_info=error)
         release = leases.release(lease.name, lease.token, min(lease.seconds_left, transport.cluster.timeout))
         lease._lose(LeaseLost(f"{message}. Acquire it in the task that does the work."))
-        _in_background(_release_abandoned(transport, release))
+        in_background(_release_abandoned(transport, release))
 
     task = asyncio.current_task()
     assert task is not None
@@ -95,16 +95,16 @@ async def _release_abandoned(transport: AsyncTransport, release: Call[None]) -> 
         await transport.call(release)
 
 
-def _in_background(ending: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+def in_background(ending: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
     task = asyncio.create_task(ending)
     _endings.add(task)
     task.add_done_callback(_endings.discard)
     return task
 
 
-async def _despite_cancellation(ending: Coroutine[Any, Any, None]) -> None:
+async def despite_cancellation(ending: Coroutine[Any, Any, None]) -> None:
     """Raises a cancellation only after `ending`, since the caller may close the client or the event loop next."""
-    task = _in_background(ending)
+    task = in_background(ending)
     cancellation = None
     # Within a cancelled scope of anyio, as in Starlette, every wait would be cancelled again.
     with anyio.CancelScope(shield=True):

@@ -2,6 +2,8 @@
 
 import warnings
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
+from math import inf
 from typing import Any, overload
 
 from .. import _json
@@ -9,13 +11,17 @@ from .. import _session_writes as writes
 from .. import _sessions as sessions
 from .._arguments import check, list_of, names_of, tags_of
 from .._errors import SessionChanged
+from .._following import Following
 from .._lease import Claim
+from .._leases import Terms, this_process
 from .._session_views import KnownIds, SessionContents
-from .._session_writes import Message, Write, WriteResult, messages_of
-from .._sessions import UNSET, Entry, SessionInfo, Unset
+from .._session_writes import Message, Write, WriteResult, closure, message_of, messages_of
+from .._sessions import UNSET, Closure, Entry, SessionInfo, Unset
 from .._transactions import Delete, Put
 from . import logs, staging
+from .follower import AsyncFollower
 from .transport import AsyncTransport
+from .writer import AsyncWriter, writing
 
 ROLES = ("assistant", "developer", "system", "tool", "user")
 
@@ -126,8 +132,7 @@ class AsyncSession:
 
         `ttl` sets the log's TTL. With `if_exists`, a log that was deleted or has expired raises SessionChanged instead
         of being created again."""
-        if not isinstance(message, Message):
-            message = Message(dict(message) if isinstance(message, Mapping) else message)
+        message = message_of(message)
         entry = message if id is None else Message(message.data, id)
         result = await self.write(
             append=[entry], ttl=ttl, if_exists=if_exists, lease=lease, idempotency_key=idempotency_key
@@ -143,21 +148,24 @@ class AsyncSession:
         unset: str | Iterable[str] = (),
         ttl: float | None | Unset = UNSET,
         keys: Sequence[Put | Delete] = (),
+        close: bool = False,
         if_revision: int | None = None,
         if_exists: bool = False,
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> WriteResult:
         """Atomically drops the entries from index `truncate` onward, appends JSON values or Messages, sets and unsets
-        names in the state, and writes keys. Creates the log if it does not exist.
+        names in the state, writes keys, and closes the log. Creates the log if it does not exist.
 
         The log expires `ttl` seconds after its last write, even one that changes nothing; None removes the TTL. Raises
         SessionChanged unless the log is at `if_revision` (0: it must not exist), or with `if_exists` if it does not
         exist."""
-        check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl)
+        check(truncate=truncate, set=set, close=close, session_ttl=None if ttl is UNSET else ttl)
         _check_condition(if_revision, if_exists)
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
-        write = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
+        messages = messages_of("append", append)
+        ending = closure(None) if close else None
+        write = Write(truncate, messages, set or {}, names_of("unset", unset), ttl, keys, close=ending)
         call = writes.write(self.name, write.body, if_revision, if_exists)
         return await self._transport.call(call, lease, idempotency_key)
 
@@ -245,6 +253,57 @@ class AsyncSession:
     async def latest(self) -> Entry | None:
         """Returns the newest entry, or None if there are no entries."""
         return await self._transport.call(sessions.latest(self.name))
+
+    def follow(self, after: str | int | SessionContents | None = None, *, wait: float = 0.0) -> AsyncFollower:
+        """Iterates over the stored entries, then over new ones, and ends only when the log is closed as complete.
+        `after` is the `offset` or index of an entry, "now", or a result of `read`. An index cannot detect an earlier
+        truncation.
+
+        Raises Stopped or WriterLost after the last entry of an incomplete log, and NotFound, LogReset or LogTrimmed
+        if the position does not exist. Waits up to `wait` seconds for the log to appear, and for the successor of each
+        lost writer."""
+        check(wait=wait)
+        if not wait >= 0:
+            raise ValueError(f"wait must be 0 or more, not {wait}")
+        following = Following(self.name, after, float(wait), self._transport.cluster.longest_wait)
+        return AsyncFollower(self._transport, following)
+
+    def writer(
+        self,
+        *,
+        ttl: float | None = 3600.0,
+        lease_ttl: float = 10.0,
+        take_over: bool = False,
+        interval: float = 0.05,
+        wait: float = 0.0,
+    ) -> AbstractAsyncContextManager[AsyncWriter]:
+        """Streams into the log during a `with` block, and closes it at the end. An exception leaves it open, and
+        followers get WriterLost. Creates the log if it does not exist, and sets its `ttl`. Needs disk format 8.
+
+        Holds the lease with the log's name, as `client.lease(name, ttl=lease_ttl, wait=wait)` does. A lost writer's log
+        raises LogHasWriter unless you pass `take_over`. Batches start `interval` seconds apart, unless they are full
+        or flushed; the first entry after a pause is sent immediately."""
+        check(session_ttl=ttl, writer_lease_ttl=lease_ttl, take_over=take_over, interval=interval, wait=wait)
+        if not 0 <= interval < inf:
+            raise ValueError(f"interval must be finite and 0 or more, not {interval}")
+        return writing(self._transport, Terms(self.name, this_process(), lease_ttl, "", wait), ttl, take_over, interval)
+
+    async def stop(self, reason: str | None = None, *, lease: Claim | str | None = None) -> bool:
+        """Closes the log as stopped: its followers and its writer get Stopped. A closed log stays as it is. Returns
+        whether the log exists."""
+        return await self._close(closure(reason, stopped=True), lease)
+
+    async def close(self, reason: str | None = None, *, lease: Claim | str | None = None) -> bool:
+        """Closes the log as complete, which is final. If it is bound to a writer, this is the same as `stop`. Returns
+        whether the log exists."""
+        return await self._close(closure(reason), lease)
+
+    async def _close(self, how: Closure, lease: Claim | str | None) -> bool:
+        try:
+            await self._transport.call(writes.write(self.name, Write(close=how).body, must_exist=True), lease)
+        except SessionChanged:
+            return False
+        return True
 
     async def fork(
         self,

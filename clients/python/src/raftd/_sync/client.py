@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from functools import cached_property
 from pathlib import Path
-from typing import Self
+from typing import Self, overload
 
 from .. import _changes as changes
 from .. import _keys as keys
@@ -137,14 +137,32 @@ class Client:
             transactions.transaction(conditions, then, otherwise, lifetime(ttl, ends_with)), lease, idempotency_key
         )
 
+    @overload
     def watch(
         self, prefix: str = "", *, from_revision: int | None = None, after: str | None = None
-    ) -> Watch[KeyChange]:
-        """Watches the keys with this prefix, starting at `from_revision` or, by default, now.
+    ) -> Watch[KeyChange]: ...
+
+    @overload
+    def watch(self, *, session: str, from_revision: int | None = None, after: str | None = None) -> Watch[Event]: ...
+
+    def watch(
+        self,
+        prefix: str = "",
+        *,
+        session: str | None = None,
+        from_revision: int | None = None,
+        after: str | None = None,
+    ) -> Watch[KeyChange] | Watch[Event]:
+        """Watches the keys with this prefix, or exactly one `session` log, starting at `from_revision` or, by default,
+        now. The entries of a `writer` appear in no watch: use `follow`.
 
         `after` is the `id` of a change. Save the id of the last change that you processed: a new watch resumes after
         it, so each change is delivered once."""
-        check(prefix=prefix, from_revision=from_revision, after=after)
+        check(prefix=prefix, session=session, from_revision=from_revision, after=after)
+        if session is not None:
+            if prefix:
+                raise ValueError("watch takes a prefix of keys or a session, not both")
+            return Watch(self._transport, changes.of_session(session, from_revision, after))
         return Watch(self._transport, changes.of_keys(prefix, from_revision, after))
 
     def feed(

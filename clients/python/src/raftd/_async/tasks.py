@@ -1,0 +1,46 @@
+"""Background work as a task."""
+
+import asyncio
+from collections.abc import AsyncIterator, Callable, Coroutine
+from contextlib import asynccontextmanager, nullcontext, suppress
+from typing import Any
+
+from .holding import despite_cancellation, in_background
+
+
+class Monitor(nullcontext[None]):
+    """The counterpart of `threading.Condition`. Tasks need no lock."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._changed = asyncio.Event()
+
+    def notify_all(self) -> None:
+        self._changed.set()
+        self._changed.clear()
+
+    async def wait_for(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(timeout):
+                while not predicate():
+                    await self._changed.wait()
+
+
+async def let_others_run() -> None:
+    await asyncio.sleep(0)
+
+
+@asynccontextmanager
+async def running(work: Callable[[], Coroutine[Any, Any, None]], name: str) -> AsyncIterator[None]:
+    """Runs `work` during the block, and cancels it at the end."""
+
+    async def join() -> None:
+        await asyncio.wait([task])
+
+    task = in_background(work())
+    task.set_name(name)
+    try:
+        yield
+    finally:
+        if task.cancel():
+            await despite_cancellation(join())

@@ -1,0 +1,80 @@
+# Made of ../_async/follower.py by scripts/lib/unasync: edit that.
+
+"""The entries of one session log as they are appended."""
+
+import time
+from typing import Self
+
+from .._addresses import is_unknown_route
+from .._attempts import Failure, Reply, Send
+from .._following import UNSUPPORTED, FollowedEntry, Following
+from .._messages import Answer
+from .._nodes import FIRST_PAUSE_SECONDS
+from .._queues import Lane
+from .._sessions import Closure
+from .streams import Stream
+from .transport import Transport
+
+
+class Follower:
+    """The entries of one log, in order and each once. It fails over to another node when its node fails.
+
+    It starts when its `with` block is entered or its first entry is requested. After Unavailable or WriterLost, you can
+    continue iterating without losing an entry."""
+
+    def __init__(self, transport: Transport, following: Following):
+        self._transport = transport
+        self._following = following
+        self._stream = Stream(transport)
+        self._outdated: set[str] = set()
+
+    def __enter__(self) -> Self:
+        while not self._following.has_begun:
+            self._following.check()
+            self._receive()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    @property
+    def closed(self) -> Closure | None:
+        """How the log was closed. None until its end is reached."""
+        return None if self._following.entries else self._following.closure
+
+    def close(self) -> None:
+        """Closes the connection, not the log. Leaving a `with` block or reaching the end also does."""
+        self._stream.close()
+
+    def __iter__(self) -> Self:
+        return self
+
+    def __next__(self) -> FollowedEntry:
+        while not self._following.entries:
+            self._following.check()
+            if self._following.closure is not None:
+                raise StopIteration
+            self._receive()
+        return self._following.entries.popleft()
+
+    def _receive(self) -> None:
+        if not self._stream.is_open:
+            self._outdated.clear()
+            self._transport.carry_out(self._transport.cluster.attempts(self._following.call()), self._open)
+        elif received := self._stream.receive():
+            self._following.take(received)
+        if self._following.has_ended:
+            self.close()
+        elif not self._stream.is_open:
+            time.sleep(FIRST_PAUSE_SECONDS)
+
+    def _open(self, step: Send) -> Reply:
+        if step.request.lane is not Lane.WATCH:
+            return self._transport.send(step)
+        reply = self._stream.open(step)
+        if isinstance(reply, Answer) and is_unknown_route(reply):
+            # During a rolling upgrade, another node may have the route.
+            self._outdated.add(step.node.url)
+            if not self._outdated.issuperset(self._transport.cluster.urls):
+                return Failure(UNSUPPORTED, was_sent=True)
+        return reply

@@ -1,0 +1,161 @@
+# Made of ../_async/writer.py by scripts/lib/unasync: edit that.
+
+"""Streams entries into one session log, in batches."""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from math import inf
+from typing import Any
+
+from .._arguments import check
+from .._backlog import Backlog, Batch
+from .._errors import LogClosed, RaftdError
+from .._lease import Lease
+from .._leases import Terms
+from .._session_writes import Write, closure, encoded, message_of
+from .binding import Binding
+from .holding import holding
+from .tasks import Monitor, let_others_run, running
+from .transport import Transport
+
+
+class Writer:
+    """The only writer of a log. It stores entries in the background, in order and exactly once.
+
+    After a batch has failed, every method and leaving the block raise its error, so a log with a gap is never closed:
+    Stopped if another caller closed the log, SessionChanged if it was deleted, LeaseLost, or any error of a write."""
+
+    def __init__(self, binding: Binding, interval: float, clock: Callable[[], float]):
+        self._binding = binding
+        self._interval = interval
+        self._clock = clock
+        self._monitor = Monitor()
+        """Guards the following attributes."""
+        self._backlog = Backlog()
+        self._next_index = binding.next_index
+        self._flush_through = 0
+        self._is_closing = False
+        self._failure: Exception | None = None
+
+    @property
+    def lease(self) -> Lease:
+        """Pass it as `lease=` of other writes that only this writer may make."""
+        return self._binding.lease
+
+    @property
+    def next_index(self) -> int:
+        """The index that the next `write` gets. After a takeover, it is where the previous writer left off."""
+        return self._next_index
+
+    def write(self, data: Any) -> None:
+        """Queues one message, of any type that `append_message` takes. Waits only while 1 MiB is queued."""
+        (entry,) = encoded([message_of(data)])
+        let_others_run()
+        with self._guard():
+            if self._backlog.is_full:
+                self._monitor.wait_for(lambda: self._failure or not self._backlog.is_full)
+            self._add(entry)
+            self._next_index += 1
+
+    def flush(self) -> None:
+        """Sends what is queued now, and waits until it is durable."""
+        with self._guard():
+            target = self._flush_through = self._backlog.added
+            self._monitor.notify_all()
+            self._monitor.wait_for(lambda: self._failure or self._backlog.acknowledged >= target)
+            if self._failure is not None:
+                raise self._failure
+
+    def truncate(self, start: int = 0) -> None:
+        """Drops the entries from index `start` onward. Followers get LogReset."""
+        check(start=start)
+        if start < 0:
+            raise ValueError(f"start must be 0 or more, not {start}")
+        with self._guard():
+            self._add(Write(truncate=start))
+        self.flush()
+
+    def close(self, reason: str | None = None) -> None:
+        """Flushes, closes the log as complete and releases the lease. Leaving the block normally also does."""
+        change = Write(close=closure(reason))
+        with self._guard():
+            if not self._is_closing:
+                self._add(change)
+                self._is_closing = True
+        self.flush()
+
+    def _guard(self) -> Monitor:
+        if self.lease._is_elsewhere:
+            raise RuntimeError(f"{self._binding.subject}: a writer works only in the process that opened it")
+        return self._monitor
+
+    def _add(self, item: bytes | Write) -> None:
+        if self._failure is not None:
+            raise self._failure
+        if self._is_closing:
+            raise LogClosed(f"{self._binding.subject}: this writer has closed the log. Write to a new one.")
+        self.lease.check()
+        self._backlog.add(item)
+        if len(self._backlog) == 1 or self._backlog.fills_a_batch:
+            self._monitor.notify_all()
+
+    def _fail(self, failure: Exception) -> None:
+        with self._monitor:
+            self._failure = self._failure or failure
+            self._monitor.notify_all()
+
+    def _send_all(self) -> None:
+        due = -inf
+        try:
+            while (batch := self._next_batch(due)) is not None:
+                if batch.change is None:
+                    due = self._clock() + self._interval
+                    self._binding.append(batch.entries)
+                else:
+                    self._binding.change(batch.change)
+                with self._monitor:
+                    self._backlog.acknowledge(batch)
+                    self._next_index = self._binding.next_index + self._backlog.entry_count
+                    self._monitor.notify_all()
+        except Exception as error:
+            self._fail(error)
+        except BaseException:
+            self._fail(RuntimeError(f"{self._binding.subject}: the writer's background task was cancelled"))
+            raise
+
+    def _next_batch(self, due: float) -> Batch | None:
+        """None once the writer has ended."""
+        backlog = self._backlog
+        with self._monitor:
+            self._monitor.wait_for(lambda: self._failure or backlog or self._is_closing)
+            if backlog and (pause := due - self._clock()) > 0:
+                self._monitor.wait_for(
+                    lambda: self._failure or backlog.fills_a_batch or self._flush_through > backlog.acknowledged, pause
+                )
+            return backlog.batch() if backlog and self._failure is None else None
+
+
+@contextmanager
+def writing(
+    transport: Transport, terms: Terms, ttl: float | None, take_over: bool, interval: float
+) -> Iterator[Writer]:
+    """The log has the name of the lease. Releasing the lease fences a batch that is still in flight."""
+    with holding(transport, terms, None) as lease:
+        binding = Binding(transport, terms.lease, lease)
+        binding.bind(ttl, take_over)
+        writer = Writer(binding, interval, transport.cluster.clock)
+        with running(writer._send_all, binding.subject):
+            try:
+                yield writer
+                writer.close()
+            except BaseException as error:
+                if lease._is_elsewhere:
+                    raise
+                try:
+                    if isinstance(error, Exception):
+                        # RuntimeError: the client is closed.
+                        with suppress(RaftdError, RuntimeError):
+                            writer.flush()
+                finally:
+                    writer._fail(RuntimeError(f"{binding.subject}: the writer's `with` block has ended"))
+                raise
