@@ -112,9 +112,8 @@ class Following:
         if is_unknown_route(answer):
             self._failure = InvalidRequest(f"{self._request.subject}: {UNSUPPORTED}. Upgrade the cluster.")
             return
-        has_existed = "epoch" in self._position or _OFFSET.fullmatch(self._position.get("offset", ""))
-        may_appear = answer.status == 404 and not has_existed
-        if may_appear and "offset" in self._position:
+        may_appear = answer.status == 404 and self._position.get("offset") in ("-1", "now")
+        if may_appear:
             # Every entry of a log that appears later is after "now".
             self._position = {"offset": "-1"}
         self._wait_left -= self._requested_wait
