@@ -21,6 +21,7 @@ from ._errors import (
     LogReset,
     LogTrimmed,
     NotFound,
+    OutcomeErased,
     RaftdError,
     SessionChanged,
     SourceChanged,
@@ -50,6 +51,7 @@ from ._keys import KeyValue
 from ._lease import Claim, Lease
 from ._leases import Holder
 from ._local.cluster import AsyncLocalCluster, LocalCluster, local
+from ._purge import PurgeIncomplete, PurgeMember
 from ._session_views import SessionContents
 from ._session_writes import Message, WriteResult
 from ._sessions import UNSET, Closure, Entry, Origin, SessionInfo, WriterInfo
@@ -126,6 +128,9 @@ __all__ = [
     "NotFound",
     "Operation",
     "Origin",
+    "OutcomeErased",
+    "PurgeIncomplete",
+    "PurgeMember",
     "Put",
     "RaftdError",
     "RevisionIs",

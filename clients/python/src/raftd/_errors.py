@@ -73,6 +73,10 @@ class LeaseLost(RaftdError):
     nothing."""
 
 
+class OutcomeErased(RaftdError):
+    """An earlier attempt of the write was executed, and a purge has erased its result. Do not retry it."""
+
+
 class NotFound(RaftdError):
     """The requested object does not exist."""
 

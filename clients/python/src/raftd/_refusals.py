@@ -12,6 +12,7 @@ from ._errors import (
     LogReset,
     LogTrimmed,
     NotFound,
+    OutcomeErased,
     RaftdError,
     Unauthorized,
     WriterLost,
@@ -42,6 +43,8 @@ def refusal(request: Request, answer: Answer, is_unknown: bool) -> RaftdError:
         return LeaseLost(f"{what}. Stop the work: the next holder will resume it.")
     if answer.error["code"] == "log_trimmed":
         return LogTrimmed(what, first_index=answer.error["first_index"])
+    if answer.error["code"] == "outcome_erased":
+        return OutcomeErased(f"{what}. Read the current state.", outcome_unknown=True)
     if answer.error["code"] in CODES:
         kind, advice = CODES[answer.error["code"]]
         return kind(f"{what}. {advice}")

@@ -21,6 +21,7 @@ from .._events import Event, KeyChange
 from .._keys import KeyValue, lifetime
 from .._lease import Claim, Lease
 from .._leases import Holder, Terms, this_process
+from .._purge import purge
 from .._sessions import Order, SessionInfo
 from .._transactions import Condition, Operation, TransactionResult
 from .heaps import Heap, Heaps
@@ -250,3 +251,14 @@ class Client:
     def heaps(self) -> Heaps:
         """`heaps[name]` is a heap, `heaps.list()` lists those with contents, and `heaps(tags)` finds them by tags."""
         return Heaps(self._transport)
+
+    # Administration
+
+    def purge(self, timeout: float = 600.0) -> None:
+        """Erases from every member all data that was deleted, overwritten or truncated, or has expired. Needs an
+        administrator's token. Raises PurgeIncomplete if a poll after `timeout` seconds finds a member that is not done,
+        or as soon as only members that need the operator remain."""
+        check(timeout=timeout)
+        if not timeout >= 0:
+            raise ValueError(f"timeout must be 0 or more, not {timeout}")
+        self._transport.carry_out(purge(self._transport.cluster, timeout))
