@@ -26,7 +26,7 @@ function isPrintable(value) {
 }
 
 /** What an entry that was read has beside `data`. It may be appended again. */
-const ENTRY_MEMBERS = ["id", "index", "code", "inputHeap", "outputHeap", "outputFs", "timestamp", "meta"];
+const ENTRY_MEMBERS = ["id", "index", "code", "inputHeap", "outputHeap", "outputFs", "timestamp", "meta", "offset"];
 
 /**
  * False if a member would be dropped, such as `role` beside `data`.
@@ -101,9 +101,13 @@ export const NEW_ENTRIES_OR_MESSAGES = list(
   (each) => isNewEntry(each) || isBareMessage(each),
 );
 /** @type {Type} */
+const BOOLEAN = ["a boolean", (value) => typeof value === "boolean"];
+/** @type {Type} */
 const SIGNAL = ["an AbortSignal", (value) => typeof value.addEventListener === "function" && "aborted" in value];
 /** @type {Type} */
-const FUNCTION = ["a function", (value) => typeof value === "function"];
+export const FUNCTION = ["a function", (value) => typeof value === "function"];
+/** @type {Type} */
+export const REASON = ["a string", (value) => typeof (value ?? "") === "string"];
 /** @type {Type} */
 export const MESSAGE = ["a plain object", (value) => isObject(serialized(value))];
 
@@ -130,6 +134,7 @@ const OPTIONS = {
   prefix: OPTIONAL_PREFIX,
   keys: OPTIONAL_PREFIX,
   sessions: OPTIONAL_PREFIX,
+  session: PREFIX,
   heaps: OPTIONAL_PREFIX,
   owner: nullable(TEXT),
   value: nullable(TEXT),
@@ -151,14 +156,19 @@ const OPTIONS = {
   set: record("a plain object", () => true),
   unset: list("an array of strings", isText),
   ifRevision: ['an integer or "*"', (value) => value === "*" || INDEX[1](value)],
-  ifExists: ["a boolean", (value) => typeof value === "boolean"],
+  ifExists: BOOLEAN,
   id: ["a string", (value) => typeof value === "string"],
+  close: BOOLEAN,
+  takeOver: BOOLEAN,
+  leaseTtl: JSON_SECONDS,
+  interval: JSON_SECONDS,
+  timeout: SECONDS,
   update: FUNCTION,
   foldSessionSummary: FUNCTION,
   limit: ["an integer from 1 to 1000", (value) => Number.isInteger(value) && value >= 1 && value <= 1000],
   last: nullable(["an integer of at least 0", (value) => Number.isInteger(value) && value >= 0]),
   order: nullable(['"name" or "changed"', (value) => value === "name" || value === "changed"]),
-  state: nullable(["a boolean", (value) => typeof value === "boolean"]),
+  state: nullable(BOOLEAN),
 };
 
 /**

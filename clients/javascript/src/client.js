@@ -14,7 +14,9 @@ import {
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
-import { infoOf, Session } from "./session.js";
+import { purge } from "./purge.js";
+import { Session } from "./session.js";
+import { infoOf } from "./summary.js";
 import { Transport } from "./transport.js";
 import { copyOf, ifRevision, keyValueOf, operationOf, segment, valueMembers } from "./wire.js";
 
@@ -156,13 +158,15 @@ export class Client {
 
   /**
    * Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind, or none for all changes.
-   * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, heaps?: string }} options
+   * `session` matches exactly one log, in place of the prefix `sessions`.
+   * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, session?: string,
+   *   heaps?: string }} options
    */
   feed(options = {}) {
-    checkOptions(options, "keys", "sessions", "heaps", "fromRevision", "after");
-    let { keys, sessions, heaps } = options;
-    if ((keys ?? sessions ?? heaps) === undefined) keys = sessions = heaps = "";
-    return new Feed(this.#transport, { prefix: keys, sessions, heaps }, options);
+    checkOptions(options, "keys", "sessions", "session", "heaps", "fromRevision", "after");
+    let { keys, sessions, session, heaps } = options;
+    if ((keys ?? sessions ?? session ?? heaps) === undefined) keys = sessions = heaps = "";
+    return new Feed(this.#transport, { prefix: keys, sessions, session, heaps }, options);
   }
 
   /**
@@ -264,6 +268,15 @@ export class Client {
     const tag = Object.entries(tags).map((pair) => pair.join("="));
     const request = listRequest("heaps", "results", options.prefix ?? "", { tag });
     return this.#transport.items(request, (page) => page.results, options);
+  }
+
+  /**
+   * Erases all deleted, expired and overwritten data from every member. Needs an administrator's token. Throws
+   * PurgeIncomplete after `timeout`, 600 by default, or as soon as the remaining members need the operator.
+   * @param {CallOptions & { timeout?: number }} options
+   */
+  purge(options = {}) {
+    return purge(this.#transport, options);
   }
 }
 

@@ -48,7 +48,7 @@ export const isMismatch = (error) => error instanceof Conflict && error.code ===
  * Throws Conflict if the epoch changes between two pages.
  * @param {string} name @param {ReadPage} readPage
  * @param {(head: Head) => number} countOf How many entries to read. @param {number} firstLimit
- * @returns {Promise<{ head: Head, entries: any[] }>}
+ * @returns {Promise<{ head: Head, entries: any[], storeRevision: Integer | null }>}
  */
 export async function readTail(name, readPage, countOf, firstLimit = PAGE_ENTRIES) {
   const limit = (/** @type {number} */ count) => Math.max(1, Math.min(count, PAGE_ENTRIES));
@@ -60,7 +60,7 @@ export async function readTail(name, readPage, countOf, firstLimit = PAGE_ENTRIE
     state: page.state ?? {},
   };
   const count = countOf(head);
-  const { entries } = page;
+  const { entries, storeRevision } = page;
   while (page.next !== null && entries.length < count) {
     page = await readPage({ order: "desc", limit: limit(count - entries.length), start_after: page.next });
     if (page.epoch !== head.epoch) {
@@ -69,7 +69,7 @@ export async function readTail(name, readPage, countOf, firstLimit = PAGE_ENTRIE
     }
     entries.push(...page.entries);
   }
-  return { head, entries: entries.slice(0, count).reverse() };
+  return { head, entries: entries.slice(0, count).reverse(), storeRevision };
 }
 
 /** Appends each id once. It caches the log's ids, and writes only at the revision that the cache describes. */

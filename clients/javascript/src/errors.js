@@ -22,6 +22,10 @@ export class Conflict extends RaftdError {
 export class LeaseHeld extends Conflict {
   owner = "";
 }
+/** The log is closed, so its entries are final. */
+export class LogClosed extends Conflict {}
+/** The log is bound to a writer. Only that writer or its successor can append or truncate. */
+export class LogHasWriter extends Conflict {}
 /** The lease has expired or was released. A write that depended on it changed nothing. */
 export class LeaseLost extends RaftdError {}
 /** The requested object does not exist. */
@@ -45,12 +49,33 @@ export class Compacted extends RaftdError {
   /** @type {import("./wire.js").Integer} Read the current state, then watch from this revision. */
   revision = 0;
 }
+/** Someone other than its writer closed the log, so the reply is not complete. */
+export class Stopped extends RaftdError {
+  /** @type {string | null} The reason that was given to `stop`. */
+  reason = null;
+}
+/** The writer's lease ended before it closed the log. A successor may still continue it. */
+export class WriterLost extends RaftdError {}
+/** The log was truncated, created again or restored. Discard its entries, and follow it from the start. */
+export class LogReset extends RaftdError {}
+/** The follower's next entry was trimmed. */
+export class LogTrimmed extends RaftdError {
+  /** The index of the first entry that the log still has. */
+  firstIndex = 0;
+}
+/** Some members have not erased the deleted data yet. */
+export class PurgeIncomplete extends RaftdError {
+  /** @type {import("./purge.js").PurgeMember[]} Those that are not done: `nodeId`, `reason` and `leftovers`. */
+  members = [];
+}
 
 // Minifiers rename classes, but not the keys of an object.
 const CLASSES = {
   RaftdError,
   Conflict,
   LeaseHeld,
+  LogClosed,
+  LogHasWriter,
   LeaseLost,
   NotFound,
   Unauthorized,
@@ -61,5 +86,10 @@ const CLASSES = {
   SourceChanged,
   AbortError,
   Compacted,
+  Stopped,
+  WriterLost,
+  LogReset,
+  LogTrimmed,
+  PurgeIncomplete,
 };
 for (const [value, Class] of Object.entries(CLASSES)) Object.defineProperty(Class, "name", { value });

@@ -1,6 +1,7 @@
 // Changes as they happen: the server-sent events of `/v1/watch`.
 
 import { entryOf } from "./entries.js";
+import { eventsOf, RECONNECT_PAUSE_SECONDS } from "./events.js";
 import { parse } from "./json.js";
 import { forwardAbort, sleep } from "./time.js";
 import { keyOf, keyValueOf } from "./wire.js";
@@ -23,9 +24,6 @@ import { keyOf, keyValueOf } from "./wire.js";
  * @typedef {{ fromRevision?: import("./wire.js").Integer, after?: string, signal?: AbortSignal }} FeedOptions
  */
 
-/** raftd says something every ten seconds. */
-const SILENCE_SECONDS = 15;
-const REOPENING_PAUSE_SECONDS = 0.05;
 /** @type {import("./transport.js").Request} */
 const WATCH = {
   subject: "watch",
@@ -65,8 +63,6 @@ export class Feed {
   #isClosed = false;
   /** Aborts on `close`, and with the caller's signal. */
   #stop = new AbortController();
-  /** @type {import("./transport.js").Stream | undefined} */
-  #stream;
 
   /** @param {import("./transport.js").Transport} transport @param {object} prefixes @param {FeedOptions} options */
   constructor(transport, prefixes, { fromRevision, after, signal }) {
@@ -88,7 +84,6 @@ export class Feed {
   /** Closes the feed, which stops the current loop and any later one. */
   close() {
     this.#isClosed = true;
-    this.#stream?.close(false);
     this.#stop.abort();
   }
 
@@ -106,29 +101,21 @@ export class Feed {
   async *#events() {
     while (!this.#isClosed) {
       const stopForwarding = forwardAbort(this.#signal, this.#stop);
-      const stream = this.#stream = await this.#connect().catch((error) => {
+      const stream = await this.#connect().catch((error) => {
         stopForwarding();
         if (!this.#isClosed) throw error;
         return undefined;
       });
-      const decoder = new TextDecoder();
-      let piece;
       try {
-        for (let rest = ""; !this.#isClosed && (piece = await stream?.read(SILENCE_SECONDS));) {
-          const blocks = (rest + decoder.decode(piece, { stream: true })).split("\n\n");
-          rest = blocks.pop() ?? "";
-          for (const block of blocks) {
-            const fields = Object.fromEntries(block.split("\n").map((line) => line.split(/: (.*)/s)));
-            if (!fields.id || this.#isClosed || this.#signal?.aborted) continue;
-            this.#lastId = fields.id;
-            yield fields;
-          }
+        for await (const fields of eventsOf(stream, this.#stop.signal)) {
+          if (!fields.id) continue;
+          this.#lastId = fields.id;
+          yield fields;
         }
       } finally {
-        stream?.close(!piece);
         stopForwarding();
       }
-      await sleep(REOPENING_PAUSE_SECONDS, this.#signal);
+      await sleep(RECONNECT_PAUSE_SECONDS, this.#signal);
     }
   }
 

@@ -3,12 +3,15 @@
 export * from "./client.js";
 export * from "./errors.js";
 export { Feed } from "./feed.js";
+export { Follower } from "./follower.js";
 export { Heap } from "./heap.js";
 export { Lease } from "./lease.js";
 export { Session } from "./session.js";
+export { Writer } from "./writer.js";
 
 /** @typedef {import("./feed.js").Change} Change */
 /** @typedef {import("./feed.js").KeyChange} KeyChange */
+/** @typedef {import("./follower.js").StreamEntry} StreamEntry */
 /** @typedef {import("./heap.js").HeapInfo} HeapInfo */
 /** @typedef {import("./lease.js").Holder} Holder */
 /** @typedef {import("./entries.js").Entry} Entry */

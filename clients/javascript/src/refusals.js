@@ -11,7 +11,7 @@ const KINDS = {
 };
 
 /**
- * @param {string} subject @param {import("./wire.js").Answer} answer
+ * @param {string} subject @param {{ status: number, failure: any }} answer
  * @param {boolean} outcomeUnknown Whether an earlier attempt may have carried out the write.
  */
 export function refusal(subject, { status, failure }, outcomeUnknown) {
@@ -20,6 +20,17 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
   if (code === "lease_held") return Object.assign(new errors.LeaseHeld(`${what} Wait for it.`, { code }), { owner });
   if (code === "lease_lost") {
     return new errors.LeaseLost(`${what} Stop the work: the next holder will resume it.`, { code });
+  }
+  if (code === "log_closed") return new errors.LogClosed(what, { code });
+  if (code === "log_has_writer") return new errors.LogHasWriter(what, { code });
+  if (code === "writer_lost") return new errors.WriterLost(what, { code });
+  if (code === "log_reset") return new errors.LogReset(what, { code });
+  if (code === "log_trimmed") {
+    return Object.assign(new errors.LogTrimmed(what, { code }), { firstIndex: failure.first_index });
+  }
+  if (code === "outcome_erased") {
+    // Not a Conflict, which promises that nothing was changed.
+    return new errors.RaftdError(`${what} Do not retry: read the current state.`, { code, outcomeUnknown: true });
   }
   if (status === 410) return Object.assign(new errors.Compacted(what, { code }), { revision });
   if ((status === 409 || status === 412) && code !== "too_many_keys") {
@@ -33,4 +44,10 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
     [errors.InvalidRequest, "Correct the request: a retry would be rejected too."];
   const doubt = outcomeUnknown ? " An earlier attempt may have been applied." : "";
   return new Kind(`${what} ${advice}${doubt}`, { code, outcomeUnknown });
+}
+
+/** @param {string} subject @param {string | null} reason */
+export function stopped(subject, reason) {
+  const message = `${subject}: it was stopped${reason === null ? "" : ` (${reason})`}.`;
+  return Object.assign(new errors.Stopped(message, { code: "log_closed" }), { reason });
 }

@@ -10,14 +10,19 @@ import {
   MESSAGE,
   NEW_ENTRIES,
   NEW_ENTRIES_OR_MESSAGES,
+  REASON,
   rejectOptions,
   TEXT,
 } from "./arguments.js";
 import { Deduplicator, isMismatch, readTail, retryOnMismatch } from "./conversation.js";
-import { dateOf, encodeEntry, entryOf, writeBody, writtenOf } from "./entries.js";
+import { encodeEntry, entryOf, writeBody, writtenOf } from "./entries.js";
 import { Conflict, NotFound } from "./errors.js";
+import { Follower } from "./follower.js";
+import { parse } from "./json.js";
 import { writeAnySize } from "./staging.js";
+import { infoOf } from "./summary.js";
 import { ifRevision, segment } from "./wire.js";
+import { runWriter } from "./writer.js";
 
 /** @typedef {import("./entries.js").Changes} Changes */
 /** @typedef {import("./entries.js").Entry} Entry */
@@ -27,17 +32,22 @@ import { ifRevision, segment } from "./wire.js";
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {{ session: string, through: number }} Origin The step from which a log was forked. */
 /** @typedef {{ ifRevision?: Integer | "*" }} Guard Conflict at any other revision. 0: no log; "*": any log. */
+/** @typedef {{ reason: string | null, stopped: boolean }} Closure */
 /** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
 /**
  * @typedef {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
  *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} StepOptions
  */
-/** @typedef {WriteOptions & Guard & Changes & { id?: string, ifExists?: boolean }} MessageOptions */
-/** @typedef {import("./conversation.js").Head & { entries: Entry[] }} Transcript */
+/** @typedef {WriteOptions & Guard & Changes & { id?: string, ifExists?: boolean, close?: boolean }} MessageOptions */
+/**
+ * @typedef {import("./conversation.js").Head & { entries: Entry[], storeRevision: Integer | null }} Transcript A feed
+ *   from `storeRevision` plus one has every later change. It is null before release 0.6.
+ */
 /**
  * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
  *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
- *   state: Record<string, any> | null }} SessionInfo
+ *   state: Record<string, any> | null, closed: Closure | null,
+ *   writer: { token: Integer, lost: boolean } | null, size: number | null }} SessionInfo
  */
 
 const ROLES = ["assistant", "developer", "system", "tool", "user"];
@@ -105,12 +115,14 @@ export class Session {
   /**
    * Atomically drops the entries from index `truncate` on, appends messages, changes the state and the TTL, and writes
    * keys. Creates the log if it is absent. A `ttl` of null removes it. An object without `data` in `append` is the
-   * message itself. `ifExists` is short for `ifRevision: "*"`.
-   * @param {WriteOptions & Guard & Changes & { append?: (NewEntry | object)[], ifExists?: boolean }} options
+   * message itself. `ifExists` is short for `ifRevision: "*"`. `close` closes the log after the appends.
+   * @param {WriteOptions & Guard & Changes & { append?: (NewEntry | object)[], ifExists?: boolean,
+   *   close?: boolean }} options
    */
   async write(options = {}) {
-    checkChanges(options, "append", "truncate", "set", "unset", "ifRevision", "ifExists");
-    return await this.#write(encodeAll(options.append ?? []), { ...options, ifRevision: guardOf(options) });
+    checkChanges(options, "append", "truncate", "set", "unset", "ifRevision", "ifExists", "close");
+    const more = { close: options.close || undefined };
+    return await this.#write(encodeAll(options.append ?? []), { ...options, ifRevision: guardOf(options) }, more);
   }
 
   /**
@@ -158,9 +170,49 @@ export class Session {
     checkOptions(options, "last");
     const count = options.last ?? Infinity;
     const read = () => readTail(this.name, (query) => this.#page(query, options.signal), () => count, count);
-    const { head, entries } = await retryOnMismatch(read, options.signal);
+    const { head, entries, storeRevision } = await retryOnMismatch(read, options.signal);
     if (entries.length < count) this.#deduplicator.remember(head, entries);
-    return { ...head, entries: entries.map(entryOf) };
+    return { ...head, entries: entries.map(entryOf), storeRevision };
+  }
+
+  /**
+   * The stored entries, and then new ones as they are written. A loop ends only when the log is complete. Otherwise it
+   * throws Stopped or WriterLost after the last entry, or LogReset, LogTrimmed or NotFound.
+   * @param {import("./follower.js").FollowOptions} options
+   */
+  follow(options = {}) {
+    return new Follower(this.#transport, this.name, options);
+  }
+
+  /**
+   * Runs `body` as the log's only writer, under a lease with the log's name, and returns its result. The log is closed
+   * when `body` returns. If it throws, the log stays open and followers get WriterLost.
+   * @template T @param {(writer: import("./writer.js").Writer) => T | Promise<T>} body
+   * @param {import("./writer.js").WriterOptions} options @returns {Promise<T>}
+   */
+  writer(body, options = {}) {
+    return runWriter(this.#transport, this, body, options);
+  }
+
+  /**
+   * Closes the log as incomplete: its writer and followers get Stopped. A closed log stays as it is. Returns false if
+   * there is no log.
+   * @param {string | null} [reason] @param {WriteOptions} options
+   */
+  async stop(reason, options = {}) {
+    check("reason", reason, REASON);
+    rejectOptions(options, "it closes the log at any revision", "ifRevision");
+    return await this.#writeIfExists(options, { close: { reason: reason ?? undefined, stopped: true } });
+  }
+
+  /**
+   * Closes the log as complete, or stops it if it has a writer. Returns false if there is no log.
+   * @param {string | null} [reason] @param {WriteOptions} options
+   */
+  async close(reason, options = {}) {
+    check("reason", reason, REASON);
+    rejectOptions(options, "it closes the log at any revision", "ifRevision");
+    return await this.#writeIfExists(options, { close: { reason: reason ?? undefined } });
   }
 
   /**
@@ -187,11 +239,16 @@ export class Session {
    * Restarts the TTL and keeps the revision. Returns false if there is no log.
    * @param {WriteOptions} options
    */
-  async renew(options = {}) {
+  renew(options = {}) {
+    return this.#writeIfExists(options);
+  }
+
+  /** @param {WriteOptions} options @param {object} [members] */
+  async #writeIfExists(options, members) {
     checkWriteOptions(options);
     const { lease, idempotencyKey, signal } = options;
     try {
-      await this.#write([], { ifRevision: "*", lease, idempotencyKey, signal });
+      await this.#write([], { ifRevision: "*", lease, idempotencyKey, signal }, members);
       return true;
     } catch (error) {
       if (isMismatch(error)) return false;
@@ -284,7 +341,8 @@ export class Session {
   /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] */
   async #page(query, signal) {
     const request = this.#request("read", "GET", ["entries", "next", "revision", "epoch"], "/entries");
-    return (await this.#transport.call({ ...request, query }, { signal })).json;
+    const { json, headers } = await this.#transport.call({ ...request, query }, { signal });
+    return { ...json, storeRevision: parse(headers.get("Raftd-Revision") ?? "null") };
   }
 
   /** @param {string[]} expects @param {string} rest @param {CallOptions} [options] */
@@ -319,19 +377,4 @@ function checkChanges(options, ...names) {
   checkWriteOptions(options, ...names, "ttl");
   rejectOptions(options, "guard it with ifRevision", "expectedRevision", "expectedIndex", "expectedHead");
   if (options.keys !== undefined) check("the option keys", options.keys, KEY_WRITES);
-}
-
-/** @param {any} members @returns {SessionInfo} */
-export function infoOf({ first_index, next_index, forked_from, revision, epoch, changed_at, ttl, expires_in, state }) {
-  return {
-    firstIndex: first_index,
-    nextIndex: next_index,
-    forkedFrom: forked_from,
-    revision,
-    epoch,
-    changedAt: dateOf(changed_at),
-    ttl: ttl ?? null,
-    expiresIn: expires_in ?? null,
-    state: state ?? null,
-  };
 }

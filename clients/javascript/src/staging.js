@@ -106,7 +106,7 @@ function* partsOf(entries) {
 }
 
 /** @param {unknown} error */
-const isTooLarge = (error) => error instanceof InvalidRequest && /^(value_)?too_large$/.test(error.code ?? "");
+export const isTooLarge = (error) => error instanceof InvalidRequest && /^(value_)?too_large$/.test(error.code ?? "");
 
 /** @param {unknown} error */
 const isStale = (error) => error instanceof Conflict && /^(index|stage)_mismatch$/.test(error.code ?? "");

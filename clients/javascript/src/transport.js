@@ -40,6 +40,7 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {(answer: Answer) => boolean} [isFinal] Whether a response that would cause a failover is a result.
  * @property {number} [wait] The seconds that a node may take on purpose.
  * @property {number} [timeLimit] Ends the call before the client's timeout, even in the queue.
+ * @property {boolean} [isWrite] A failed attempt may have changed something.
  * @property {boolean} [isStream] The body of a good answer is left to the caller.
  * @property {boolean} [needsReadiness] Only a node that is ready is asked.
  */
@@ -115,7 +116,9 @@ export class Transport {
       throw new RangeError("idempotencyKey has 1 to 255 visible ASCII characters, no quotes");
     }
     const send = (/** @type {Record<string, string>} */ more) =>
-      this.call({ ...request, headers: { ...request.headers, ...more, "Idempotency-Key": key } }, { signal });
+      this.call({ ...request, headers: { ...request.headers, ...more, "Idempotency-Key": key }, isWrite: true }, {
+        signal,
+      });
     return typeof lease === "object" ? lease._guard(send) : send(lease === undefined ? {} : { "If-Lease": lease });
   }
 
@@ -168,8 +171,7 @@ export class Transport {
    * @returns {Promise<Answer | Failure>}
    */
   async #attempts(request, timeout, slot, signal) {
-    const { subject, wait = 0, timeLimit = Infinity } = request;
-    const isWrite = request.headers?.["Idempotency-Key"] !== undefined;
+    const { subject, wait = 0, timeLimit = Infinity, isWrite = false } = request;
     const deadline = new Deadline(timeout + wait);
     const attemptSeconds = Math.min(this.timeout, timeLimit) / this.#nodes.length + wait;
     /** @type {Map<ClusterNode, string>} */

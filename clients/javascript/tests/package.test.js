@@ -15,7 +15,7 @@ import { serve, startCluster, until } from "./cluster.js";
 
 const REPOSITORY = fileURLToPath(new URL("../../..", import.meta.url));
 const CLIENT = `${REPOSITORY}clients/javascript`;
-const TOLD = "worker-1 state 64 free";
+const TOLD = "worker-1 state 64 token free";
 const DENO = ["run", "--quiet", "--allow-net=127.0.0.1"];
 
 Object.assign(env, {

@@ -18,6 +18,10 @@ export async function main(urls: string[], name: string): Promise<string> {
     told.push(`${(await heap.info())?.digest?.length}`);
     break;
   }
+  const reply = client.session(`${name}/reply`);
+  const written: Promise<void> = reply.writer((writer) => writer.write("token"));
+  for await (const { data } of reply.follow({ wait: 60 })) told.push(data);
+  await written;
   await client.put(name, await client.holder(name) ? "held" : "free");
   return [...told, (await client.get(name))?.text].join(" ");
 }

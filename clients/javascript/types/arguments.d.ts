@@ -51,5 +51,9 @@ export const KEY_WRITES: Type;
 export const NEW_ENTRIES: Type;
 export const NEW_ENTRIES_OR_MESSAGES: Type;
 /** @type {Type} */
+export const FUNCTION: Type;
+/** @type {Type} */
+export const REASON: Type;
+/** @type {Type} */
 export const MESSAGE: Type;
 export type Type = [accepted: string, test: (value: any) => boolean];

@@ -60,11 +60,14 @@ export class Client {
     watch(prefix?: string, options?: import("./feed.js").FeedOptions): Feed<import("./feed.js").KeyChange>;
     /**
      * Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind, or none for all changes.
-     * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, heaps?: string }} options
+     * `session` matches exactly one log, in place of the prefix `sessions`.
+     * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, session?: string,
+     *   heaps?: string }} options
      */
     feed(options?: import("./feed.js").FeedOptions & {
         keys?: string | undefined;
         sessions?: string | undefined;
+        session?: string | undefined;
         heaps?: string | undefined;
     }): Feed<import("./feed.js").Change>;
     /**
@@ -110,6 +113,12 @@ export class Client {
         ttl: number | null;
         expiresIn: number | null;
         state: Record<string, any> | null;
+        closed: import("./session.js").Closure | null;
+        writer: {
+            token: import("./wire.js").Integer;
+            lost: boolean;
+        } | null;
+        size: number | null;
         name: string;
     }, void, any>;
     /**
@@ -127,6 +136,12 @@ export class Client {
             ttl: number | null;
             expiresIn: number | null;
             state: Record<string, any> | null;
+            closed: import("./session.js").Closure | null;
+            writer: {
+                token: import("./wire.js").Integer;
+                lost: boolean;
+            } | null;
+            size: number | null;
             name: string;
         }[];
         next: string | null;
@@ -157,6 +172,14 @@ export class Client {
         heap: string;
         tags: Record<string, string>;
     }, void>;
+    /**
+     * Erases all deleted, expired and overwritten data from every member. Needs an administrator's token. Throws
+     * PurgeIncomplete after `timeout`, 600 by default, or as soon as the remaining members need the operator.
+     * @param {CallOptions & { timeout?: number }} options
+     */
+    purge(options?: CallOptions & {
+        timeout?: number;
+    }): Promise<void>;
     #private;
 }
 export type Integer = import("./wire.js").Integer;

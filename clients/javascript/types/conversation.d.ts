@@ -9,11 +9,12 @@ export function retryOnMismatch<T>(action: () => Promise<T>, signal?: AbortSigna
  * Throws Conflict if the epoch changes between two pages.
  * @param {string} name @param {ReadPage} readPage
  * @param {(head: Head) => number} countOf How many entries to read. @param {number} firstLimit
- * @returns {Promise<{ head: Head, entries: any[] }>}
+ * @returns {Promise<{ head: Head, entries: any[], storeRevision: Integer | null }>}
  */
 export function readTail(name: string, readPage: ReadPage, countOf: (head: Head) => number, firstLimit?: number): Promise<{
     head: Head;
     entries: any[];
+    storeRevision: Integer | null;
 }>;
 export function isMismatch(error: unknown): boolean;
 /** Appends each id once. It caches the log's ids, and writes only at the revision that the cache describes. */

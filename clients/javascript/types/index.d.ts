@@ -1,11 +1,14 @@
 export * from "./client.js";
 export * from "./errors.js";
 export { Feed } from "./feed.js";
+export { Follower } from "./follower.js";
 export { Heap } from "./heap.js";
 export { Lease } from "./lease.js";
 export { Session } from "./session.js";
+export { Writer } from "./writer.js";
 export type Change = import("./feed.js").Change;
 export type KeyChange = import("./feed.js").KeyChange;
+export type StreamEntry = import("./follower.js").StreamEntry;
 export type HeapInfo = import("./heap.js").HeapInfo;
 export type Holder = import("./lease.js").Holder;
 export type Entry = import("./entries.js").Entry;

@@ -1,5 +1,3 @@
-/** @param {any} members @returns {SessionInfo} */
-export function infoOf({ first_index, next_index, forked_from, revision, epoch, changed_at, ttl, expires_in, state }: any): SessionInfo;
 /** The log of one session. */
 export class Session {
     /** @param {import("./transport.js").Transport} transport @param {string} name */
@@ -23,12 +21,14 @@ export class Session {
     /**
      * Atomically drops the entries from index `truncate` on, appends messages, changes the state and the TTL, and writes
      * keys. Creates the log if it is absent. A `ttl` of null removes it. An object without `data` in `append` is the
-     * message itself. `ifExists` is short for `ifRevision: "*"`.
-     * @param {WriteOptions & Guard & Changes & { append?: (NewEntry | object)[], ifExists?: boolean }} options
+     * message itself. `ifExists` is short for `ifRevision: "*"`. `close` closes the log after the appends.
+     * @param {WriteOptions & Guard & Changes & { append?: (NewEntry | object)[], ifExists?: boolean,
+     *   close?: boolean }} options
      */
     write(options?: WriteOptions & Guard & Changes & {
         append?: (NewEntry | object)[];
         ifExists?: boolean;
+        close?: boolean;
     }): Promise<import("./entries.js").Written>;
     /**
      * Atomically replaces the entries from index `start` on, by default all, with any number of messages. Keeps the state
@@ -58,6 +58,30 @@ export class Session {
     read(options?: CallOptions & {
         last?: number;
     }): Promise<Transcript>;
+    /**
+     * The stored entries, and then new ones as they are written. A loop ends only when the log is complete. Otherwise it
+     * throws Stopped or WriterLost after the last entry, or LogReset, LogTrimmed or NotFound.
+     * @param {import("./follower.js").FollowOptions} options
+     */
+    follow(options?: import("./follower.js").FollowOptions): Follower;
+    /**
+     * Runs `body` as the log's only writer, under a lease with the log's name, and returns its result. The log is closed
+     * when `body` returns. If it throws, the log stays open and followers get WriterLost.
+     * @template T @param {(writer: import("./writer.js").Writer) => T | Promise<T>} body
+     * @param {import("./writer.js").WriterOptions} options @returns {Promise<T>}
+     */
+    writer<T>(body: (writer: import("./writer.js").Writer) => T | Promise<T>, options?: import("./writer.js").WriterOptions): Promise<T>;
+    /**
+     * Closes the log as incomplete: its writer and followers get Stopped. A closed log stays as it is. Returns false if
+     * there is no log.
+     * @param {string | null} [reason] @param {WriteOptions} options
+     */
+    stop(reason?: string | null | undefined, options?: WriteOptions): Promise<boolean>;
+    /**
+     * Closes the log as complete, or stops it if it has a writer. Returns false if there is no log.
+     * @param {string | null} [reason] @param {WriteOptions} options
+     */
+    close(reason?: string | null | undefined, options?: WriteOptions): Promise<boolean>;
     /**
      * Removes and returns the newest entry, or null. Concurrent calls get different entries.
      * @param {RetriedOptions & { ifRevision?: Integer }} options
@@ -127,6 +151,10 @@ export type Origin = {
 export type Guard = {
     ifRevision?: Integer | "*";
 };
+export type Closure = {
+    reason: string | null;
+    stopped: boolean;
+};
 export type RetriedOptions = Omit<WriteOptions, "idempotencyKey">;
 export type StepOptions = WriteOptions & {
     inputHeap?: string | null;
@@ -139,9 +167,15 @@ export type StepOptions = WriteOptions & {
 export type MessageOptions = WriteOptions & Guard & Changes & {
     id?: string;
     ifExists?: boolean;
+    close?: boolean;
 };
+/**
+ * A feed
+ *   from `storeRevision` plus one has every later change. It is null before release 0.6.
+ */
 export type Transcript = import("./conversation.js").Head & {
     entries: Entry[];
+    storeRevision: Integer | null;
 };
 export type SessionInfo = {
     firstIndex: number;
@@ -153,5 +187,12 @@ export type SessionInfo = {
     ttl: number | null;
     expiresIn: number | null;
     state: Record<string, any> | null;
+    closed: Closure | null;
+    writer: {
+        token: Integer;
+        lost: boolean;
+    } | null;
+    size: number | null;
 };
+import { Follower } from "./follower.js";
 import { ifRevision } from "./wire.js";

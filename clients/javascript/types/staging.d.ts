@@ -11,6 +11,7 @@ export function writeAnySize(transport: Transport, log: import("./session.js").S
 /** @typedef {import("./session.js").RetriedOptions & import("./session.js").Guard & { truncate?: number }} Options */
 /** The error code if the entries exceed one write, and the cluster's disk format has no stages. */
 export const STAGING_UNSUPPORTED: "staging_unsupported";
+export function isTooLarge(error: unknown): boolean;
 export type EncodedEntry = import("./entries.js").EncodedEntry;
 export type Written = import("./entries.js").Written;
 export type Transport = import("./transport.js").Transport;

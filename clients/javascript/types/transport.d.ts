@@ -97,6 +97,10 @@ export type Request = {
      */
     timeLimit?: number | undefined;
     /**
+     * A failed attempt may have changed something.
+     */
+    isWrite?: boolean | undefined;
+    /**
      * The body of a good answer is left to the caller.
      */
     isStream?: boolean | undefined;

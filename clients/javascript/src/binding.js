@@ -1,0 +1,121 @@
+// The writes of a log's bound writer. Each is applied once, and none creates the log again.
+
+import { isMismatch, retryOnMismatch } from "./conversation.js";
+import { writeBody } from "./entries.js";
+import { Conflict, LeaseLost, LogHasWriter, LogReset, NotFound } from "./errors.js";
+import { stopped } from "./refusals.js";
+import { ifRevision, segment } from "./wire.js";
+
+/** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
+/** @typedef {import("./transport.js").Request} Request */
+/** @typedef {import("./wire.js").Integer} Integer */
+
+/** Takes one call at a time, and none after a failure whose outcome is unknown. */
+export class Binding {
+  /** @type {{ revision: Integer, epoch: Integer, nextIndex: number }} */
+  head = { revision: 0, epoch: 0, nextIndex: 0 };
+  #transport;
+  #log;
+  #signal;
+
+  /**
+   * @param {import("./transport.js").Transport} transport @param {import("./session.js").Session} log
+   * @param {import("./lease.js").Lease} lease @param {AbortSignal} signal
+   */
+  constructor(transport, log, lease, signal) {
+    this.#transport = transport;
+    this.#log = log;
+    this.#signal = signal;
+    this.lease = lease;
+    this.subject = `write to session ${log.name}`;
+  }
+
+  /** @param {number | null} ttl @param {boolean} takeOver */
+  bind(ttl, takeOver) {
+    const attempt = async () => {
+      const info = await this.#log.info({ signal: this.#signal });
+      if (info?.closed?.stopped) throw stopped(this.subject, info.closed.reason);
+      if (info?.writer && !takeOver) {
+        const message = `${this.subject}: another writer has begun it. Pass takeOver to continue its work.`;
+        throw new LogHasWriter(message, { code: "log_has_writer" });
+      }
+      this.head = info ?? { revision: 0, epoch: 0, nextIndex: 0 };
+      await this.#send(writeBody([], { ttl }, { writer: true }), this.#keyed(this.lease));
+    };
+    return retryOnMismatch(attempt, this.#signal);
+  }
+
+  /**
+   * Sends no idempotency key, since many writers would fill the cluster's table of them. `If-Match` admits one attempt.
+   * @param {EncodedEntry[]} entries
+   */
+  append(entries) {
+    return this.#write(entries, {}, (request) =>
+      this.lease._guard((guard) => {
+        const headers = { ...request.headers, ...guard };
+        return this.#transport.call({ ...request, headers, isWrite: true }, { signal: this.#signal });
+      }));
+  }
+
+  /** @param {number} index */
+  truncate(index) {
+    return this.#write([], { truncate: index }, this.#keyed(this.lease));
+  }
+
+  /** @param {EncodedEntry[]} entries @param {string} [reason] */
+  close(entries, reason) {
+    return this.#write(entries, { close: { reason } }, this.#keyed(this.lease.ending));
+  }
+
+  /** @param {import("./transport.js").Claim} lease @returns {Sender} */
+  #keyed(lease) {
+    return (request) => this.#transport.write(request, { lease, signal: this.#signal });
+  }
+
+  /** @param {EncodedEntry[]} entries @param {object} members @param {Sender} sender */
+  #write(entries, members, sender) {
+    const body = writeBody(entries, {}, { ...members, writer: true });
+    const attempt = () =>
+      this.#send(body, sender).catch(async (error) => {
+        if (!(error instanceof Conflict)) throw error;
+        if (!await this.#hasLanded(entries.length) || !isMismatch(error)) throw error;
+      });
+    return retryOnMismatch(attempt, this.#signal);
+  }
+
+  /** @param {Uint8Array} body @param {Sender} sender */
+  async #send(body, sender) {
+    const { json } = await sender({
+      subject: this.subject,
+      method: "POST",
+      path: `/v1/sessions/${segment(this.#log.name)}`,
+      expects: ["next_index", "revision", "epoch"],
+      headers: { ...ifRevision(this.head.revision), "Content-Type": "application/json" },
+      body,
+    });
+    this.head = { revision: json.revision, epoch: json.epoch, nextIndex: json.next_index };
+  }
+
+  /**
+   * After a conflict: whether an earlier attempt has appended the entries. If not, none can, as the revision has changed.
+   * Throws if the log is no longer this writer's.
+   * @param {number} count
+   */
+  async #hasLanded(count) {
+    const { subject, head } = this;
+    const info = await this.#log.info({ signal: this.#signal });
+    if (!info) throw new NotFound(`${subject}: it was deleted or has expired. Stop the work.`, { code: "not_found" });
+    if (info.closed?.stopped) throw stopped(subject, info.closed.reason);
+    const added = info.nextIndex - head.nextIndex;
+    if (info.epoch === head.epoch && info.writer?.token !== this.lease.token) {
+      throw new LeaseLost(`${subject}: it is no longer bound to this writer. Stop the work.`, { code: "lease_lost" });
+    }
+    if (info.epoch !== head.epoch || (added !== 0 && added !== count)) {
+      throw new LogReset(`${subject}: its entries were replaced. Stop the work.`, { code: "log_reset" });
+    }
+    this.head = info;
+    return added > 0;
+  }
+}
+
+/** @typedef {(request: Request) => Promise<import("./wire.js").Answer>} Sender */

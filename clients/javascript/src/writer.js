@@ -1,0 +1,205 @@
+// The batching writer of a session log.
+
+import { check, checkOptions, FUNCTION, INDEX, REASON } from "./arguments.js";
+import { Binding } from "./binding.js";
+import { encodeEntry } from "./entries.js";
+import { AbortError, LogClosed } from "./errors.js";
+import { acquire } from "./lease.js";
+import { isTooLarge } from "./staging.js";
+import { Deadline, onAbort, sleep } from "./time.js";
+
+/**
+ * @typedef {object} WriterOptions
+ * @property {number | null} [ttl] The log's TTL: 3600 by default, null for none.
+ * @property {number} [leaseTtl] Readers learn of the writer's death after about this time: 10 by default.
+ * @property {boolean} [takeOver] Continues a log whose writer was lost.
+ * @property {number} [wait] Seconds to wait for another writer's lease.
+ * @property {number} [interval] The time between batches that are neither full nor flushed: 0.05 by default.
+ * @property {AbortSignal} [signal] Releases the lease, and leaves the log open.
+ */
+
+/** In UTF-16 code units. It includes the batch in flight, and so limits a batch too. */
+const MAX_BACKLOG = 1 << 20;
+const MAX_BATCH_ENTRIES = 1000;
+
+/** Appends messages in batches: in order, exactly once, one request at a time. After a failure every call throws it. */
+export class Writer {
+  #binding;
+  #interval;
+  #failure;
+  /** @type {import("./entries.js").EncodedEntry[]} Accepted, and not yet acknowledged. */
+  #backlog = [];
+  #backlogSize = 0;
+  /** The counts of all entries so far. */
+  #accepted = 0;
+  #stored = 0;
+  #flushed = 0;
+  #batchLimit = MAX_BATCH_ENTRIES;
+  #nextBatch = new Deadline(0);
+  /** @type {AbortController | undefined} Ends the pause before a batch. */
+  #pause;
+  /** @type {Promise<void> | undefined} The batch or truncation in progress. It never rejects. */
+  #step;
+  /** @type {{ reason?: string } | undefined} */
+  #closure;
+  #isClosed = false;
+  #isTruncating = false;
+
+  /** @param {Binding} binding @param {number} interval @param {AbortController} failure */
+  constructor(binding, interval, failure) {
+    this.#binding = binding;
+    this.#interval = interval;
+    this.#failure = failure;
+    onAbort(failure.signal, () => this.#pause?.abort());
+    /** @type {import("./lease.js").Lease} Pass it as `lease` to fence other writes. A Stop does not release it. */
+    this.lease = binding.lease;
+    /** The index that the next message gets. A successor starts with the number of its predecessors' messages. */
+    this.nextIndex = binding.head.nextIndex;
+  }
+
+  /** Aborts with the error once the writer has failed, for example with Stopped. Pass it to the model's request. */
+  get signal() {
+    return this.#failure.signal;
+  }
+
+  /**
+   * Queues any JSON value as one message. Waits only while the backlog exceeds 1 MiB.
+   * @param {unknown} data
+   */
+  async write(data) {
+    this.#checkWritable();
+    const entry = encodeEntry({ data });
+    this.#backlog.push(entry);
+    this.#backlogSize += sizeOf(entry);
+    this.#accepted++;
+    this.nextIndex++;
+    this.#advance();
+    await this.#until(() => this.#backlogSize <= MAX_BACKLOG);
+  }
+
+  /** Sends the backlog now, and waits until it is durable. */
+  async flush() {
+    const accepted = this.#flushed = this.#accepted;
+    this.#advance();
+    await this.#until(() => this.#stored >= accepted);
+  }
+
+  /**
+   * Drops the entries from this index on. Followers get LogReset.
+   * @param {number} index
+   */
+  async truncate(index = 0) {
+    check("index", index, INDEX);
+    this.#checkWritable();
+    this.#isTruncating = true;
+    this.#advance();
+    await this.#until(() => !this.#step);
+    this.#start(this.#binding.truncate(Number(index)));
+    await this.#until(() => !this.#step);
+    this.nextIndex = this.#binding.head.nextIndex;
+    this.#isTruncating = false;
+  }
+
+  /**
+   * Sends the backlog, marks the log as complete and releases the lease. Call it only to give a reason or to end early.
+   * @param {string | null} [reason]
+   */
+  async close(reason) {
+    check("reason", reason, REASON);
+    if (!this.#closure) this.#checkWritable();
+    this.#closure ??= { reason: reason ?? undefined };
+    this.#advance();
+    if (!this.#isClosed) await this.#until(() => this.#isClosed);
+  }
+
+  #checkWritable() {
+    const { subject } = this.#binding;
+    this.signal.throwIfAborted();
+    if (this.#closure) throw new LogClosed(`${subject}: this writer has closed it.`, { code: "log_closed" });
+    if (this.#isTruncating) throw new TypeError(`${subject}: truncate has not finished. Is an \`await\` missing?`);
+  }
+
+  /** @param {() => boolean} isDone Must be true once there is nothing to send. */
+  async #until(isDone) {
+    while (!this.signal.aborted && !isDone()) await this.#step;
+    this.signal.throwIfAborted();
+  }
+
+  get #isUrgent() {
+    const isFull = this.#backlog.length >= this.#batchLimit || this.#backlogSize > MAX_BACKLOG;
+    return isFull || this.#flushed > this.#stored || this.#isTruncating || this.#closure !== undefined;
+  }
+
+  #advance() {
+    if (this.#isUrgent) this.#pause?.abort();
+    if (this.#step || this.#isClosed || this.signal.aborted) return;
+    if (this.#backlog.length > 0 || this.#closure) this.#start(this.#sendBatch());
+  }
+
+  /** @param {Promise<void>} work */
+  #start(work) {
+    this.#step = work.catch((error) => this.#failure.abort(error)).then(() => {
+      this.#step = undefined;
+      this.#advance();
+    });
+  }
+
+  async #sendBatch() {
+    if (!this.#isUrgent && this.#nextBatch.left > 0) {
+      this.#pause = new AbortController();
+      await sleep(this.#nextBatch.left, this.#pause.signal);
+    }
+    this.#nextBatch = new Deadline(this.#interval);
+    let size = 0;
+    const batch = this.#backlog.slice(0, this.#batchLimit)
+      .filter((entry, place) => (size += sizeOf(entry)) <= MAX_BACKLOG || place === 0);
+    const closure = batch.length === this.#backlog.length && this.#closure;
+    try {
+      await (closure ? this.#binding.close(batch, closure.reason) : this.#binding.append(batch));
+    } catch (error) {
+      // The cluster's --max-append-size is unknown.
+      if (!isTooLarge(error) || batch.length < 2) throw error;
+      this.#batchLimit = Math.ceil(batch.length / 2);
+      return;
+    }
+    for (const entry of this.#backlog.splice(0, batch.length)) this.#backlogSize -= sizeOf(entry);
+    this.#stored += batch.length;
+    this.#isClosed = Boolean(closure);
+  }
+}
+
+/** @param {import("./entries.js").EncodedEntry} entry */
+const sizeOf = ({ text }) => text.length + '{"data":},'.length;
+
+/**
+ * @template T @param {import("./transport.js").Transport} transport @param {import("./session.js").Session} log
+ * @param {(writer: Writer) => T | Promise<T>} body @param {WriterOptions} options @returns {Promise<T>}
+ */
+export async function runWriter(transport, log, body, options) {
+  check("the first argument of writer", body, FUNCTION);
+  checkOptions(options, "ttl", "leaseTtl", "takeOver", "wait", "interval");
+  const { ttl = 3600, leaseTtl = 10, takeOver = false, wait, interval = 0.05, signal } = options;
+  const lease = await acquire(transport, log.name, { ttl: leaseTtl, wait, releaseOn: signal });
+  const failure = new AbortController();
+  const binding = new Binding(transport, log, lease, failure.signal);
+  onAbort(lease.signal, () => {
+    const details = { cause: signal?.reason, outcomeUnknown: true };
+    failure.abort(signal?.aborted ? new AbortError(`${binding.subject}: aborted.`, details) : lease.signal.reason);
+  });
+  let writer;
+  try {
+    await binding.bind(ttl, takeOver).catch((error) => failure.abort(error));
+    failure.signal.throwIfAborted();
+    writer = new Writer(binding, interval, failure);
+    const result = await body(writer);
+    await writer.close();
+    return result;
+  } catch (error) {
+    // A successor continues after what the body has written. The body's error is the one to report.
+    await writer?.flush().catch(() => {});
+    failure.abort(error);
+    throw error;
+  } finally {
+    await lease.release();
+  }
+}

@@ -1,0 +1,35 @@
+/** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
+/** @typedef {import("./transport.js").Request} Request */
+/** @typedef {import("./wire.js").Integer} Integer */
+/** Takes one call at a time, and none after a failure whose outcome is unknown. */
+export class Binding {
+    /**
+     * @param {import("./transport.js").Transport} transport @param {import("./session.js").Session} log
+     * @param {import("./lease.js").Lease} lease @param {AbortSignal} signal
+     */
+    constructor(transport: import("./transport.js").Transport, log: import("./session.js").Session, lease: import("./lease.js").Lease, signal: AbortSignal);
+    /** @type {{ revision: Integer, epoch: Integer, nextIndex: number }} */
+    head: {
+        revision: Integer;
+        epoch: Integer;
+        nextIndex: number;
+    };
+    lease: import("./lease.js").Lease;
+    subject: string;
+    /** @param {number | null} ttl @param {boolean} takeOver */
+    bind(ttl: number | null, takeOver: boolean): Promise<void>;
+    /**
+     * Sends no idempotency key, since many writers would fill the cluster's table of them. `If-Match` admits one attempt.
+     * @param {EncodedEntry[]} entries
+     */
+    append(entries: EncodedEntry[]): Promise<void>;
+    /** @param {number} index */
+    truncate(index: number): Promise<void>;
+    /** @param {EncodedEntry[]} entries @param {string} [reason] */
+    close(entries: EncodedEntry[], reason?: string | undefined): Promise<void>;
+    #private;
+}
+export type EncodedEntry = import("./entries.js").EncodedEntry;
+export type Request = import("./transport.js").Request;
+export type Integer = import("./wire.js").Integer;
+export type Sender = (request: Request) => Promise<import("./wire.js").Answer>;

@@ -1,0 +1,2 @@
+/** @param {any} members @returns {import("./session.js").SessionInfo} */
+export function infoOf(members: any): import("./session.js").SessionInfo;

@@ -1,0 +1,61 @@
+/**
+ * @template T @param {import("./transport.js").Transport} transport @param {import("./session.js").Session} log
+ * @param {(writer: Writer) => T | Promise<T>} body @param {WriterOptions} options @returns {Promise<T>}
+ */
+export function runWriter<T>(transport: import("./transport.js").Transport, log: import("./session.js").Session, body: (writer: Writer) => T | Promise<T>, options: WriterOptions): Promise<T>;
+/** Appends messages in batches: in order, exactly once, one request at a time. After a failure every call throws it. */
+export class Writer {
+    /** @param {Binding} binding @param {number} interval @param {AbortController} failure */
+    constructor(binding: Binding, interval: number, failure: AbortController);
+    /** @type {import("./lease.js").Lease} Pass it as `lease` to fence other writes. A Stop does not release it. */
+    lease: import("./lease.js").Lease;
+    /** The index that the next message gets. A successor starts with the number of its predecessors' messages. */
+    nextIndex: number;
+    /** Aborts with the error once the writer has failed, for example with Stopped. Pass it to the model's request. */
+    get signal(): AbortSignal;
+    /**
+     * Queues any JSON value as one message. Waits only while the backlog exceeds 1 MiB.
+     * @param {unknown} data
+     */
+    write(data: unknown): Promise<void>;
+    /** Sends the backlog now, and waits until it is durable. */
+    flush(): Promise<void>;
+    /**
+     * Drops the entries from this index on. Followers get LogReset.
+     * @param {number} index
+     */
+    truncate(index?: number): Promise<void>;
+    /**
+     * Sends the backlog, marks the log as complete and releases the lease. Call it only to give a reason or to end early.
+     * @param {string | null} [reason]
+     */
+    close(reason?: string | null | undefined): Promise<void>;
+    #private;
+}
+export type WriterOptions = {
+    /**
+     * The log's TTL: 3600 by default, null for none.
+     */
+    ttl?: number | null | undefined;
+    /**
+     * Readers learn of the writer's death after about this time: 10 by default.
+     */
+    leaseTtl?: number | undefined;
+    /**
+     * Continues a log whose writer was lost.
+     */
+    takeOver?: boolean | undefined;
+    /**
+     * Seconds to wait for another writer's lease.
+     */
+    wait?: number | undefined;
+    /**
+     * The time between batches that are neither full nor flushed: 0.05 by default.
+     */
+    interval?: number | undefined;
+    /**
+     * Releases the lease, and leaves the log open.
+     */
+    signal?: AbortSignal | undefined;
+};
+import { Binding } from "./binding.js";
