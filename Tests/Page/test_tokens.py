@@ -8,6 +8,7 @@ from scenarios.timings import STEADY_FLAGS
 from testbed.cluster import Cluster
 from testbed.node import Node
 from testbed.programs import Programs
+from transcripts import said
 from world import Filler, World
 
 
@@ -33,7 +34,8 @@ def test_narrow_permissions_raise_no_alarm(browser: Browser, tmp_path: Path) -> 
         filler.key("secret", b"")
         filler.entries("invoice", 1)
         filler.heap("invoice-0", b"total")
-        narrow = create_token(node, "billing", "kv/billing/*", "sessions/invoice", "heaps/invoice-0")
+        filler.messages("chat", said("hello"))
+        narrow = create_token(node, "billing", "kv/billing/*", "sessions/invoice", "sessions/chat", "heaps/invoice-0")
         monitor = create_token(node, "monitor", "metrics")
         try:
             page = world.open("keys")
@@ -45,6 +47,9 @@ def test_narrow_permissions_raise_no_alarm(browser: Browser, tmp_path: Path) -> 
             page.goto(f"{node.url}/ui#log?session=invoice")
             page.get_by_role("link", name="invoice-0").click()
             expect(page.locator("pre")).to_have_text("total")
+            with page.expect_response("**/chat/stream?*") as stream:
+                page.goto(f"{node.url}/ui#log?session=chat")
+            assert stream.value.ok
             page.get_by_role("link", name="Leases").click()
             expect(page.locator(".note.neutral")).to_contain_text("No access: ")
             page.get_by_role("link", name="Cluster").click()

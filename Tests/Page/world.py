@@ -1,12 +1,13 @@
 """Three nodes, what they hold, and a browser that looks at them."""
 
 import json
+import re
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from urllib.parse import quote
 
-from playwright.sync_api import Browser, Page
+from playwright.sync_api import Browser, ConsoleMessage, Page
 from testbed.client import Client
 from testbed.cluster import Cluster
 from testbed.node import Node, NodeFailure
@@ -39,7 +40,7 @@ class World:
         node = node or self.cluster.nodes[0]
         page = self.browser.new_context(**({"viewport": DESKTOP} | options)).new_page()
         page.set_default_timeout(HANG_MILLISECONDS)
-        page.on("console", lambda message: self._judge(message.text) if message.type == "error" else None)
+        page.on("console", self._judge_console)
         page.on("pageerror", lambda error: self._judge(str(error)))
         page.on("dialog", lambda dialog: (self._judge(f"a dialog: {dialog.message}"), dialog.dismiss()))
         page.on("request", lambda request: self._judge_address(request.url, node))
@@ -52,6 +53,12 @@ class World:
         self.expects_refusals = True
         for node in nodes:
             node.kill()
+
+    def _judge_console(self, message: ConsoleMessage) -> None:
+        # A log may be deleted or truncated, or lose its writer, just before its stream opens.
+        is_race = "/stream?" in message.location["url"] and re.search("status of (404|409|410)", message.text)
+        if message.type == "error" and not is_race:
+            self._judge(message.text)
 
     def _judge(self, complaint: str) -> None:
         # The browser itself reports each request that a lost node does not answer.
@@ -82,9 +89,9 @@ class Filler:
     def __init__(self, node: Node):
         self._client = Client(node.client_port, timeout=30.0)
 
-    def write(self, method: str, path: str, body: object) -> bytes:
+    def write(self, method: str, path: str, body: object, headers: dict[str, str] | None = None) -> bytes:
         data = body if isinstance(body, bytes) else json.dumps(body).encode()
-        answer = self._client.request(method, path, data, {"Content-Type": "application/json"})
+        answer = self._client.request(method, path, data, {"Content-Type": "application/json"} | (headers or {}))
         if answer.status >= 300:
             raise NodeFailure(f"{method} {path} was answered {answer.status}: {answer.body.decode()}")
         return answer.body
