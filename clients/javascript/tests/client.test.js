@@ -42,9 +42,17 @@ test("a log is appended to, forked, trimmed and deleted", async () => {
   for (const _ of [1, 2]) assert.equal(await log.append("b", "h1", { inputHeap: "h0", idempotencyKey: "job" }), 1);
   assert.deepEqual((await take(log.entries({ newestFirst: true }))).map((entry) => entry.inputHeap), ["h0", null]);
   const fork = await log.fork("s/2", { through: 0 });
-  const { revision, changedAt, ...info } = await fork.info();
+  const { revision, changedAt, size: _, ...info } = await fork.info();
   const extent = { firstIndex: 0, nextIndex: 1, forkedFrom: { session: "s/1", through: 0 } };
-  assert.deepEqual(info, { ...extent, epoch: revision, ttl: null, expiresIn: null, state: {} });
+  assert.deepEqual(info, {
+    ...extent,
+    epoch: revision,
+    ttl: null,
+    expiresIn: null,
+    state: {},
+    closed: null,
+    writer: null,
+  });
   assert.ok(revision > 0 && changedAt instanceof Date);
   await assert.rejects(log.fork("s/2"), Conflict);
   await assert.rejects(log.fork("s/3", { through: 9 }), NotFound);

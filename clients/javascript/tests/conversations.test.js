@@ -42,7 +42,8 @@ test("an object is a message, a string begins a step, and one log can have both"
 
 test("a write does all of its parts or none", async () => {
   const log = client.session("whole");
-  assert.deepEqual(await log.read(), { entries: [], state: {}, revision: 0, epoch: 0, nextIndex: 0 });
+  const read = (options) => log.read(options).then(({ storeRevision: _, ...rest }) => rest);
+  assert.deepEqual(await read(), { entries: [], state: {}, revision: 0, epoch: 0, nextIndex: 0 });
   const first = await log.write({ append: messages(1, null, 3), set: { a: 1, b: 2 }, ifRevision: 0 });
   assert.deepEqual([first.created, first.nextIndex, first.changedAt instanceof Date], [true, 3, true]);
   const keys = [{ put: "whole", value: Uint8Array.of(255) }];
@@ -51,10 +52,10 @@ test("a write does all of its parts or none", async () => {
   await assert.rejects(log.write({ ...changes, lease: "absent;1" }), { name: "LeaseLost" });
   assert.deepEqual([await dataOf(log), await client.get("whole")], [[1, null, 3], null]);
   const { revision, epoch } = await log.write({ ...changes, ifRevision: first.revision });
-  const { entries, ...head } = await log.read({ last: 2 });
+  const { entries, ...head } = await read({ last: 2 });
   assert.deepEqual(entries.map(({ data }) => data), [null, "x"]);
   assert.deepEqual(head, { revision, epoch, nextIndex: 3, state: { b: 2, c: null } });
-  assert.deepEqual(await log.read({ last: 0 }), { ...head, entries: [] });
+  assert.deepEqual(await read({ last: 0 }), { ...head, entries: [] });
   assert.deepEqual([(await client.get("whole")).value, (await log.info()).ttl], [Uint8Array.of(255), 600]);
   await log.write({ ttl: null });
   assert.equal((await log.info()).ttl, null);
