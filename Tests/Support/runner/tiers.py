@@ -100,6 +100,7 @@ NIGHTLY = [
         needs_binaries=False,
         is_cpu_bound=True,
     ),
+    Part("streams", "scripts/measure/streams --parts soak --systems raftd"),
     Part("torture", "scripts/prove/torture --minutes 30"),
     Part("bounded", "scripts/prove/bounded --gib 10"),
     Part("openapi", "scripts/prove/openapi-check --examples 1000"),

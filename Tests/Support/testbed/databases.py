@@ -45,12 +45,10 @@ def redis() -> Iterator[str]:
     [port] = free_ports(1)
     with TemporaryDirectory() as folder:
         log = Path(folder) / "log"
-        place = ["--bind", LOOPBACK, "--port", str(port), "--dir", folder]
-        durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
-        server = children.start(["redis-server", *place, *durability], log)
+        server = start_redis(port, Path(folder))
         try:
             deadline = time.monotonic() + START_SECONDS
-            while not _answers_ping(port):
+            while not answers_ping(port):
                 if server.poll() is not None or time.monotonic() > deadline:
                     raise NodeFailure(f"Redis did not start:\n{log.read_text()}")
                 time.sleep(0.02)
@@ -59,7 +57,14 @@ def redis() -> Iterator[str]:
             children.stop(server)
 
 
-def _answers_ping(port: int) -> bool:
+def start_redis(port: int, folder: Path, *flags: str) -> children.Child:
+    """Does not wait for it. Its output goes to `log` in the folder."""
+    place = ["--bind", LOOPBACK, "--port", str(port), "--dir", str(folder)]
+    durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
+    return children.start(["redis-server", *place, *durability, *flags], folder / "log")
+
+
+def answers_ping(port: int) -> bool:
     with suppress(OSError), socket.create_connection((LOOPBACK, port), timeout=1) as connection:
         connection.sendall(b"PING\r\n")
         return connection.recv(16).startswith(b"+PONG")

@@ -23,7 +23,8 @@ STREAMS: dict[str, dict[str, Any]] = {
         "allow_rollup_hdrs": True,
         "allow_direct": True,
     },
-    "append": {"name": "logs", "subjects": ["log.*"]},
+    # The default limit on consumers would end the ramp of scripts/measure/streams before NATS saturates.
+    "append": {"name": "logs", "subjects": ["log.*"], "max_consumers": 100_000},
 }
 """By the load generator's operation."""
 

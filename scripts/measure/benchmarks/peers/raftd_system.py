@@ -17,6 +17,7 @@ class RaftdSystem(System):
     def find_leader(self) -> int | None:
         if not all(node.is_ready for node in self._cluster.nodes):
             return None
+        self._cluster.wait_upgraded()
         return self._cluster.nodes.index(self._cluster.wait_leader())
 
     def snapshot_indexes(self) -> list[int]:

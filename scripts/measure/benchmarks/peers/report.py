@@ -62,5 +62,5 @@ def row_record(row: Row, seconds: float, runs: Runs) -> dict[str, Any]:
 def version(program: str, *arguments: str) -> str:
     """The first number with dots in what the program says of itself."""
     done = subprocess.run([program, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    words = [word.removeprefix("v") for word in done.stdout.replace("/", " ").split()]
+    words = [word.lstrip("v=") for word in done.stdout.replace("/", " ").split()]
     return next(word for word in words if word[:1].isdigit() and "." in word)

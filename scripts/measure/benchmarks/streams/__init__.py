@@ -1,0 +1,1 @@
+"""Streamed replies on raftd, Redis Streams and NATS JetStream."""
