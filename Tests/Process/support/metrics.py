@@ -1,4 +1,4 @@
-"""Values from a node's /metrics."""
+"""Values from a node's /metrics, and its memory."""
 
 
 def metric(node, name):
@@ -9,3 +9,9 @@ def metric(node, name):
 def etcd_watches(node):
     """The open watches of etcd's API, including those of waiting Lock and Campaign calls."""
     return metric(node, "etcd_watches")
+
+
+def peak_memory(node):
+    """The largest resident size since the node started, in bytes."""
+    with open(f"/proc/{node.process.pid}/status") as status:
+        return int(status.read().partition("VmHWM:")[2].split()[0]) << 10
