@@ -30,10 +30,25 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
     # A digest must be that of the body, and an event ID one that the server has sent.
     case.headers.pop("Repr-Digest", None)
     if "Last-Event-ID" in case.headers:
-        case.headers["Last-Event-ID"] = "1.0"
+        case.headers["Last-Event-ID"] = "_".join(["0" * 16] * 3) if case.path.endswith("/stream") else "1.0"
     # The event ID takes precedence, and the revision is then not validated.
     if "from_revision" in case.query:
         case.headers.pop("Last-Event-ID", None)
+    if case.path.endswith("/stream"):
+        # Likewise, only the position that takes precedence is validated.
+        if case.query.keys() & {"offset", "start_after", "epoch"}:
+            case.headers.pop("Last-Event-ID", None)
+        if case.query.keys() & {"start_after", "epoch"}:
+            case.query.pop("offset", None)
+        # Nobody writes the entry that it would wait for.
+        if case.query.get("live") in ("long-poll", "sse"):
+            del case.query["live"]
+    # A watch has one session log or a prefix.
+    if {"session", "sessions"} <= case.query.keys():
+        del case.query["sessions"]
+    # A writer needs a lease.
+    if isinstance(case.body, dict) and "writer" in case.body and "End-Lease" not in case.headers:
+        case.headers.setdefault("If-Lease", "task-7;91")
     # A key ends after a time or with a lease, not both, and then has at most 509 bytes.
     if {"ttl", "lease"} <= case.query.keys():
         del case.query["lease"]
@@ -66,6 +81,11 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
         # The state is part of the details.
         if str(case.query.get("state")).lower() == "true" and str(case.query.get("detail")).lower() == "false":
             del case.query["detail"]
+    # Only a write of staged entries sets the time of its change.
+    if isinstance(case.body, dict) and re.match(r"\d{4}-\d\d-\d\d[Tt]", str(case.body.get("changed_at"))):
+        case.body["changed_at"] = "2024" + case.body["changed_at"][4:]
+        if case.body.get("staged") is None:
+            del case.body["changed_at"]
     # A timestamp is between 1970 and 9999 in UTC.
     if case.path.endswith("/stage") and isinstance(case.body, dict) and isinstance(case.body.get("append"), list):
         for entry in case.body["append"]:
