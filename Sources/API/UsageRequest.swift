@@ -19,6 +19,7 @@ public struct UsageRequest: Sendable {
         let (sessions, keys, heaps) = state.usage(prefix: prefix, limit: limit)
         let body: [UInt8] = .object { json in
             json.pair("size", UInt64(state.contentBytes))
+            json.pair("staged", UInt64(state.stagedBytes))
             for (name, usage) in [("sessions", sessions), ("keys", keys), ("heaps", heaps)] {
                 json.pair(name) { Self.write(usage, to: &$0) }
             }

@@ -46,7 +46,10 @@ public struct Usage: Sendable {
 }
 
 extension StateMachine {
-    /// What forks or heaps share counts for each of them.
+    /// The bytes in the stages of unfinished large writes.
+    public var stagedBytes: Int { sessionStages.logs.bytes }
+
+    /// Data that forks or heaps share counts for each of them.
     /// - Parameter limit: the most rows of each list, at least 1.
     /// - Complexity: O(names with the prefix); too much for the event loop.
     public func usage(prefix: [UInt8], limit: Int) -> (sessions: Usage, keys: Usage, heaps: Usage) {

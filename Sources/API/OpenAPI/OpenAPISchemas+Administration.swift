@@ -37,7 +37,8 @@ extension OpenAPISchemas {
         {"PurgeStarted": {"fields": {"index": "count"}},
          "Purge": {"fields": {"index": "count", "done": "boolean", "members": [{"fields": {"node_id": "string",
             "done": "boolean", "reason": "string|null", "leftovers": ["string"]}}]}},
-         "Usage": {"fields": {"size": "count", "sessions": "UsageGroup", "keys": "UsageGroup", "heaps": "UsageGroup"}},
+         "Usage": {"fields": {"size": "count", "staged": "count",
+            "sessions": "UsageGroup", "keys": "UsageGroup", "heaps": "UsageGroup"}},
          "UsageGroup": {"fields": {"count": "count", "size": "count",
             "prefixes": [{"fields": {"prefix": "string", "count": "count", "size": "count"}}],
             "largest": [{"fields": {"name": "string", "size": "count"}}]}}}

@@ -16,7 +16,7 @@ public enum PurgeCommand: Sendable, Equatable {
 public struct PurgeProgress: Sendable, Equatable {
     /// The index of its ``PurgeCommand/run(mark:includesHistory:)``; 0 for none.
     public var entry: LogIndex = 0
-    /// What was deleted before this index is erased, from the histories too.
+    /// Data deleted before this index is erased, from the histories too.
     public var erasedThrough: LogIndex = 0
 
     public init() {}

@@ -27,6 +27,9 @@ struct UsageCommand: ClusterCommand {
         let usage = try client.send(HTTPClientRequest(.get, target), effect: .none).document()
         guard cluster.output == .table else { return Console.say(JSONValue.object(usage).text) }
         Console.say("state: \(Self.size(usage))")
+        if let staged = usage["staged"]?.uint64, staged > 0 {
+            Console.say("unfinished large writes: \(Printable.size(staged))")
+        }
         for (member, noun) in [("sessions", "session log"), ("keys", "key"), ("heaps", "heap")] {
             guard let group = usage[member]?.object else { continue }
             Console.say("\n\(ShownText.count(group["count"]?.uint64 ?? 0, noun)): \(Self.size(group))")
