@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
@@ -227,6 +228,31 @@ def test_a_stop_reaches_the_writer(client: Client, log: Session, method: str) ->
 def test_a_stop_after_the_last_batch_is_reported(log: Session) -> None:
     with pytest.raises(raftd.Stopped), log.writer(lease_ttl=LONG):
         log.stop()
+
+
+def test_an_idle_writer_renews_the_log_and_detects_a_stop(proxy: Proxy, proxied: Session, log: Session) -> None:
+    with pytest.raises(raftd.Stopped), proxied.writer(ttl=60, lease_ttl=LONG) as reply:
+        assert reply._idle_interval == 20
+        reply._idle_interval = 0.01
+        reply.write("a")
+        reply.flush()
+        revision = info_of(log).revision
+        for _ in range(2):
+            arrived, released = proxy.hold()
+            released.set()
+            assert arrived.wait(LONG)
+        assert info_of(log).revision == revision and "idempotency-key" not in proxy.writes[-1].headers
+        arrived, released = proxy.hold()
+        assert arrived.wait(LONG)
+        reply.write("during a renewal")
+        released.set()
+        reply.flush()
+        log.stop()
+        for _ in range(LONG * 100):
+            reply.check()
+            time.sleep(0.01)
+        pytest.fail("the stop was not detected")
+    assert stored(log) == ["a", "during a renewal"]
 
 
 def test_any_message_is_copied_and_an_invalid_one_is_rejected_alone(log: Session) -> None:

@@ -12,7 +12,7 @@ MAX_BYTES = 1 << 20
 
 @dataclass(frozen=True)
 class Batch:
-    """Encoded entries, or else one other change."""
+    """Encoded entries, or else one other change. With neither, it only renews the log."""
 
     entries: list[bytes]
     change: Write | None = None
@@ -47,6 +47,8 @@ class Backlog:
 
     def batch(self) -> Batch:
         """The oldest items that fit one write. They stay until they are acknowledged."""
+        if not self._items:
+            return Batch([])
         if isinstance(first := self._items[0], Write):
             return Batch([], first)
         entries = [first]
@@ -58,7 +60,7 @@ class Backlog:
         return Batch(entries)
 
     def acknowledge(self, batch: Batch) -> None:
-        for _ in range(len(batch.entries) or 1):
+        for _ in range(len(batch.entries) if batch.change is None else 1):
             self._items.popleft()
             self.acknowledged += 1
         self._size -= sum(map(len, batch.entries))

@@ -96,6 +96,7 @@ class Following:
             entry = entry_of(_NO_STEP | item)
             self.entries.append(FollowedEntry(**vars(entry), offset=f"{epoch}_{entry.index + 1:016x}_{cluster}"))
         self._position = {"offset": offset}
+        self.has_begun = True
         self._wait_left = self._wait
 
     def _take_control(self, control: dict[str, Any]) -> None:

@@ -3,11 +3,12 @@
 Batches have no Idempotency-Key, since they would fill the cluster's table of keys. Instead, If-Match admits at most one
 attempt, and the log's next index shows whether one was admitted: nobody else can append to a bound log."""
 
+from contextlib import suppress
 from dataclasses import replace
 
 from .. import _session_writes as writes
 from .. import _sessions as sessions
-from .._errors import InvalidRequest, LogClosed, LogHasWriter, SessionChanged
+from .._errors import InvalidRequest, LogClosed, LogHasWriter, SessionChanged, Unavailable
 from .._following import stopped
 from .._lease import Claim, Lease
 from .._messages import Call
@@ -54,13 +55,19 @@ class Binding:
 
     async def change(self, write: Write) -> None:
         """Truncates or closes. Closing also releases the lease."""
-        await self._commit(replace(write, as_writer=True).body, 0, self.lease.ending if write.close else self.lease)
+        claim = self.lease.ending if write.close else self.lease
+        await self._commit(replace(write, as_writer=True).body, 0, claim, needs_key=True)
 
-    async def _commit(self, body: bytes, count: int, claim: Claim) -> None:
+    async def renew(self) -> None:
+        """Restarts the log's TTL, and detects a stop. Whether an outage ends an idle writer is up to its lease."""
+        with suppress(Unavailable):
+            await self._commit(Write(as_writer=True).body, 0, self.lease)
+
+    async def _commit(self, body: bytes, count: int, claim: Claim, needs_key: bool = False) -> None:
         """`count` is the number of entries that `body` appends."""
         retries = Retries(self._transport, self.subject)
         while True:
-            call = replace(writes.write(self._name, body, self._revision), needs_key=count == 0)
+            call = replace(writes.write(self._name, body, self._revision), needs_key=needs_key)
             if await self._attempt(call, claim) or await self._has_landed(count):
                 return
             await retries.pause()

@@ -23,9 +23,10 @@ class AsyncWriter:
     After a batch has failed, every method and leaving the block raise its error, so a log with a gap is never closed:
     Stopped if another caller closed the log, SessionChanged if it was deleted, LeaseLost, or any error of a write."""
 
-    def __init__(self, binding: Binding, interval: float, clock: Callable[[], float]):
+    def __init__(self, binding: Binding, interval: float, idle_interval: float, clock: Callable[[], float]):
         self._binding = binding
         self._interval = interval
+        self._idle_interval = idle_interval
         self._clock = clock
         self._monitor = Monitor()
         """Guards the following attributes."""
@@ -44,6 +45,13 @@ class AsyncWriter:
     def next_index(self) -> int:
         """The index that the next `write` gets. After a takeover, it is where the previous writer left off."""
         return self._next_index
+
+    def check(self) -> None:
+        """Raises the writer's error, if it has one, without a request. An idle writer renews the log, and so detects a
+        stop, after each third of `lease_ttl` or of a shorter `ttl`."""
+        if self._failure is not None:
+            raise self._failure
+        self.lease.check()
 
     async def write(self, data: Any) -> None:
         """Queues one message, of any type that `append_message` takes. Waits only while 1 MiB is queued."""
@@ -88,11 +96,9 @@ class AsyncWriter:
         return self._monitor
 
     def _add(self, item: bytes | Write) -> None:
-        if self._failure is not None:
-            raise self._failure
+        self.check()
         if self._is_closing:
             raise LogClosed(f"{self._binding.subject}: this writer has closed the log. Write to a new one.")
-        self.lease.check()
         self._backlog.add(item)
         if len(self._backlog) == 1 or self._backlog.fills_a_batch:
             self._monitor.notify_all()
@@ -106,11 +112,13 @@ class AsyncWriter:
         due = -inf
         try:
             while (batch := await self._next_batch(due)) is not None:
-                if batch.change is None:
+                if batch.entries:
                     due = self._clock() + self._interval
                     await self._binding.append(batch.entries)
-                else:
+                elif batch.change is not None:
                     await self._binding.change(batch.change)
+                else:
+                    await self._binding.renew()
                 with self._monitor:
                     self._backlog.acknowledge(batch)
                     self._next_index = self._binding.next_index + self._backlog.entry_count
@@ -125,12 +133,12 @@ class AsyncWriter:
         """None once the writer has ended."""
         backlog = self._backlog
         with self._monitor:
-            await self._monitor.wait_for(lambda: self._failure or backlog or self._is_closing)
+            await self._monitor.wait_for(lambda: self._failure or backlog or self._is_closing, self._idle_interval)
             if backlog and (pause := due - self._clock()) > 0:
                 await self._monitor.wait_for(
                     lambda: self._failure or backlog.fills_a_batch or self._flush_through > backlog.acknowledged, pause
                 )
-            return backlog.batch() if backlog and self._failure is None else None
+            return None if self._failure or (self._is_closing and not backlog) else backlog.batch()
 
 
 @asynccontextmanager
@@ -141,7 +149,7 @@ async def writing(
     async with holding(transport, terms, None) as lease:
         binding = Binding(transport, terms.lease, lease)
         await binding.bind(ttl, take_over)
-        writer = AsyncWriter(binding, interval, transport.cluster.clock)
+        writer = AsyncWriter(binding, interval, min(terms.ttl, ttl or inf) / 3, transport.cluster.clock)
         async with running(writer._send_all, binding.subject):
             try:
                 yield writer

@@ -25,9 +25,10 @@ class Writer:
     After a batch has failed, every method and leaving the block raise its error, so a log with a gap is never closed:
     Stopped if another caller closed the log, SessionChanged if it was deleted, LeaseLost, or any error of a write."""
 
-    def __init__(self, binding: Binding, interval: float, clock: Callable[[], float]):
+    def __init__(self, binding: Binding, interval: float, idle_interval: float, clock: Callable[[], float]):
         self._binding = binding
         self._interval = interval
+        self._idle_interval = idle_interval
         self._clock = clock
         self._monitor = Monitor()
         """Guards the following attributes."""
@@ -46,6 +47,13 @@ class Writer:
     def next_index(self) -> int:
         """The index that the next `write` gets. After a takeover, it is where the previous writer left off."""
         return self._next_index
+
+    def check(self) -> None:
+        """Raises the writer's error, if it has one, without a request. An idle writer renews the log, and so detects a
+        stop, after each third of `lease_ttl` or of a shorter `ttl`."""
+        if self._failure is not None:
+            raise self._failure
+        self.lease.check()
 
     def write(self, data: Any) -> None:
         """Queues one message, of any type that `append_message` takes. Waits only while 1 MiB is queued."""
@@ -90,11 +98,9 @@ class Writer:
         return self._monitor
 
     def _add(self, item: bytes | Write) -> None:
-        if self._failure is not None:
-            raise self._failure
+        self.check()
         if self._is_closing:
             raise LogClosed(f"{self._binding.subject}: this writer has closed the log. Write to a new one.")
-        self.lease.check()
         self._backlog.add(item)
         if len(self._backlog) == 1 or self._backlog.fills_a_batch:
             self._monitor.notify_all()
@@ -108,11 +114,13 @@ class Writer:
         due = -inf
         try:
             while (batch := self._next_batch(due)) is not None:
-                if batch.change is None:
+                if batch.entries:
                     due = self._clock() + self._interval
                     self._binding.append(batch.entries)
-                else:
+                elif batch.change is not None:
                     self._binding.change(batch.change)
+                else:
+                    self._binding.renew()
                 with self._monitor:
                     self._backlog.acknowledge(batch)
                     self._next_index = self._binding.next_index + self._backlog.entry_count
@@ -127,12 +135,12 @@ class Writer:
         """None once the writer has ended."""
         backlog = self._backlog
         with self._monitor:
-            self._monitor.wait_for(lambda: self._failure or backlog or self._is_closing)
+            self._monitor.wait_for(lambda: self._failure or backlog or self._is_closing, self._idle_interval)
             if backlog and (pause := due - self._clock()) > 0:
                 self._monitor.wait_for(
                     lambda: self._failure or backlog.fills_a_batch or self._flush_through > backlog.acknowledged, pause
                 )
-            return backlog.batch() if backlog and self._failure is None else None
+            return None if self._failure or (self._is_closing and not backlog) else backlog.batch()
 
 
 @contextmanager
@@ -143,7 +151,7 @@ def writing(
     with holding(transport, terms, None) as lease:
         binding = Binding(transport, terms.lease, lease)
         binding.bind(ttl, take_over)
-        writer = Writer(binding, interval, transport.cluster.clock)
+        writer = Writer(binding, interval, min(terms.ttl, ttl or inf) / 3, transport.cluster.clock)
         with running(writer._send_all, binding.subject):
             try:
                 yield writer
