@@ -103,6 +103,7 @@ NIGHTLY = [
         is_cpu_bound=True,
     ),
     Part("streams", "scripts/measure/streams --parts soak --systems raftd"),
+    Part("purge", "scripts/measure/purge"),
     Part("torture", "scripts/prove/torture --minutes 30"),
     Part("bounded", "scripts/prove/bounded --gib 10"),
     Part("openapi", "scripts/prove/openapi-check --examples 1000"),

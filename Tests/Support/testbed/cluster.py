@@ -110,13 +110,18 @@ class Cluster:
     def processor_seconds(self) -> float:
         return sum(node.processor_seconds for node in self.running)
 
+    @property
+    def term(self) -> int:
+        """Of the leader, once there is one."""
+        return self.wait_leader().get("/raft/status").json()["term"]
+
     def start(self, nodes: list[Node] | None = None, timeout: float = 30.0) -> None:
         """All nodes, or these, until each is ready."""
         for node in nodes or self.nodes:
             node.start()
         self.wait_ready(nodes, timeout)
 
-    def restart(self, node: Node, raftd: Path | None = None) -> None:
+    def restart(self, node: Node, raftd: Path | None = None, timeout: float = 30.0) -> None:
         """Stops the node in order and starts it with its arguments, or with another program, until all are ready."""
         node.stop()
         if disorder := self.disorder:
@@ -124,7 +129,7 @@ class Cluster:
         if raftd is not None:
             node.arguments[0] = str(raftd)
         node.start()
-        self.wait_ready()
+        self.wait_ready(timeout=timeout)
 
     def stop(self) -> None:
         """All nodes at once by SIGTERM."""
