@@ -2,7 +2,7 @@
 
 import json
 import re
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import pytest
 from support.commands import output_of
@@ -12,6 +12,7 @@ from support.secure import secure_cluster
 from support.waiting import eventually
 from testbed import manual
 from testbed.programs import REPOSITORY
+from testbed.purging import purge, remains
 
 pytestmark = pytest.mark.nightly
 
@@ -69,6 +70,36 @@ def while_leaders_die(cluster, change):
             for done in changes:
                 done.result()
     cluster.wait_ready()
+
+
+def test_a_purge_erases_a_deleted_object_and_disturbs_no_request(secure, apiserver, spawn, tmp_path):
+    names = []
+
+    def create(text="kept"):
+        names.append(f"map-{len(names):06}")
+        response = apiserver.ask("POST", MAPS, json={"metadata": {"name": names[-1]}, "data": {"text": text}})
+        assert response.status == 201, response
+
+    events = tmp_path / "events"
+    since = apiserver.ask("GET", MAPS).json()["metadata"]["resourceVersion"]
+    spawn(*apiserver.curl(f"{MAPS}?watch=1&resourceVersion={since}"), "--max-time", 3600, "--output", events)
+    create("to be erased")
+    assert apiserver.ask("DELETE", f"{MAPS}/{names[0]}").status == 200
+    assert remains(secure.cluster, "to be erased")
+    with ThreadPoolExecutor(1) as pool:
+        purging = pool.submit(purge, secure.cluster)
+        while wait([purging], timeout=0.02).not_done:
+            create()
+        purging.result()
+    assert remains(secure.cluster, "to be erased") == []
+
+    create()
+    assert [item["metadata"]["name"] for item in apiserver.ask("GET", MAPS).json()["items"]] == names[1:]
+    eventually("all events", lambda: events.read_text().count("}}\n") > len(names))
+    seen = [json.loads(line) for line in events.read_text().splitlines() if line.startswith("{")]
+    expected = [("ADDED", names[0]), ("DELETED", names[0]), *(("ADDED", name) for name in names[1:])]
+    assert [(event["type"], event["object"]["metadata"]["name"]) for event in seen] == expected
+    assert apiserver.ask("GET", "/readyz").status == 200
 
 
 def test_the_file_for_kubernetes_is_accepted(apiserver, tmp_path):
