@@ -104,6 +104,7 @@ NIGHTLY = [
     ),
     Part("streams", "scripts/measure/streams --parts soak --systems raftd"),
     Part("purge", "scripts/measure/purge"),
+    Part("large-upgrade", f"{UPGRADE} --mb 1000 --rounds 1 && {ROLLBACK} --mb 1000"),
     Part("torture", "scripts/prove/torture --minutes 30"),
     Part("bounded", "scripts/prove/bounded --gib 10"),
     Part("openapi", "scripts/prove/openapi-check --examples 1000"),

@@ -1,9 +1,10 @@
-"""Usage: scripts/prove/rollback --from RAFTD [--seed S] [--untimed]
+"""Usage: scripts/prove/rollback --from RAFTD [--mb N] [--seed S] [--untimed]
 
 Upgrades a cluster of three under load from an older release, with RAFTD_MAX_FORMAT on all nodes but one. They take
 snapshots, compare their states and are backed up, and then return to the older binary. A second upgrade is finished,
 after which that binary must reject the directories. A standalone node does the same. The older raftctl must be beside
 RAFTD. Exit status 1 if a step fails, a format changes while it is held, an acknowledged write is lost or nodes differ.
+With --mb, the cluster's conversations must survive, also in backups, and only handovers may cause elections.
 """
 
 import argparse
@@ -12,14 +13,16 @@ from dataclasses import replace
 from pathlib import Path
 
 from testbed.cluster import Cluster
+from testbed.forked_conversations import ForkedConversations, send
 from testbed.node import Node, NodeFailure
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder
 
 from scenarios.promises.load import Load
+from scenarios.promises.rolling import Restarts, add_size
 from scenarios.timings import HANG_SECONDS, STEADY_FLAGS, add_untimed, election_flags
 from scenarios.torture.comparison import compare_hashes, contents
-from scenarios.upgrade import CONTENTS, HEAP, put_heap, refusal_of_directory, start_mixed_load
+from scenarios.upgrade import CONTENTS, HEAP, put_heap, refusal_of_directory, start_mixed_load, write_conversations
 
 FREQUENT_SNAPSHOTS = ["--snapshot-entries=200"]
 CONVERSATION = "/v1/sessions/chat"
@@ -31,45 +34,52 @@ def main() -> int:
     old = Programs(options.old, options.old.with_name("raftctl"))
     folder = fresh_folder("rollback")
     flags = [*FREQUENT_SNAPSHOTS, *election_flags(options)]
-    violations = roll_back_cluster(old, new, folder / "cluster", flags, options.seed)
+    violations = roll_back_cluster(old, new, folder / "cluster", flags, options)
     violations += roll_back_lone_node(old, new, folder / "lone", flags)
     return conclude(folder, violations)
 
 
-def roll_back_cluster(old: Programs, new: Programs, folder: Path, flags: list[str], seed: int) -> list[str]:
+def roll_back_cluster(
+    old: Programs, new: Programs, folder: Path, flags: list[str], options: argparse.Namespace
+) -> list[str]:
     with Cluster.on_free_ports(old, folder, flags) as cluster:
         cluster.start()
-        mixed = start_mixed_load(cluster, seed)
-        load = Load(cluster, cluster.nodes, 8, 200, seed)
+        conversations = write_conversations(cluster, options.mb)
+        restarts = Restarts(cluster)
+        mixed = start_mixed_load(cluster, options.seed)
+        load = Load(cluster, cluster.nodes, 8, 200, options.seed)
         load.start()
         held = status(cluster.nodes[0])["log_format"]
 
         def restart_all(programs: Programs, holders: list[Node]) -> None:
             for node in cluster.nodes:
                 hold(node, held if node in holders else None)
-                cluster.restart(node, programs.raftd)
+                restarts.restart(node, programs)
                 mixed.wait_served(f"after {node.node_id} restarted with {programs.raftd}")
 
         for holders in (cluster.nodes[1:], cluster.nodes):
             restart_all(new, holders)
             converse(cluster.nodes[0])
-            wait_snapshots(cluster)
+            # A large state takes minutes to reach a snapshot, so it does so only in the first pass.
+            if not options.mb or holders != cluster.nodes:
+                wait_snapshots(cluster, pads_log=options.mb > 0)
             expect_format(cluster.nodes, held)
         wait_comparison(cluster)
         cluster.wait_for(
             "a healthy status", lambda: cluster.nodes[0].get("/v1/cluster").json()["status"] == "healthy", HANG_SECONDS
         )
-        check_backups(cluster.nodes[0], old, new, folder)
+        check_backups(cluster.nodes[0], old, new, folder, conversations)
         restart_all(old, cluster.nodes)
         wait_comparison(cluster)
         expect_conversation(cluster.nodes, 2)
+        violations = conversations.verify(cluster.nodes)
 
         restart_all(new, cluster.nodes)
         restart_all(new, [])
         cluster.wait_for("a newer format", lambda: all(status(node)["log_format"] > held for node in cluster.nodes))
         wait_comparison(cluster)
         load.stop()
-        violations = mixed.finish() + load.verify()
+        violations += restarts.judge(options) + mixed.finish() + load.verify() + conversations.verify(cluster.nodes)
         if not violations:
             print(f"three nodes: {load.summary}, none lost", mixed.summary, sep="\n", flush=True)
         return violations + [text for node in cluster.nodes for text in refusal_of_directory(node, old)]
@@ -91,7 +101,7 @@ def roll_back_lone_node(old: Programs, new: Programs, folder: Path, flags: list[
         load.start()
         wait_snapshots(cluster)
         expect_format([node], held)
-        check_backups(node, old, new, folder)
+        check_backups(node, old, new, folder, ForkedConversations(0))
         cluster.restart(node, old.raftd)
         load.stop()
         expect_conversation([node], 2)
@@ -135,12 +145,17 @@ def expect_conversation(nodes: list[Node], messages: int) -> None:
             raise NodeFailure(f"{node.node_id} should have a conversation of {messages} messages, and has {found}")
 
 
-def wait_snapshots(cluster: Cluster) -> None:
+def wait_snapshots(cluster: Cluster, pads_log: bool = False) -> None:
     """Until every node has written a snapshot with its present binary."""
     start = max(status(node)["log_length"] for node in cluster.nodes)
-    cluster.wait_for(
-        "new snapshots", lambda: all(status(node)["snapshot_index"] > start for node in cluster.nodes), HANG_SECONDS
-    )
+
+    def are_written() -> bool:
+        if pads_log:
+            # A snapshot is due only when the log has outgrown the last one.
+            send(cluster.wait_leader(), "POST", "/v1/sessions/padding", {"set": {"text": "." * 1_000_000}})
+        return all(status(node)["snapshot_index"] > start for node in cluster.nodes)
+
+    cluster.wait_for("new snapshots", are_written, (5 if pads_log else 1) * HANG_SECONDS)
 
 
 def wait_comparison(cluster: Cluster) -> None:
@@ -154,7 +169,7 @@ def wait_comparison(cluster: Cluster) -> None:
     cluster.wait_for("a comparison of the states", is_compared, HANG_SECONDS)
 
 
-def check_backups(source: Node, old: Programs, new: Programs, folder: Path) -> None:
+def check_backups(source: Node, old: Programs, new: Programs, folder: Path, conversations: ForkedConversations) -> None:
     """Each raftctl backs up the held node and restores it, and the older raftd serves the result."""
     keys = contents(source).keys()
     for name, raftctl in (("old", old.raftctl), ("new", new.raftctl)):
@@ -163,10 +178,14 @@ def check_backups(source: Node, old: Programs, new: Programs, folder: Path) -> N
             (node,) = restored.nodes
             run(raftctl, "backup", backup, "--endpoints", source.url)
             run(raftctl, "restore", backup, node.data, "--advertise-addr", node.cluster_address)
-            restored.start()
+            restored.start(timeout=HANG_SECONDS)
             expect_conversation([node], 2)
             if missing := keys - contents(node).keys():
                 raise NodeFailure(f"the backup of {raftctl} lacks {len(missing)} keys, such as {min(missing)}")
+            if wrong := conversations.verify([node]):
+                raise NodeFailure(f"in the backup of {raftctl}, {wrong[0]}")
+        node.wipe()
+        backup.unlink()
 
 
 def run(*words: str | Path) -> None:
@@ -178,6 +197,7 @@ def run(*words: str | Path) -> None:
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
     add_untimed(parser)
+    add_size(parser)
     parser.add_argument("--from", dest="old", type=Path, required=True, metavar="RAFTD", help="the older binary")
     parser.add_argument("--seed", type=int, default=1, metavar="S", help="of the load (default: 1)")
     return parser.parse_args()
