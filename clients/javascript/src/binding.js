@@ -2,7 +2,7 @@
 
 import { isMismatch, retryOnMismatch } from "./conversation.js";
 import { writeBody } from "./entries.js";
-import { Conflict, LeaseLost, LogHasWriter, LogReset, NotFound } from "./errors.js";
+import { Conflict, LeaseLost, LogHasWriter, LogReset, NotFound, Unavailable } from "./errors.js";
 import { stopped } from "./refusals.js";
 import { ifRevision, segment } from "./wire.js";
 
@@ -55,6 +55,15 @@ export class Binding {
         const headers = { ...request.headers, ...guard };
         return this.#transport.call({ ...request, headers, isWrite: true }, { signal: this.#signal });
       }));
+  }
+
+  /** Restarts the log's TTL, and throws if it was stopped. It changes nothing, so an unknown outcome is harmless. */
+  async renew() {
+    try {
+      await this.append([]);
+    } catch (error) {
+      if (!(error instanceof Unavailable)) throw error;
+    }
   }
 
   /** @param {number} index */

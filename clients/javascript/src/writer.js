@@ -26,6 +26,8 @@ const MAX_BATCH_ENTRIES = 1000;
 export class Writer {
   #binding;
   #interval;
+  #idleSeconds;
+  #idleTimer = 0;
   #failure;
   /** @type {import("./entries.js").EncodedEntry[]} Accepted, and not yet acknowledged. */
   #backlog = [];
@@ -38,23 +40,28 @@ export class Writer {
   #nextBatch = new Deadline(0);
   /** @type {AbortController | undefined} Ends the pause before a batch. */
   #pause;
-  /** @type {Promise<void> | undefined} The batch or truncation in progress. It never rejects. */
+  /** @type {Promise<void> | undefined} The batch, truncation or renewal in progress. It never rejects. */
   #step;
   /** @type {{ reason?: string } | undefined} */
   #closure;
   #isClosed = false;
   #isTruncating = false;
 
-  /** @param {Binding} binding @param {number} interval @param {AbortController} failure */
-  constructor(binding, interval, failure) {
+  /**
+   * @param {Binding} binding @param {number} interval @param {number} idleSeconds The longest time between two writes.
+   * @param {AbortController} failure
+   */
+  constructor(binding, interval, idleSeconds, failure) {
     this.#binding = binding;
-    this.#interval = interval;
+    this.#interval = Math.min(interval, idleSeconds);
+    this.#idleSeconds = idleSeconds;
     this.#failure = failure;
-    onAbort(failure.signal, () => this.#pause?.abort());
+    onAbort(failure.signal, () => this.#advance());
     /** @type {import("./lease.js").Lease} Pass it as `lease` to fence other writes. A Stop does not release it. */
     this.lease = binding.lease;
     /** The index that the next message gets. A successor starts with the number of its predecessors' messages. */
     this.nextIndex = binding.head.nextIndex;
+    this.#advance();
   }
 
   /** Aborts with the error once the writer has failed, for example with Stopped. Pass it to the model's request. */
@@ -131,13 +138,17 @@ export class Writer {
   }
 
   #advance() {
-    if (this.#isUrgent) this.#pause?.abort();
+    if (this.signal.aborted) clearTimeout(this.#idleTimer);
+    if (this.signal.aborted || this.#isUrgent) this.#pause?.abort();
     if (this.#step || this.#isClosed || this.signal.aborted) return;
     if (this.#backlog.length > 0 || this.#closure) this.#start(this.#sendBatch());
+    else this.#idleTimer ||= setTimeout(() => this.#start(this.#binding.renew()), this.#idleSeconds * 1000);
   }
 
   /** @param {Promise<void>} work */
   #start(work) {
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = 0;
     this.#step = work.catch((error) => this.#failure.abort(error)).then(() => {
       this.#step = undefined;
       this.#advance();
@@ -190,7 +201,7 @@ export async function runWriter(transport, log, body, options) {
   try {
     await binding.bind(ttl, takeOver).catch((error) => failure.abort(error));
     failure.signal.throwIfAborted();
-    writer = new Writer(binding, interval, failure);
+    writer = new Writer(binding, interval, Math.min(leaseTtl, Number(ttl ?? Infinity)) / 3, failure);
     const result = await body(writer);
     await writer.close();
     return result;

@@ -27,7 +27,8 @@ export function intercepting(url, handle) {
   return serve(async (request, response) => {
     const { method, headers } = request;
     const body = await buffer(request);
-    const send = () => new Promise((resolve) => forward(url + request.url, { method, headers }, resolve).end(body));
+    const send = (content = body) =>
+      new Promise((resolve) => forward(url + request.url, { method, headers }, resolve).end(content));
     const isLogWrite = method === "POST" && request.url.startsWith("/v1/sessions/");
     const answer = await (isLogWrite ? handle({ json: JSON.parse(body), headers, send }) : send());
     if (answer) pass(request, response, answer);

@@ -11,7 +11,7 @@ const { nodes, urls } = await startCluster("--max-append-size=1MiB");
 const PATIENT = { timeout: 30 };
 const client = new Client(...urls, PATIENT);
 const through = async (handle) => new Client(await intercepting(urls[0], handle), PATIENT);
-const write = (log, body, options) => log.writer(body, { leaseTtl: 60, ...options });
+const write = (log, body, options) => log.writer(body, { leaseTtl: 600, ...options });
 const send = (reply, ...tokens) => Promise.all([...tokens.map((token) => reply.write(token)), reply.flush()]);
 const append = (log, ...tokens) => log.write({ append: tokens.map((data) => ({ data })) });
 
@@ -152,6 +152,23 @@ test("a Stop reaches followers and the writer, whose lease still fences other wr
   assert.equal(await client.holder(log.name), null);
   const last = client.session("stopped before the close");
   await assert.rejects(write(last, () => last.close()), { name: "Stopped", reason: null });
+});
+
+test("an idle writer renews the log, and notices a Stop", async () => {
+  let renewals = 0;
+  const log = (await through(({ json, send }) => {
+    if (Object.keys(json).join() === "writer") renewals++;
+    // The real TTL is longer than the writer believes, so that the log survives a stall.
+    return send(JSON.stringify(json).replace('"ttl":1.1', '"ttl":600'));
+  })).session("idle");
+  const body = async (reply) => {
+    const { revision } = await log.info();
+    await until(() => renewals > 1);
+    assert.equal((await log.info()).revision, revision);
+    await log.stop();
+    await until(() => reply.signal.aborted);
+  };
+  await assert.rejects(write(log, body, { ttl: 1.1 }), { name: "Stopped" });
 });
 
 test("write waits at 1 MiB of backlog, and a batch beyond the cluster's limit is split", async () => {

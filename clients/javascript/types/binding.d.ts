@@ -23,6 +23,8 @@ export class Binding {
      * @param {EncodedEntry[]} entries
      */
     append(entries: EncodedEntry[]): Promise<void>;
+    /** Restarts the log's TTL, and throws if it was stopped. It changes nothing, so an unknown outcome is harmless. */
+    renew(): Promise<void>;
     /** @param {number} index */
     truncate(index: number): Promise<void>;
     /** @param {EncodedEntry[]} entries @param {string} [reason] */

@@ -5,8 +5,11 @@
 export function runWriter<T>(transport: import("./transport.js").Transport, log: import("./session.js").Session, body: (writer: Writer) => T | Promise<T>, options: WriterOptions): Promise<T>;
 /** Appends messages in batches: in order, exactly once, one request at a time. After a failure every call throws it. */
 export class Writer {
-    /** @param {Binding} binding @param {number} interval @param {AbortController} failure */
-    constructor(binding: Binding, interval: number, failure: AbortController);
+    /**
+     * @param {Binding} binding @param {number} interval @param {number} idleSeconds The longest time between two writes.
+     * @param {AbortController} failure
+     */
+    constructor(binding: Binding, interval: number, idleSeconds: number, failure: AbortController);
     /** @type {import("./lease.js").Lease} Pass it as `lease` to fence other writes. A Stop does not release it. */
     lease: import("./lease.js").Lease;
     /** The index that the next message gets. A successor starts with the number of its predecessors' messages. */
