@@ -63,6 +63,8 @@ export class LogTrimmed extends RaftdError {
   /** The index of the first entry that the log still has. */
   firstIndex = 0;
 }
+/** An earlier attempt of the write was executed, and a purge has erased its result. Do not retry it. */
+export class OutcomeErased extends RaftdError {}
 /** Some members have not erased the deleted data yet. */
 export class PurgeIncomplete extends RaftdError {
   /** @type {import("./purge.js").PurgeMember[]} Those that are not done: `nodeId`, `reason` and `leftovers`. */
@@ -90,6 +92,7 @@ const CLASSES = {
   WriterLost,
   LogReset,
   LogTrimmed,
+  OutcomeErased,
   PurgeIncomplete,
 };
 for (const [value, Class] of Object.entries(CLASSES)) Object.defineProperty(Class, "name", { value });

@@ -29,8 +29,7 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
     return Object.assign(new errors.LogTrimmed(what, { code }), { firstIndex: failure.first_index });
   }
   if (code === "outcome_erased") {
-    // Not a Conflict, which promises that nothing was changed.
-    return new errors.RaftdError(`${what} Do not retry: read the current state.`, { code, outcomeUnknown: true });
+    return new errors.OutcomeErased(`${what} Do not retry: read the current state.`, { code, outcomeUnknown: true });
   }
   if (status === 410) return Object.assign(new errors.Compacted(what, { code }), { revision });
   if ((status === 409 || status === 412) && code !== "too_many_keys") {

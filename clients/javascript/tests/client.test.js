@@ -1,11 +1,11 @@
-// Keys, session logs and the feed on a healthy cluster.
+// Keys, session logs, the feed and purges on a healthy cluster.
 
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { AbortError, Client, Conflict, InvalidRequest, NotFound } from "raftd";
-import { startCluster, take } from "./cluster.js";
+import { serve, startCluster, take } from "./cluster.js";
 
 const { urls } = await startCluster();
 const client = new Client(...urls);
@@ -184,4 +184,39 @@ test("errors keep their names when a minifier renames the classes", async () => 
 test("a key that is no text does not break a list", async () => {
   await fetch(`${urls[0]}/v3/kv/put`, { method: "POST", body: JSON.stringify({ key: btoa("binary/\xff") }) });
   assert.deepEqual((await take(client.list("binary/"))).map(({ key }) => key), ["binary/\ufffd"]);
+});
+
+test("summaries and listings have a log's size", async () => {
+  await client.session("sized").appendMessage("x".repeat(5000));
+  const [{ size }] = await take(client.sessionDetails("sized"));
+  assert.ok(size > 5000);
+  assert.equal((await client.session("sized").info()).size, size);
+});
+
+test("a purge returns when every member is done, and erases the outcomes that have data", async () => {
+  const read = () =>
+    client.transaction([], [{ get: "secret" }, { put: "seen", value: "" }], { idempotencyKey: "read" });
+  await client.put("secret", "marker");
+  await read();
+  await client.delete("secret");
+  await client.purge();
+  assert.ok((await (await fetch(`${urls[0]}/v1/purge`)).json()).done);
+  await assert.rejects(read(), { name: "OutcomeErased", outcomeUnknown: true });
+});
+
+test("an incomplete purge names its members: after the timeout, or at once if they need the operator", async () => {
+  for (const [leftovers, timeout, outages] of [[[], 0, 0], [["old"], Infinity, 1]]) {
+    const members = [{ node_id: "n0", done: true }, { node_id: "n1", done: false, reason: "why", leftovers }];
+    let polls = 0;
+    const url = await serve((request, response) => {
+      if (request.url === "/v1/purge?index=7" && polls++ < outages) response.writeHead(503, { "Retry-After": 60 });
+      response.end(JSON.stringify({ index: 7, done: false, members }));
+    });
+    await assert.rejects(new Client(url).purge({ timeout }), {
+      name: "PurgeIncomplete",
+      message: /n1: why/,
+      members: [{ nodeId: "n1", reason: "why", leftovers }],
+    });
+    assert.equal(polls, outages + 1);
+  }
 });

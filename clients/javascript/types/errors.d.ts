@@ -74,6 +74,9 @@ export class LogTrimmed extends RaftdError {
     /** The index of the first entry that the log still has. */
     firstIndex: number;
 }
+/** An earlier attempt of the write was executed, and a purge has erased its result. Do not retry it. */
+export class OutcomeErased extends RaftdError {
+}
 /** Some members have not erased the deleted data yet. */
 export class PurgeIncomplete extends RaftdError {
     /** @type {import("./purge.js").PurgeMember[]} Those that are not done: `nodeId`, `reason` and `leftovers`. */
