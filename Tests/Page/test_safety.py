@@ -7,7 +7,7 @@ from playwright.sync_api import Route, expect
 from world import DESKTOP, HOSTILE, PHONE, World
 
 VIEWS = ["cluster", "keys?prefix=config/", "sessions", "log?session=alpha", "forks?session=alpha", "heaps", "leases"]
-VIEWS += ["log?session=chat", "heap?name=heap-00"]
+VIEWS += ["log?session=chat", "heap?name=heap-00", "usage"]
 FIND_VIOLATIONS = "axe.run({ resultTypes: ['violations'] }).then((results) => results.violations)"
 VISIBLE = HOSTILE.replace("\u202e", r"\u{202e}").replace("\u0007", r"\u{7}")
 

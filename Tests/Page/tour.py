@@ -24,6 +24,7 @@ VIEWS = {
     "heap": ("heap?name=churn-baseline-1", None),
     "leases": ("leases", None),
     "etcd-leases": ("leases?api=etcd", None),
+    "usage": ("usage", None),
 }
 """The address of each view, and the row to expand in it."""
 STEPS = [
