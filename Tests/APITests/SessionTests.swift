@@ -11,7 +11,7 @@ import Testing
     private let absent = #"200 {"entries":[],"next":null,"revision":null,"epoch":null,"next_index":0}"#
     /// Of every log before the upgrade to disk format 7.
     private let header =
-        #""revision":0,"epoch":0,"changed_at":"2023-11-14T22:13:20.123Z","ttl":null,"expires_in":null,"closed":null,"writer":null,"size":30"#
+        #""revision":0,"epoch":0,"changed_at":"2023-11-14T22:13:20.123Z","ttl":null,"expires_in":null,"closed":null,"writer":null"#
 
     @Test func anEntryComesBackAsItWasGiven() throws {
         var world = APIWorld()
@@ -131,7 +131,7 @@ import Testing
             try world.text("GET /v1/sessions/t")
                 == """
                 200 {"first_index":0,"next_index":1,"latest":{"output_heap":"h0","timestamp":"2023-11-14T22:13:20.123Z"},\
-                "forked_from":{"session":"s","through":0},\(header),"state":{}}
+                "forked_from":{"session":"s","through":0},\(header),"size":33,"state":{}}
                 """)
         #expect(try world.text("GET /v1/sessions/s").contains(#""forked_from":null,"#))
         #expect(try world.ask("GET /v1/sessions/none").status == .notFound)
@@ -210,8 +210,8 @@ import Testing
         #expect(
             try world.text("GET /v1/sessions?detail=true")
                 == """
-                200 {"sessions":[{"name":"a","first_index":0,"next_index":1,\(latest),"forked_from":null,\(header)},\
-                {"name":"b","first_index":0,"next_index":1,\(latest),"forked_from":{"session":"a","through":0},\(header)}],"next":null}
+                200 {"sessions":[{"name":"a","first_index":0,"next_index":1,\(latest),"forked_from":null,\(header),"size":29},\
+                {"name":"b","first_index":0,"next_index":1,\(latest),"forked_from":{"session":"a","through":0},\(header),"size":29}],"next":null}
                 """)
         #expect(try world.text("GET /v1/sessions") == #"200 {"sessions":["a","b"],"next":null}"#)
     }

@@ -33,20 +33,20 @@ def test_it_names_a_member_that_is_down_and_then_erases_everywhere(cluster: Clus
         client.session("erased").append_message(marker)
         assert all(info.size and info.size > len(marker) for info in client.session_details())
         client.put("erased", marker)
-        take: list[raftd.Operation] = [raftd.Get("erased"), raftd.Delete("erased")]
-        client.transaction([], take, idempotency_key="take")
+        client.transaction([], [raftd.Get("erased"), raftd.Put("seen", "")], idempotency_key="read")
+        client.delete("erased")
         client.session("erased").delete()
         leader = cluster.wait_leader()
         cluster.wait_for("the marker on disk", lambda: stores(leader, marker))
         leader.kill()
-        with pytest.raises(raftd.PurgeIncomplete, match=leader.id) as caught:
+        with pytest.raises(raftd.PurgeIncomplete, match=leader.node_id) as caught:
             client.purge(timeout=0)
-        assert leader.id in [member.node_id for member in pickle.loads(pickle.dumps(caught.value)).members]
+        assert leader.node_id in [member.node_id for member in pickle.loads(pickle.dumps(caught.value)).members]
         cluster.start([leader])
         client.purge()
         assert not any(stores(node, marker) for node in cluster.nodes)
         with pytest.raises(raftd.OutcomeErased):
-            client.transaction([], take, idempotency_key="take")
+            client.transaction([], [raftd.Get("erased"), raftd.Put("seen", "")], idempotency_key="read")
 
 
 def test_an_older_server_is_named(node: Node) -> None:
