@@ -11,9 +11,8 @@ from support.tokens import new_caller, require_tokens
 from support.waiting import eventually
 
 
-@pytest.mark.parametrize(
-    "role", [pytest.param("leader", marks=pytest.mark.extended), pytest.param("follower", marks=pytest.mark.nightly)]
-)
+@pytest.mark.nightly
+@pytest.mark.parametrize("role", ["leader", "follower"])
 def test_a_cut_off_node_ends_its_streams(cluster, read, role):
     leader, followers = roles(cluster)
     node = leader if role == "leader" else followers[0]
