@@ -14,6 +14,7 @@ from . import (
     mixed,
     ranges,
     sessions,
+    storage,
     streams,
     tokens,
     txn,
@@ -36,6 +37,7 @@ MODULES = (
     mixed,
     tokens,
     cluster,
+    storage,
     heaps,
 )
 """In the order in which they run. The last case of `heaps` deletes the heaps of the state."""
