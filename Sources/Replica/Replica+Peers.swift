@@ -37,6 +37,7 @@ extension Replica {
                 return reply(.readIndex(.notLeader), to: request.header, token: token)
             }
             let leases = if case .renewLeases(let leases) = request.body { leases } else { [UInt64]() }
+            commitNotices.noteReader(request.header.sender.instance, now: now)
             reads.fromPeers.append(.peer(header: request.header, token: token, leases: leases))
         case .propose(let propose):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }

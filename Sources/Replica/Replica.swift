@@ -36,6 +36,7 @@ public final class Replica {
     var forwards: Forwards
     var proposals = Proposals()
     var reads = PendingReads()
+    var commitNotices: CommitNotices = CommitNotices()
     var flowControl = FlowControl()
     var freshness = Freshness()
     var tokenKnowledge = TokenKnowledge()
@@ -215,6 +216,7 @@ public final class Replica {
         noteProposed(ready.proposed)
         emit(disk.add(ready))
         apply(ready.committed, now: now)
+        if commitNotices.isDue { sendCommitNotices(now: now) }
         settleReconfiguration(ready.reconfiguration, now: now)
         settleChange(now: now)
         reportLostEntries(ready.lostEntries)

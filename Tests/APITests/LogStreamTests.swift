@@ -42,6 +42,12 @@ struct LogStreamTests {
         #expect(batches.map { $0.dropFirst().dropLast() }.joined(separator: ",") == items)
     }
 
+    @Test("As a value, data_text is JSON if a browser can parse it")
+    func opaqueValues() throws {
+        try world.write(#""append":[{"data_text":"\"\\ud83d\""},{"data_text":"NaN"},{"data_text":"[\n]"}]"#)
+        #expect(try world.read("values=true").text == #"["\ud83d","NaN","[\n]"]"#)
+    }
+
     @Test("Only the last page of a closed log says so, and a repeated final poll is delayed")
     func pages() throws {
         world.limits.pageBytes = 1

@@ -24,20 +24,24 @@ public enum ServerSentEvents {
 
     /// Escapes U+0085, U+2028 and U+2029, at which the `splitlines` of Python ends a line. JSON has them only within strings.
     static func append(json: ArraySlice<UInt8>, to text: inout [UInt8]) {
-        var rest = json
-        while let start = rest.firstIndex(where: { $0 == 0xC2 || $0 == 0xE2 }) {
-            text.append(contentsOf: rest[..<start])
-            let separator = separators.first { rest[start...].starts(with: $0.utf8) }
-            text.append(contentsOf: separator?.escape.utf8 ?? "".utf8)
-            if separator == nil { text.append(rest[start]) }
-            rest = rest[(start + (separator?.utf8.count ?? 1))...]
+        let bytes = json.span
+        var copied = 0
+        for index in bytes.indices {
+            let length: Int
+            switch bytes[index] {
+            case 0xC2 where index + 1 < bytes.count && bytes[index + 1] == 0x85: length = 2
+            case 0xE2 where index + 2 < bytes.count && bytes[index + 1] == 0x80 && bytes[index + 2] | 1 == 0xA9:
+                length = 3
+            default: continue
+            }
+            if copied < index { text += json[json.startIndex + copied..<json.startIndex + index] }
+            text += escapes[length == 2 ? 0 : bytes[index + 2] == 0xA8 ? 1 : 2]
+            copied = index + length
         }
-        text.append(contentsOf: rest)
+        text += json.dropFirst(copied)
     }
 
-    private static let separators: [(utf8: [UInt8], escape: String)] = [
-        ([0xC2, 0x85], "\\u0085"), ([0xE2, 0x80, 0xA8], "\\u2028"), ([0xE2, 0x80, 0xA9], "\\u2029"),
-    ]
+    private static let escapes: [[UInt8]] = ["\\u0085", "\\u2028", "\\u2029"].map { Array($0.utf8) }
 
     /// - Parameter data: JSON without line breaks.
     static func event(_ name: String, id: EventPosition? = nil, data: [UInt8]) -> [UInt8] {

@@ -41,7 +41,7 @@ struct EntryBatch {
             gaps.append((json.bytes.count - (isText ? 1 : 0), bytes, isText))
         }
         if request.sendsValues, let message = logged.entry.message {
-            write(message.data, isText: message.isOpaque, to: &json)
+            write(message.data, isText: message.isOpaque && !Self.isJSON(message.data), to: &json)
         } else {
             json.object { request.fields.write(logged, omitsUnused: true, to: &$0, payload: write) }
         }
@@ -52,6 +52,20 @@ struct EntryBatch {
             start = gap.offset
         }
         parts.append((json.bytes[start...], false))
+    }
+
+    /// True if a short `data_text` is one line of JSON, apart from lone surrogates: a token may be half an emoji.
+    private static func isJSON(_ text: ArraySlice<UInt8>) -> Bool {
+        guard text.count <= JSONParser.inlineBytes, text.allSatisfy({ $0 >= 0x20 }), text.first != 0xEF else {
+            return false
+        }
+        var strict = Array(text)
+        for index in strict.indices.dropFirst(2)
+        where strict[index] | 0x20 == UInt8(ascii: "d") && strict[index - 2..<index].elementsEqual("\\u".utf8) {
+            strict[index] = UInt8(ascii: "0")
+        }
+        // discarded: other text is sent as a string
+        return (try? JSONParser.parse(strict, maxDepth: 48)) != nil
     }
 
     private mutating func encodePart(limit: Int, into text: inout [UInt8]) {

@@ -16,6 +16,8 @@ public enum Event: Sendable {
     case persisted(LogPosition)
     /// A linearizable read that has just arrived.
     case read(id: UInt64)
+    /// A member is to learn the present commit index before the next regular heartbeat.
+    case commitAwaited(by: InstanceID)
     /// The leader's response to a ReadIndex request: the index, with the term of the response.
     case readIndexHeard(LogPosition)
     /// Entries that a `Ready.LogRead` asked for, read from disk; empty when the disk or the log no longer had them.

@@ -39,6 +39,9 @@ public struct Progress: Sendable, Equatable {
     public var hasSpace = true
     /// The highest heartbeat round answered.
     var ackedRound: UInt64 = 0
+    /// The commit index that it waits for, and the highest one that it was sent. They affect only latency.
+    var awaitedCommit: LogIndex = 0
+    var sentCommit: LogIndex = 0
     /// The highest index that the member had acknowledged before its disk lost entries; 0 if it never did.
     private var lostIndex: LogIndex = 0
     /// The highest index that the member is known to have committed, and so applied: a heartbeat told it, and was answered.

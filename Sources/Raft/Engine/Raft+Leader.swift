@@ -62,6 +62,20 @@ extension Raft {
         commitIndex = index
     }
 
+    mutating func noteAwaitedCommit(by instance: InstanceID) {
+        for place in progress.indices where progress[place].instance == instance {
+            progress[place].awaitedCommit = commitIndex
+        }
+    }
+
+    /// Sends an early heartbeat if a follower waits for a commit, and no append will carry it.
+    mutating func announceCommit(now: Instant) {
+        let isDue = progress.indices.contains {
+            progress[$0].awaitedCommit > progress[$0].sentCommit && progress[$0].matchIndex == log.lastIndex
+        }
+        if isDue { broadcastHeartbeat(now: now) }
+    }
+
     // MARK: Replication
 
     mutating func replicate(now: Instant) {
@@ -111,6 +125,7 @@ extension Raft {
         let append = AppendEntries(
             previous: LogPosition(index: before, term: term), entries: entries, leaderCommit: commitIndex)
         send(.appendEntries(append), to: member)
+        progress[place].sentCommit = min(commitIndex, append.lastIndex)
         progress[place].sent(through: append.lastIndex, bytes: entries.reduce(0) { $0 + $1.byteCount }, now: now)
     }
 
@@ -195,6 +210,7 @@ extension Raft {
                     leaderCommit: min(commitIndex, progress.matchIndex), round: round,
                     view: view(of: progress, faultTolerance: faultTolerance))
             self.progress[place].tell(commit: heartbeat.leaderCommit, round: round)
+            self.progress[place].sentCommit = max(progress.sentCommit, min(commitIndex, progress.matchIndex))
             send(.heartbeat(heartbeat), to: member)
         }
         confirmReads()

@@ -146,6 +146,7 @@ public struct Raft: Sendable {
         case .hardStatePersisted: countOwnVote(now: now)
         case .persisted(let position): markPersisted(position)
         case .read(let id): addRead(id)
+        case .commitAwaited(let instance): noteAwaitedCommit(by: instance)
         case .readIndexHeard(let position): readIndexHeard = position
         case .entriesRead(let entries, let member): sendEntriesRead(entries, to: member, now: now)
         case .bootstrap(let configuration): bootstrap(configuration, now: now)
@@ -174,6 +175,7 @@ public struct Raft: Sendable {
             settleQuorumProof(now: now)
             startReadRound(now: now)
             replicate(now: now)
+            announceCommit(now: now)
             continueTransfer(now: now)
             stepDownIfRemoved(now: now)
         } else {

@@ -105,6 +105,7 @@ extension Replica {
     private func finishApplying(_ entry: LogEntry, _ outcome: Outcome?, now: Instant) {
         noteGrants(now: now)
         if case .contents = outcome { contentsApplied() }
+        if case .session = outcome { commitNotices.isDue = true }
         if case .backup = outcome { contents.wake() }
         while let proposal = proposals.take(at: entry.index) {
             if proposal.index == entry.index, proposal.term == entry.term, let outcome {

@@ -161,7 +161,7 @@ final class ReplyReader {
         for value in values {
             claim("\(value) as entry \(count)") { [count] epoch in
                 guard count < epoch.log.next, let message = epoch.log.entries[Int(count)].message else { return false }
-                return message.data.elementsEqual(message.isOpaque ? Array((value.string ?? "").utf8) : value.encoded)
+                return message.data.elementsEqual(value.encoded)
             }
             count += 1
             hasSeenEnd = false
