@@ -167,7 +167,7 @@ final class LogImport: ImportTask {
     }
 
     private func finish(_ outcome: Import.Outcome) {
-        if case .differs = outcome, stored?.record.closure != nil {
+        if case .differs = outcome, overwrites, stored?.record.closure != nil {
             let failure = ExportFailure("the stored session log differs, and is closed: delete it first")
             return finish(.rejected(failure.at(line: line)))
         }
