@@ -162,6 +162,31 @@ def test_a_damaged_backup_gives_its_intact_logs_and_names_the_other(raftctl, tmp
     assert "partial" in raftctl.load(result.data).errors
 
 
+def test_a_backup_stores_forks_once_and_exports_each_of_them(raftctl, tmp_path):
+    messages = [f"{number}" * 70_000 for number in range(10)] * 4
+    raftctl.load(log("b", *messages) + log("d", 1))
+    for name in "ac":
+        raftctl("fork", "b", name)
+    raftctl("backup", "backup")
+    assert (tmp_path / "backup").stat().st_size < 3_000_000
+    assert raftctl.records("--from", "backup") == raftctl.records()
+    assert [entry["data"] for entry in raftctl.records("--from", "backup", "--session=c")[1:]] == messages
+    flip_bit(tmp_path / "backup")
+    result = raftctl("export", "--from", "backup", status=1)
+    assert [json.loads(line) for line in result.data.splitlines()][1:-1] == log("d", 1)
+    assert 'the conversation "c" shares entries with a damaged one' in result.errors
+
+
+def test_a_closed_log_that_differs_is_skipped_but_not_overwritten(raftctl):
+    head, entry = log("a", 1)
+    closed = [head | {"closed": {"reason": None, "stopped": True}}, entry]
+    raftctl.load(closed)
+    raftctl.load(closed, "--overwrite")
+    raftctl.load(log("a", 1), "--skip-existing")
+    assert "is closed: delete it first" in raftctl.load(log("a", 2), "--overwrite", status=1).errors
+    assert raftctl.records() == closed
+
+
 def test_a_scoped_token_reaches_only_its_data(raftctl, node):
     own = log("ada/chat", 1) + key("ada/key", "v", ttl=7000)
     raftctl.load(log("bob/chat", 2))

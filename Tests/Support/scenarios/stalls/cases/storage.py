@@ -51,7 +51,7 @@ async def usage(bench: Bench, count: int) -> None:
 async def purge(bench: Bench, count: int) -> None:
     """Of full histories, many remembered outcomes, and a lease whose keys were deleted."""
     (lease,) = await bench.grant(1)
-    await bench.put_keys(count // 4, b"v" * 1000, lease=lease)
+    await bench.put_keys(count // 10, b"v" * 2500, lease=lease)
     await bench.delete_keys()
     await bench.follower.http(
         Request("PUT", f"/v1/kv/{bench.name}", b"v", {"Idempotency-Key": f"{bench.name}{at}"}) for at in range(count)
