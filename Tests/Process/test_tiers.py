@@ -33,6 +33,11 @@ def test_every_command_and_scenario_is_in_a_tier():
     assert set(PROVE) - set(re.findall(r"scripts/prove/([\w-]+)", ALL_COMMANDS)) == {"as-etcd"}
 
 
+def test_the_rotation_selects_a_short_job():
+    listing = output_of(REPOSITORY / "scripts/test", "--nightly", "--rotate", "--list")
+    assert any(part.short in listing for part in TIERS["nightly"] if part.short)
+
+
 def test_every_test_file_is_in_a_suite():
     assert [path for path in files("**/test_*.py") if not suite_of(path)] == []
     assert {path.parent for path in files("*.test.js")} == {REPOSITORY / "clients/javascript/tests"}

@@ -17,6 +17,8 @@ SCENARIOS = {
     for form in SHORT_FORMS
 } | {
     "backups": Part("backups", "scripts/prove/processes backups -n 3"),
+    "erasure": Part("erasure", "scripts/prove/processes erasure -n 3"),
+    "streams": Part("streams", "scripts/prove/processes streams -n 3"),
     "instructions": Part("instructions", "scripts/prove/processes long/test_instructions.py"),
 }
 """Subsets of the extended tier that can be selected by name."""
@@ -29,7 +31,7 @@ def chosen_parts(options: argparse.Namespace) -> tuple[str, list[Part]]:
     tier = options.tier or ("default" if set(names) <= {part.name for part in DEFAULT} else "extended")
     known = {part.name: part for part in TIERS[tier]}
     if options.short or options.rotate:
-        known = {name: short_form(part) for name, part in known.items()}
+        known = {name: short_form(part) for name, part in known.items() if part.short or name in SCENARIOS}
     parts = [] if options.names or options.filter else list(known.values())
     if tier == "extended":
         known = SCENARIOS | known
