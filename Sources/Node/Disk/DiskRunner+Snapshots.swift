@@ -36,6 +36,27 @@ extension DiskRunner {
         }
     }
 
+    /// Removes a snapshot, and completes once its blocks are free.
+    func removeSnapshot(at path: String, by operations: [DiskOperation], completion: @escaping (DiskOutcome) -> Void) {
+        worker.submit(.side) { [image, executor = executor(for: .side)] in
+            (LargeFile("\(image.directory)/\(path)"), executor.perform(operations))
+        } completion: { [self] file, outcome in
+            if case .stalled = outcome { stalls += 1 }
+            guard let file, case .done = outcome else { return completion(outcome) }
+            free(file) { completion(outcome) }
+        }
+    }
+
+    private func free(_ file: LargeFile, then completion: @escaping () -> Void) {
+        throttle.schedule { [self] in
+            worker.submit(.bulk) {
+                file.freeSlice()
+            } completion: { [self] hasMore in
+                if hasMore { free(file, then: completion) } else { completion() }
+            }
+        }
+    }
+
     /// Reads and verifies a snapshot.
     func perform(_ load: SnapshotLoad, completion: @escaping (Result<PreparedSnapshot, RecoveryFailure>) -> Void) {
         let image = image

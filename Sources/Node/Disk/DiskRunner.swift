@@ -67,7 +67,11 @@ final class DiskRunner {
                 completion(outcome)
             }
         case .preparation: submit(job.operations, .preparation, completion)
-        case .side: submit(job.operations, .side, completion)
+        case .side:
+            guard case .remove(let path) = job.operations.first, path.hasPrefix(SnapshotFile.directory) else {
+                return submit(job.operations, .side, completion)
+            }
+            removeSnapshot(at: path, by: job.operations, completion: completion)
         }
     }
 
