@@ -133,7 +133,7 @@ let package = Package(
         .testTarget(name: "RaftTests", dependencies: ["Raft", "Bytes"], exclude: ["Scripts"], swiftSettings: tests),
         .testTarget(name: "StateMachineTests", dependencies: ["StateMachine", "Raft", "Bytes"], swiftSettings: tests),
         .testTarget(
-            name: "ReplicaTests", dependencies: ["Simulation", "Replica", "StateMachine", "Raft", "Bytes"],
+            name: "ReplicaTests", dependencies: ["Simulation", "API", "Replica", "StateMachine", "Raft", "Bytes"],
             swiftSettings: tests),
         .testTarget(
             name: "SimulationTests",

@@ -1,5 +1,6 @@
 import Bytes
 public import HTTP
+import ReplicaTypes
 public import StateMachine
 
 /// The stream of `GET /v1/watch`: changes of keys, session logs and heaps whose names begin with a prefix, in one order.
@@ -21,6 +22,8 @@ public final class Watch: EventSource {
     private let scopes: [AccessRules.Scope]
     /// All matching events up to here were sent.
     private(set) var position: EventPosition
+    /// The archived blocks for the next step.
+    private var loaded: Result<LoadedBlocks, RequestFailure>?
 
     public init(_ scopes: [AccessRules.Scope], after position: EventPosition) {
         self.scopes = scopes
@@ -105,7 +108,13 @@ public final class Watch: EventSource {
     public func next(_ state: StateMachine, now _: UInt64) -> EventStep {
         let end = EventPosition.endOf(revision: state.lastApplied)
         guard position < end else { return .events([], then: .nothing) }
-        switch state.feed(of: scopes, after: position, limit: Watch.maxEvents, maxBytes: Watch.maxBytes) {
+        let blocks: LoadedBlocks
+        do { blocks = try loaded.take()?.get() ?? [:] } catch {
+            return .end(ServerSentEvents.error(APIError(error).response.body))
+        }
+        switch state.feed(of: scopes, after: position, limit: Watch.maxEvents, maxBytes: Watch.maxBytes, loaded: blocks)
+        {
+        case .archived(let needed): return .archived(needed) { [self] in loaded = $0 }
         case .belowFloor(let floor):
             return .end(ServerSentEvents.error(Watch.belowFloor(floor, revision: state.lastApplied)))
         case .page(let events, let next):

@@ -5,13 +5,15 @@ import TLS
 /// Reads and verifies a backup file in one pass: the snapshot, then the contents if it has them.
 public final class BackupFileReader {
     public let state: StateMachine
-    public let hasContents: Bool
+    /// The chunks that follow the snapshot.
+    public let appendix: BackupFraming.Appendix?
     /// The chunks read so far that the cluster could not supply when the backup was taken.
     public private(set) var missingChunks: Set<Chunk.ID> = []
     private let source: any ByteSource
     private let name: String
     /// Read from the source and not yet consumed.
     private var buffer: [UInt8]
+    private var trailer: EtcdTrailer
 
     /// Reads the snapshot.
     /// - Parameter name: for messages.
@@ -37,24 +39,37 @@ public final class BackupFileReader {
         } catch let failure as SnapshotFailure {
             throw BackupFailure("\(name): \(failure)")
         }
-        hasContents = rest != nil
+        appendix = decoder.appendix
+        self.trailer = trailer
         buffer = rest ?? []
     }
 
-    /// Calls `body` for each chunk of the state, with `nil` for one that is missing, corrupt or cut off.
-    /// - Precondition: ``hasContents``.
+    public var hasContents: Bool { appendix == .contents }
+
+    /// Calls `body` for each chunk of the ``appendix``, with `nil` for one that is missing, corrupt or cut off.
     public func readContents(_ body: (Chunk, [UInt8]?) throws -> Void) throws {
-        precondition(hasContents, "\(name) has no contents")
-        for chunk in SnapshotOutline(state).chunks() {
-            while buffer.count < chunk.size, let piece = try source.next() { buffer += piece }
+        guard let appendix else { return }
+        var isDamaged = false
+        for chunk in SnapshotOutline(state).chunks(appendix) {
+            try fillBuffer(to: chunk.size)
             let bytes: [UInt8] = Array(buffer.prefix(chunk.size))
             buffer.removeFirst(bytes.count)
             let isIntact = chunk.matches(bytes)
+            if !isIntact { isDamaged = true }
             if !isIntact, bytes == chunk.placeholder { missingChunks.insert(chunk.id) }
             try body(chunk, isIntact ? bytes : nil)
         }
-        guard buffer.isEmpty, try source.next() == nil else {
+        try fillBuffer(to: EtcdTrailer.maximumSize + 1)
+        guard buffer.isEmpty || appendix == .packs && trailer.hasShape(of: buffer) && (isDamaged || trailer.isValid)
+        else {
             throw BackupFailure("\(name) is corrupt: unexpected data after the end of the backup")
+        }
+    }
+
+    private func fillBuffer(to count: Int) throws {
+        while buffer.count < count, let piece = try source.next() {
+            buffer += piece
+            if appendix == .packs { trailer.add(piece) }
         }
     }
 }
@@ -69,6 +84,9 @@ extension Chunk {
 
 /// Checks the last 32 bytes of a file from `etcdctl snapshot save`: the SHA-256 of all before them.
 private struct EtcdTrailer {
+    /// With the zeros before it, which pad the file to a multiple of 512 bytes.
+    static let maximumSize: Int = 511 + SHA256.length
+
     private let hasher: SHA256.Hasher = SHA256.Hasher()
     private var tail: [UInt8] = []
 
@@ -77,6 +95,10 @@ private struct EtcdTrailer {
         tail = Array(all.suffix(SHA256.length))
         all.removeLast(tail.count)
         hasher.add(all)
+    }
+
+    func hasShape(of rest: [UInt8]) -> Bool {
+        (SHA256.length...Self.maximumSize).contains(rest.count) && rest.dropLast(SHA256.length).allSatisfy { $0 == 0 }
     }
 
     /// Can be read once.

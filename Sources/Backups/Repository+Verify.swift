@@ -1,6 +1,6 @@
 import Bytes
 import Raft
-import StateMachine
+public import StateMachine
 
 public struct Verification: Sendable {
     public struct Backup: Sendable {
@@ -8,8 +8,8 @@ public struct Verification: Sendable {
         public fileprivate(set) var damage: [DamagedObject] = []
         /// `nil` if the snapshot is damaged.
         public fileprivate(set) var sessionCount: Int?
-        /// The heaps whose contents the cluster could not supply. With any, the backup is partial.
-        public fileprivate(set) var incompleteHeaps: [[UInt8]] = []
+        /// The data that the cluster could not supply. With any, the backup is partial.
+        public fileprivate(set) var loss: ContentsLoss = ContentsLoss()
         fileprivate var missingChunks: Set<Chunk.ID> = []
     }
 
@@ -38,7 +38,7 @@ extension Repository {
             if let outline = try Repository.noting(&backup.damage, { SnapshotOutline(try state(of: id, manifest)) }) {
                 verifiedBytes += manifest?.snapshotSize ?? 0
                 backup.sessionCount = outline.sessionCount
-                backup.incompleteHeaps = outline.heaps(with: backup.missingChunks)
+                backup.loss = outline.loss(of: backup.missingChunks)
                 if let index, index.map(\.chunk) != outline.chunks() {
                     backup.damage.append(DamagedObject(.indexes, "\(id)", .corrupt))
                 }

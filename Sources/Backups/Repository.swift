@@ -119,8 +119,8 @@ public struct Repository {
     }
 
     /// All stored copies of these chunks, whichever backup wrote them.
-    public func copies(of chunks: Set<Chunk>) throws -> Set<ChunkObject> {
-        ChunkObject.all(in: try store.list(.chunks)).filter { chunks.contains($0.chunk) }
+    public func copies(where isWanted: (Chunk) -> Bool) throws -> Set<ChunkObject> {
+        ChunkObject.all(in: try store.list(.chunks)).filter { isWanted($0.chunk) }
     }
 
     /// - Parameter decode: returns `nil` for a corrupt object.

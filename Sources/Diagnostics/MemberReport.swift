@@ -28,11 +28,14 @@ public struct MemberReport {
         document["contents_limit"] = JSONValue(status.heapContents.limit)
         document["contents_missing"] = JSONValue(status.heapContents.missing)
         document["contents_garbage"] = JSONValue(status.heapContents.garbage)
+        document["sessions_resident"] = JSONValue(UInt64(status.residentSessionBytes))
+        document["sessions_archived"] = JSONValue(UInt64(status.archivedSessionBytes))
         document["log_format"] = JSONValue(status.logContents.rawValue)
         document["held_format"] = status.heldFormat.map { JSONValue($0.rawValue) } ?? .null
         // The others are for whoever makes the whole of the parts.
         document["backups"] = status.backups.document(now: figures.now)
         document["purge_obstacle"] = status.purge.obstacle.map { .string($0) }
+        document["purge_pack_obstacle"] = status.purge.packObstacle.map { .string($0) }
         document["purge_leftovers"] = .array(status.purge.leftovers.map { .string($0) })
         document["term"] = JSONValue(status.term)
         document["leader_id"] = status.leaderID.map { .string($0) } ?? .null
@@ -76,7 +79,7 @@ public struct MemberReport {
     static let shown = [
         "client_address", "version", "started", "last_applied", "sync_p99", "request_p99", "requests", "disk_free",
         "disk_free_inodes", "state_size", "state_limit", "contents_size", "contents_limit", "contents_missing",
-        "contents_garbage", "log_format", "held_format",
+        "contents_garbage", "log_format", "held_format", "sessions_resident", "sessions_archived",
     ]
 
     var role: String { document["role"]?.string ?? "?" }

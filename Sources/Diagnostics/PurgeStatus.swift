@@ -8,6 +8,8 @@ public struct PurgeStatus: Sendable {
     public var obstacle: String?
     /// The directories with old data that the operator must remove.
     public var leftovers: [String] = []
+    /// On the leader, the reason why packs still have deleted entries.
+    public var packObstacle: String?
 
     public init() {}
 }
@@ -16,16 +18,24 @@ extension ClusterHealth {
     /// The response to `GET /v1/purge`. Completion follows from `status` alone; the members supply only the reasons.
     public func purgeDocument(index: UInt64, _ status: ReplicaStatus) -> JSONValue {
         let pending = status.purges.pendingMembers(of: status.configuration, through: index)
+        let packs = status.leaderID.flatMap { report(of: $0)?.document["purge_pack_obstacle"]?.string }
+        let blocked = packs.flatMap {
+            status.purges.latest.erasedThrough < index ? "archived entries cannot be erased: \($0)" : nil
+        }
         let rows: [JSONValue] = status.configuration.members.map { member in
             let isDone = !pending.contains(member)
             let report = report(of: member.name)
             return [
                 "node_id": .string(member.name), "done": .bool(isDone),
-                "reason": isDone ? .null : .string(Self.obstacle(of: report, index: index, status.purges.latest)),
+                "reason": isDone
+                    ? .null : .string(blocked ?? Self.obstacle(of: report, index: index, status.purges.latest)),
                 "leftovers": isDone ? [] : report?.document["purge_leftovers"] ?? [],
             ]
         }
-        return ["index": JSONValue(index), "done": .bool(pending.isEmpty), "members": .array(rows)]
+        return [
+            "index": JSONValue(index), "done": .bool(pending.isEmpty), "blocked": .bool(blocked != nil),
+            "members": .array(rows),
+        ]
     }
 
     private static func obstacle(of report: MemberReport?, index: UInt64, _ latest: PurgeProgress) -> String {
@@ -43,6 +53,12 @@ extension Trouble {
         Trouble(
             .degraded, "\(nodeID) has not erased deleted data in time: \(reason).",
             cure: "Fix the reported cause, or raise --purge-after")
+    }
+
+    public static func packsNotErased(reason: String) -> Trouble {
+        Trouble(
+            .degraded, "deleted entries remain in the archive: \(reason).",
+            cure: "Fix the reported cause; the purge then completes automatically")
     }
 
     public static func needsFormat8(_ nodeID: String, flag: String) -> Trouble {

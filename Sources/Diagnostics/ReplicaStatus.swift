@@ -34,6 +34,9 @@ public struct ReplicaStatus: Sendable {
     /// The size of the state as `--max-state-size` counts it, and the smallest limit of the members, in bytes.
     public var contentBytes = 0
     public var contentLimit = UInt64.max
+    /// The bytes of session logs in memory, and of their live entries in packs.
+    public var residentSessionBytes: Int = 0
+    public var archivedSessionBytes: Int = 0
     public var heapContents = ContentsStatus()
     /// The contents of the log that this node's `FORMAT` permits.
     public var logContents = FormatFile.LogContents.first
@@ -112,6 +115,8 @@ public struct ContentsStatus: Sendable, Equatable {
     public var garbage: UInt64 = 0
     /// The number of heaps with chunks that were on no member that answered.
     public var lostHeaps: UInt64 = 0
+    /// The same for session logs with archived entries.
+    public var lostSessions: UInt64 = 0
     /// The number of files that were found damaged or gone since the start.
     public var damaged: UInt64 = 0
 

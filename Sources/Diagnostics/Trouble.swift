@@ -264,7 +264,7 @@ extension Trouble {
     public static func lacksContents(_ name: String, missing: UInt64) -> Trouble {
         Trouble(
             .degraded,
-            "\(name) is missing \(Printable.size(missing)) of heap contents and is fetching them. Until then, only other members have them.",
+            "\(name) is missing \(Printable.size(missing)) of heap contents or archived entries and is fetching them. Until then, only other members have them.",
             cure: "Wait, and do not stop or remove another member")
     }
 

@@ -103,25 +103,31 @@ extension EtcdServer {
     func snapshot(_: EmptyRequest, _ call: EtcdCall) {
         track(call, as: .backup)
         guard call.isOpen else { return }
-        ask(.read(.snapshot, .linearizable), for: call, by: call.caller) { [environment] answer in
-            guard case .snapshot(let state) = answer else { return }
-            var encoder = SnapshotEncoder(state)
+        ask(.read(.snapshot, .linearizable), for: call, by: call.caller) { [environment, replica] answer in
+            guard case .snapshot(let state) = answer, call.isOpen else { return }
+            let backup = BackupStream(state, includesPacks: true, replica: replica)
+            var size = 0
             let (hasher, revision) = (environment.makeSHA256(), state.etcdRevision)
             let send = { (blob: [UInt8]) in
                 hasher.add(blob)
+                size += blob.count
                 // The size is not known beforehand; clients look only whether something remains.
                 call.send(SnapshotResponse.with { ($0.blob, $0.remainingBytes) = (blob, 1) }, revision: revision)
             }
             call.onWritable = {
                 while call.isWritable {
-                    if let frame = encoder.next() {
-                        send(frame)
-                    } else {
-                        send(Array(repeating: 0, count: -Int(encoder.size) & 511))
+                    switch backup.next() {
+                    case .bytes(let bytes): send(bytes)
+                    case .wait: return
+                    case .failure(let reason): return call.finish(EtcdError(.unavailable, reason))
+                    case .end:
+                        send(Array(repeating: 0, count: -size & 511))
                         call.reply(SnapshotResponse.with { $0.blob = hasher.finish() }, revision: revision)
                     }
                 }
             }
+            backup.onReady = call.onWritable
+            call.onEnd = backup.close
             call.becameWritable()
         }
     }

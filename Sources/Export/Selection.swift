@@ -9,7 +9,7 @@ public struct Selection: Sendable {
     /// Selects everything.
     public init() {}
 
-    func includes(session name: [UInt8]) -> Bool { includesSessions && matches(name) }
+    public func includes(session name: [UInt8]) -> Bool { includesSessions && matches(name) }
     func includes(key: [UInt8]) -> Bool { includesKeys && matches(key) }
 
     private func matches(_ name: [UInt8]) -> Bool { isExact ? name == prefix : name.starts(with: prefix) }

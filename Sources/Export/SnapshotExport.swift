@@ -1,10 +1,11 @@
 import Bytes
-import StateMachine
+public import StateMachine
 
 /// Exports from the snapshot of a backup, without loading it. Of a damaged snapshot it exports what is intact.
 public struct SnapshotExport {
     private let selection: Selection
     private let writer: ExportWriter
+    private let load: (ArchivedBlock) throws -> LoadedBlock?
     private var ttls: KeyTTLs = KeyTTLs()
     /// The selected log whose entries are being read.
     private var log: SessionRecord?
@@ -18,7 +19,10 @@ public struct SnapshotExport {
     /// The damage since then.
     private var damage: SnapshotFailure?
 
-    public init(_ selection: Selection, to writer: ExportWriter) {
+    /// - Parameter load: returns `nil` for a block that is missing or corrupt.
+    public init(_ selection: Selection, to writer: ExportWriter, load: @escaping (ArchivedBlock) throws -> LoadedBlock?)
+    {
+        self.load = load
         self.selection = selection
         self.writer = writer
     }
@@ -67,6 +71,7 @@ public struct SnapshotExport {
         case .entry(let entry, let timestamp):
             try add(LoggedSessionEntry(index: nextIndex, timestamp: timestamp, entry: entry))
         case .sharedChunk(let number, let entries): try takeSharedChunk(number, entries)
+        case .archived(let indexes, let block): try takeArchived(indexes, of: block)
         case .leasedKey(let key, let revision, let ttl): if selection.includes(key: key) { ttls[key, revision] = ttl }
         case .damage(let failure): damage = damage ?? failure
         }
@@ -92,6 +97,16 @@ public struct SnapshotExport {
             return writer.omit("the conversation \(name.shown) shares entries with a damaged one")
         }
         for entry in try LoggedSessionEntry.all(in: bytes, from: nextIndex) { try add(entry) }
+    }
+
+    private mutating func takeArchived(_ indexes: Range<UInt64>, of block: ArchivedBlock?) throws {
+        guard let name = log?.name else { return }
+        guard let entries = try block.flatMap(load)?.entries(in: indexes) else {
+            log = nil
+            return writer.omit(
+                "the conversation \(name.shown), whose archived entries are damaged, or were saved with --contents DIR")
+        }
+        for entry in entries { try add(entry) }
     }
 
     private mutating func pass(_ kind: String, _ name: [UInt8]) {

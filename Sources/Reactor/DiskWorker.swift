@@ -16,6 +16,8 @@ public final class DiskWorker {
         case bulk
         /// Writing, reading and hashing the chunks of heaps.
         case contents, contentReads, digests
+        /// Reading archived entries, for which clients wait.
+        case blockReads
 
         /// Chunks give way to the loop and the log where cores are short.
         fileprivate var niceness: Int32 { [.contents, .contentReads, .digests].contains(self) ? 10 : 0 }

@@ -30,7 +30,9 @@ extension Replica {
         if spaceRefusal != nil { troubles.append(.noSpace(votersWithoutSpace.map(\.name))) }
         if let trouble = confirmationTrouble { troubles.append(trouble) }
         troubles += releaseTroubles
-        let percent = Int(100 * Double(admission.contentBytes) / Double(max(1, admission.stateLimit)))
+        if let reason = archiver.obstacle { troubles.append(.archivingStopped(reason: reason)) }
+        let percent = Int(
+            100 * Double(admission.contentBytes - reclaimableBytes) / Double(max(1, admission.stateLimit)))
         if percent >= 80 { troubles.append(.stateFills(percent: percent)) }
         return troubles
     }
@@ -58,6 +60,8 @@ extension Replica {
         status.redundancy = redundancy(now: now)
         status.contentBytes = admission.contentBytes
         status.contentLimit = admission.stateLimit
+        status.residentSessionBytes = stateMachine.residentSessionBytes
+        status.archivedSessionBytes = stateMachine.archivedBytes
         status.heapContents = contentsStatus
         status.logContents = storage.logContents
         status.heldFormat = heldFormat
@@ -67,6 +71,7 @@ extension Replica {
         status.backups = stateMachine.backups
         status.purges = stateMachine.purges
         status.purge = purge.status
+        status.purge.packObstacle = purge.packs.obstacle
         return status
     }
 

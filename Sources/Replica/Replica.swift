@@ -80,6 +80,8 @@ public final class Replica {
     var sessionExpiry: SessionExpiry = SessionExpiry()
     var purge: PurgeUpkeep = PurgeUpkeep()
     var cleanup: Cleanup = Cleanup()
+    var archiver: Archiver = Archiver()
+    var promotionCheck: PromotionCheck = PromotionCheck()
     /// Set since `init`.
     var admission: Admission!
     /// The limit of the state that this node sets; `nil` until it is known.
@@ -207,6 +209,7 @@ public final class Replica {
         if wasLeader { expireSessions(now: now, wallClock: wallClock) }
         drivePurges(now: now, wallClock: wallClock)
         driveContents(now: now)
+        driveArchiver(now: now, wallClock: wallClock)
         resetFlowControl()
         proposeForwarded(now: now, wallClock: wallClock)
         reclaimForwards()
@@ -244,13 +247,14 @@ public final class Replica {
         let retried = min(
             storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,
             corruptionCheckDeadline, tokenDeadline, flowControl.deadline, contents.deadline, history.deadline,
-            purge.deadline,
+            purge.deadline, archiver.deadline,
             raft.isLeader ? min(leaseDeadline, upgradeDeadline, sessionExpiry.deadline) : .never)
         // A step that is due and could not be taken waits for another input.
         return min(ready.deadline, own, max(retried, now.advanced(byMilliseconds: 1)))
     }
 
     private func tick(now: Instant) {
+        checkPromotions(now: now)
         raft.step(.tick, now: now)
         expireRequests(now: now)
         if now >= sealDeadline {
@@ -275,6 +279,7 @@ public final class Replica {
     /// True when nothing waits for the disk, no client waits for an answer, and leadership is with another node or could not be transferred.
     public var isQuiet: Bool {
         disk.isIdle && !wantsSeal && writes.isEmpty && reads.isEmpty && leadershipTransfer.stopDeadline == nil
+            && contents.blockReads.isIdle
     }
 
     // MARK: Messages

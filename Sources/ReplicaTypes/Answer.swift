@@ -14,6 +14,8 @@ public enum Answer: Sendable {
     indirect case excerpt([UInt8], of: HeapAnswer.Heap)
     /// The bytes of a chunk.
     case bytes([UInt8])
+    /// Archived blocks, except those that have moved or gone since they were asked for.
+    case blocks(LoadedBlocks)
     /// A step of an upload or a download is done.
     case done
     /// The time that each lease lasts from now on, in milliseconds; `nil` for one that is lost.

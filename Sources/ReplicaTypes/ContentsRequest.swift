@@ -18,4 +18,9 @@ public enum ContentsRequest: Sendable {
     /// Answered by `Answer.bytes`, checked against the digest, from this disk or another member's.
     case read(Chunk.ID)
     case end(Transfer)
+    /// Answered by `Answer.blocks`.
+    case load([ArchivedBlock])
+    /// Spares all chunks of the state at this revision from this node's sweeps, until it is released.
+    case hold(revision: UInt64)
+    case release(revision: UInt64)
 }

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Replica
+import StateMachine
 
 /// One cluster's life under load and faults, from a seed: empty disks, formation, faults, then peace and convergence.
 public struct Trial {
@@ -55,6 +56,15 @@ public struct Trial {
         settings.replica.purge.delayMilliseconds = 1_000
         if seed % 7 == 3 { settings.replica.purge.deadlineMilliseconds = 12_000 }
         if seed % 7 == 4 { settings.replica.purge.defaultDeadlineMilliseconds = 12_000 }
+        // Tiny packs would exhaust a small limit, since each takes a block of the disk.
+        if settings.replica.contents.maxSize == .max {
+            settings.replica.archive.idleMilliseconds = random.pick([0, 0, 500])
+            settings.replica.archive.scanMilliseconds = random.pick([300, 1_000])
+            settings.replica.archive.limits.packBytes = random.pick([512, 16 << 10])
+            settings.replica.archive.limits.batchBytes = 4 * settings.replica.archive.limits.packBytes
+            settings.replica.archive.limits.takesShortTails = true
+            settings.replica.archive.maxLoadedBytes = random.pick([1 << 10, 1 << 20])
+        }
     }
 
     /// The faults by time.

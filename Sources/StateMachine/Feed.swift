@@ -52,6 +52,8 @@ public enum FeedPage: Sendable, Equatable {
     case page(events: [FeedEvent], next: EventPosition)
     /// Some of the requested events are no longer kept. The history is complete from this revision on.
     case belowFloor(floor: UInt64)
+    /// The next event needs these blocks: load them, and ask again.
+    case archived([ArchivedBlock])
 }
 
 extension StateMachine {
@@ -62,7 +64,8 @@ extension StateMachine {
     ///   - maxBytes: the most bytes of names and contents; exceeded only by a page of one event.
     /// - Complexity: O(log n), and a bounded number of events whether they match or not.
     public func feed(
-        of scopes: [AccessRules.Scope], after position: EventPosition, limit: Int, maxBytes: Int
+        of scopes: [AccessRules.Scope], after position: EventPosition, limit: Int, maxBytes: Int,
+        loaded: LoadedBlocks = [:]
     ) -> FeedPage {
         var found: [(resource: AccessRules.Resource, event: Event)] = []
         // All kinds are known up to here.
@@ -81,7 +84,10 @@ extension StateMachine {
         var shown: [FeedEvent] = []
         var bytes = 0
         for (resource, event) in found where event.position <= end {
-            let content = resource == .keys ? .key(event.key, event.kind) : content(of: ResourceChange(event))
+            if resource == .sessions, let blocks = blocksToLoad(for: ResourceChange(event), loaded) {
+                return shown.last.map { .page(events: shown, next: $0.position) } ?? .archived(blocks)
+            }
+            let content = resource == .keys ? .key(event.key, event.kind) : content(of: ResourceChange(event), loaded)
             let next = content.map { FeedEvent(position: event.position, $0) }
             bytes += next?.byteCount ?? 0
             if let last = shown.last, next == nil || bytes > maxBytes {
@@ -122,14 +128,23 @@ extension StateMachine {
         return .page(events: events.filter { $0.key.count == kind.count + scope.name.count }, next: next)
     }
 
+    private func blocksToLoad(for change: @autoclosure () -> ResourceChange, _ loaded: LoadedBlocks) -> [ArchivedBlock]?
+    {
+        guard contents.packCount > 0, case let change = change(), case .entry(let index, _) = change.detail else {
+            return nil
+        }
+        return sessionLogs.view(change.resource.name, loaded: loaded)?.blocksToLoad(for: index..<index + 1)
+    }
+
     /// The contents that a change of a session log or a heap has written; `nil` if a release before 0.3 has made it, which kept no detail.
-    private func content(of change: ResourceChange) -> FeedEvent.Content? {
+    private func content(of change: ResourceChange, _ loaded: LoadedBlocks) -> FeedEvent.Content? {
         let name = change.resource.name
         switch change.detail {
         case .entry(let index, let hash):
             return .entry(
                 session: name, index: index,
-                sessionLogs.get(name)?.entry(at: index, hash: hash, revision: change.position.revision))
+                sessionLogs.view(name, loaded: loaded)?.entry(at: index, hash: hash, revision: change.position.revision)
+            )
         case .entries(let indexes): return .entries(session: name, indexes)
         case .fork(let origin): return .fork(session: name, origin)
         case .trim(let first): return .trim(session: name, first: first)

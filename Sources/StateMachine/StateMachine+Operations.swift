@@ -63,6 +63,7 @@ extension StateMachine {
     /// Changes the contents of a heap. Its tags go with them.
     private mutating func perform(_ command: ContentsCommand, index: LogIndex) -> ContentsOutcome {
         let outcome = contents.perform(command, revision: index, in: configuration, history: &history)
+        if case .archive(let batch, _) = command, case .archived = outcome { return archive(batch) }
         guard case .delete(let heap, _) = command, case .deleted = outcome else { return outcome }
         let cleared = heapTags.perform(HeapCommand(heap, .clear), revision: index, history: &history)
         return cleared == .cleared(revision: index, deleted: true) ? .deleted(revision: index, existed: true) : outcome

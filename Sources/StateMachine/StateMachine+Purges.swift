@@ -13,19 +13,21 @@ extension StateMachine {
         case .request:
             purges.request(at: purgeMark)
             return .purgeRequested(index: lastApplied)
-        case .run(let mark, let includesHistory):
-            if mark == purges.mark.index { purge(includingHistory: includesHistory || purges.isRequested) }
+        case .run(let mark, let includesHistory, let isPartial):
+            if mark == purges.mark.index {
+                purge(includingHistory: includesHistory || purges.isRequested, isPartial: isPartial)
+            }
         case .report(let instance, let progress): purges.report(progress, of: instance, in: configuration)
         }
         return .noted
     }
 
-    private mutating func purge(includingHistory: Bool) {
+    private mutating func purge(includingHistory: Bool, isPartial: Bool) {
         let mark = purges.mark
         if includingHistory { history.evict(through: mark.index, etcdRevision: mark.etcdRevision) }
         idempotencyTable.redact(through: mark.clock)
         retries.redact()
         leases.dropKeys { [keys] in keys.get($0.key)?.revision != $0.revision }
-        purges.noteRun(at: purgeMark, includesHistory: includingHistory)
+        purges.noteRun(at: purgeMark, includesHistory: includingHistory, isPartial: isPartial)
     }
 }

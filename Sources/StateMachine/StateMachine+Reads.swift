@@ -61,13 +61,15 @@ extension StateMachine {
     public var sessionLogCount: Int { sessionLogs.count }
 
     /// The answer to a question about session logs.
-    public func answer(_ query: SessionQuery) -> SessionAnswer {
-        sessionLogs.answer(query, at: sessionMoment(lastApplied), isHeld: leases.isHeld)
+    public func answer(_ query: SessionQuery, loaded: LoadedBlocks = [:]) -> SessionAnswer {
+        sessionLogs.answer(query, loaded: loaded, at: sessionMoment(lastApplied), isHeld: leases.isHeld)
     }
 
     /// `nil` if the log does not exist.
-    public func sessionView(_ name: [UInt8]) -> SessionView? {
-        sessionLogs.get(name).map { SessionView(log: $0, isWriterLost: $0.status.writer.map(leases.isHeld) == false) }
+    public func sessionView(_ name: [UInt8], loaded: LoadedBlocks = [:]) -> SessionView? {
+        guard var view = sessionLogs.view(name, loaded: loaded) else { return nil }
+        view.isWriterLost = view.log.status.writer.map(leases.isHeld) == false
+        return view
     }
 
     /// The logs that commands have named after an entry; `nil` if that is no longer known.

@@ -91,7 +91,8 @@ extension StateMachine {
             guard end <= indexes.lowerBound || end == stage.first else { return .session(.indexMismatch(next: end)) }
         }
         let rejection = sizeRejection(of: command) { log in
-            let removed = log.size(from: write.truncation ?? .max) + (header?.state.byteCount ?? 0)
+            let removed =
+                log.size(from: write.truncation ?? .max, in: sessionLogs.archive) + (header?.state.byteCount ?? 0)
             let added = write.messages.reduce(state.byteCount + (stage?.size ?? 0)) { $0 + SessionEntry($1).storedSize }
             return log.size - removed + added
         }

@@ -18,12 +18,12 @@ public struct Usage: Sendable {
     public private(set) var prefixes: [Row] = []
     public private(set) var largest: [Row] = []
 
-    fileprivate init<Value>(_ map: OrderedMap<Value>, prefix: [UInt8], limit: Int, size: ([UInt8], Value) -> UInt64) {
+    /// - Parameter size: returns `nil` to end the scan.
+    fileprivate init<Value>(_ map: OrderedMap<Value>, prefix: [UInt8], limit: Int, size: ([UInt8], Value) -> UInt64?) {
         total = Row(name: prefix)
         var group: Row?
         map.forEach(from: prefix) { name, value in
-            guard name.starts(with: prefix) else { return false }
-            let size = size(name, value)
+            guard name.starts(with: prefix), let size = size(name, value) else { return false }
             total.add(size: size)
             Self.insert(Row(name: name, count: 1, size: size), into: &largest, limit: limit)
             // The names of a group are adjacent.
@@ -56,7 +56,7 @@ extension StateMachine {
         (
             Usage(sessionLogs.logs, prefix: prefix, limit: limit) { UInt64($1.size) },
             Usage(keys.map, prefix: prefix, limit: limit) { UInt64($0.count + $1.versioned.value.count) },
-            Usage(contents.heaps, prefix: prefix, limit: limit) { $1.manifest.size }
+            Usage(contents.heaps, prefix: prefix, limit: limit) { HeapContents.isPack($0) ? nil : $1.manifest.size }
         )
     }
 }

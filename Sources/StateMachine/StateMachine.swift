@@ -138,7 +138,7 @@ extension StateMachine {
         case .retryOutcomes: .zero  // Hashed with their sessions.
         case .idempotencyTable: idempotencyTable.hash
         case .keyEvents: history.keys.hash
-        case .sessionLogs: sessionLogs.hash
+        case .sessionLogs: sessionLogs.hash + sessionLogs.archive.hash
         case .sessionStages: sessionStages.logs.hash
         case .heapTags: heapTags.hash
         case .resourceChanges: history.resources.hash

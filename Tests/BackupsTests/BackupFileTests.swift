@@ -11,7 +11,7 @@ import Testing
 
     private var file: [UInt8] {
         var file = source.snapshot
-        file.insert(contentsOf: BackupFraming.contentsMarker, at: file.count - BackupFraming.endFrameSize)
+        file.insert(contentsOf: BackupFraming.Appendix.contents.marker, at: file.count - BackupFraming.endFrameSize)
         return file + Source.bytes(1) + Source.bytes(2)
     }
 

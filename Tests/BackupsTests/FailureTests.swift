@@ -1,6 +1,7 @@
 import Backups
 import Bytes
 import Raft
+import StateMachine
 import Testing
 
 /// Backups of a cluster, or in a store, that is already broken.
@@ -16,7 +17,7 @@ import Testing
         let partial = try source.backUp([1, 2], to: repository, lost: [2]).manifest
         #expect(partial.missingChunks == [Source.chunk(2).id])
         let verified = try #require(try repository.verify(BackupSelection()).backups.first)
-        #expect(verified.damage == [] && verified.incompleteHeaps == [Array("h1".utf8)])
+        #expect(verified.damage == [] && verified.loss.heaps == [Array("h1".utf8)])
         #expect(try source.backUp([1], to: repository, lost: [1]).manifest.missingChunks == [])
     }
 

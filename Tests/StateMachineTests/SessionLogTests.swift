@@ -263,7 +263,7 @@ struct SessionLogTests {
                     return true
                 }
                 #expect(found == model, "seed \(seed) step \(step)")
-                #expect(log.latest?.entry == model.last, "seed \(seed) step \(step)")
+                #expect(log.indexes.last.map(log.entry)?.entry == model.last, "seed \(seed) step \(step)")
                 // Its chunks are those of a log that was never cut.
                 var fresh = SessionLog(first: first)
                 for entry in model { fresh.append(entry.encode(timestamp: 7)) }

@@ -62,6 +62,19 @@ extension ReplicaClient {
         }
     }
 
+    /// Reads archived blocks for a caller that may read their log.
+    public func load(
+        _ blocks: [ArchivedBlock], then completion: @escaping (Result<LoadedBlocks, RequestFailure>) -> Void
+    ) {
+        ask(.contents(.load(blocks)), by: .nodeOperator) { answer in
+            switch answer {
+            case .blocks(let loaded): completion(.success(loaded))
+            case .failed(let failure): completion(.failure(failure))
+            default: preconditionFailure("a read of blocks was answered with \(answer)")
+            }
+        }
+    }
+
     /// Waits until this node has applied every write that was acknowledged before, on any node.
     /// - Parameter completion: gets the index of the last applied entry.
     public func readBarrier(then completion: @escaping (Result<UInt64, RequestFailure>) -> Void) {

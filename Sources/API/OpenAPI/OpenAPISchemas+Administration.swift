@@ -35,7 +35,8 @@ extension OpenAPISchemas {
 
     static let storage: String = """
         {"PurgeStarted": {"fields": {"index": "count"}},
-         "Purge": {"fields": {"index": "count", "done": "boolean", "members": [{"fields": {"node_id": "string",
+         "Purge": {"fields": {"index": "count", "done": "boolean", "blocked": "boolean",
+            "members": [{"fields": {"node_id": "string",
             "done": "boolean", "reason": "string|null", "leftovers": ["string"]}}]}},
          "Usage": {"fields": {"size": "count", "staged": "count",
             "sessions": "UsageGroup", "keys": "UsageGroup", "heaps": "UsageGroup"}},
@@ -60,6 +61,7 @@ extension OpenAPISchemas {
                 "sync_p99": "number|null", "request_p99": "number|null", "requests": "integer|null",
                 "disk_free": "integer|null", "disk_free_inodes": "integer|null", "state_size": "integer|null",
                 "state_limit": "integer|null", "contents_size": "integer|null", "contents_limit": "integer|null",
+                "sessions_resident": "integer|null", "sessions_archived": "integer|null",
                 "contents_missing": "integer|null", "contents_garbage": "integer|null", "log_format": "integer|null",
                 "held_format": "integer|null"}}],
             "events": [{"fields": {"time": "time", "node_id": "string", "level": {"enum": ["info", "warning", "error"]},

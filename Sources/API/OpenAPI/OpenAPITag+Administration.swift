@@ -35,7 +35,8 @@ extension OpenAPITag {
             operations: [
                 .init(
                     request: "GET /v1/backup", id: "getSnapshot",
-                    summary: "Streams a snapshot of the state, without heap contents.", answer: .bytes,
+                    summary: "Streams a snapshot of the state with its archived entries, without heap contents.",
+                    answer: .bytes,
                     answerHeaders: [.fileName, .omittedHeaps]),
                 .init(
                     request: "GET /v1/chunks/{name}", id: "getChunk",

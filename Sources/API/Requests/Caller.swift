@@ -127,7 +127,8 @@ extension Caller {
         case .deleteSessions(let prefix): try requireWriteAll(.sessions, prefix: prefix)
         // A caller finds only its own sessions.
         case .mcpSession: break
-        case .token, .backup, .lease(.expire), .contents(.sweep), .announce, .publishSettings, .compareHashes,
+        case .token, .backup, .lease(.expire), .contents(.sweep), .contents(.archive), .announce, .publishSettings,
+            .compareHashes,
             .reportHash, .upgrade, .expireSessions, .purge:
             throw forbidden("administer the cluster")
         }

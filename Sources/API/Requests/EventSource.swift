@@ -1,3 +1,4 @@
+public import ReplicaTypes
 public import StateMachine
 
 /// Produces the events of one stream of server-sent events from the replicated history. It stores a position and no events, so a slow
@@ -54,6 +55,8 @@ public enum EventStep {
     case events([UInt8], then: Rest)
     /// Events of about this many bytes, which take too long to encode on the event loop. There may be more.
     case largeEvents(byteCount: Int, encode: @Sendable () -> [UInt8])
+    /// The next event needs archived blocks. Pass them to `supply`, and ask again.
+    case archived([ArchivedBlock], supply: (Result<LoadedBlocks, RequestFailure>) -> Void)
     /// The stream cannot continue; the last text to send.
     case end([UInt8])
 

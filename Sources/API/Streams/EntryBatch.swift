@@ -8,6 +8,8 @@ struct EntryBatch {
     private(set) var current: UInt64
     /// The rest of that entry: JSON, or the contents of a string, which are yet to be escaped.
     private var parts: FIFO<(bytes: ArraySlice<UInt8>, isText: Bool)> = FIFO()
+    /// The bytes of its parts that are encoded.
+    private var encodedBytes: Int = 0
 
     init(_ indexes: Range<UInt64>) {
         self.indexes = indexes
@@ -16,17 +18,21 @@ struct EntryBatch {
 
     var isComplete: Bool { current == indexes.upperBound }
 
+    /// Drops its references to the stored bytes. The next step finds them again.
+    mutating func releaseEntry() { parts = FIFO() }
+
     /// Appends to `text` until it has about `limit` bytes.
     /// - Precondition: the log has the entries from ``current`` on.
     mutating func encode(_ log: SessionView, as request: StreamRequest, limit: Int, into text: inout [UInt8]) {
         guard !indexes.isEmpty else { return text += "[]".utf8 }
         repeat {
             if parts.isEmpty {
-                text.append(UInt8(ascii: current == indexes.lowerBound ? "[" : ","))
+                if encodedBytes == 0 { text.append(UInt8(ascii: current == indexes.lowerBound ? "[" : ",")) }
                 split(log[current], as: request, limit: limit)
+                skipEncoded()
             }
             encodePart(limit: limit, into: &text)
-            if parts.isEmpty { current += 1 }
+            if parts.isEmpty { (current, encodedBytes) = (current + 1, 0) }
         } while !isComplete && text.count < limit
         if isComplete { text.append(UInt8(ascii: "]")) }
     }
@@ -47,7 +53,7 @@ struct EntryBatch {
         }
         var start = 0
         for gap in gaps {
-            parts.append((json.bytes[start..<gap.offset], false))
+            if start < gap.offset { parts.append((json.bytes[start..<gap.offset], false)) }
             parts.append((gap.bytes, gap.isText))
             start = gap.offset
         }
@@ -68,11 +74,21 @@ struct EntryBatch {
         return (try? JSONParser.parse(strict, maxDepth: 48)) != nil
     }
 
+    private mutating func skipEncoded() {
+        var remaining = encodedBytes
+        while remaining > 0 {
+            let (bytes, isText) = parts.removeFirst()
+            if remaining < bytes.count { parts.prepend([(bytes.dropFirst(remaining), isText)]) }
+            remaining -= bytes.count
+        }
+    }
+
     private mutating func encodePart(limit: Int, into text: inout [UInt8]) {
         let (bytes, isText) = parts.removeFirst()
         var end = min(bytes.endIndex, bytes.startIndex + limit)
         // Escaping needs whole characters.
         while end < bytes.endIndex, bytes[end] & 0xC0 == 0x80 { end += 1 }
+        encodedBytes += end - bytes.startIndex
         if end < bytes.endIndex { parts.prepend([(bytes[end...], isText)]) }
         guard isText else { return ServerSentEvents.append(json: bytes[..<end], to: &text) }
         var json = JSONWriter()

@@ -8,6 +8,8 @@ struct LogReader {
     enum Step {
         /// Nothing to send until the log changes or time passes.
         case wait
+        /// Load these blocks, and ask again.
+        case load([ArchivedBlock])
         case respond(HTTPResponse)
         /// A part of the body; `head` comes with the first.
         case write(head: HTTPResponse?, [UInt8], then: Rest)
@@ -26,6 +28,8 @@ struct LogReader {
     /// After `batch`; `nil` until the log is found.
     private var position: StreamOffset?
     private var batch: EntryBatch?
+    /// The archived blocks of the current or next batch.
+    var loaded: LoadedBlocks = [:]
     private var hasHead: Bool = false
     private var wasAbsent: Bool = false
     private var begunAt: UInt64?
@@ -47,7 +51,7 @@ struct LogReader {
         func hasPassed(_ duration: UInt64, since start: UInt64?) -> Bool {
             start.map { hasClientLeft || now - $0 >= duration } ?? false
         }
-        guard let log = state.sessionView(request.name) else {
+        guard let log = state.sessionView(request.name, loaded: loaded) else {
             wasAbsent = true
             let mayAppear = position == nil && (request.start == .first || request.start == .now)
             if mayAppear, !hasPassed(request.wait, since: begunAt) { return .wait }
@@ -80,6 +84,12 @@ struct LogReader {
         return isDue ? sendControl(StreamControl(at: end, of: log), after: [], now: now, isLast: true) : .wait
     }
 
+    /// Frees the memory of archived entries for other readers.
+    mutating func releaseBlocks() {
+        loaded = [:]
+        batch?.releaseEntry()
+    }
+
     /// Ends the response with an error. After a 503, the client resumes at another node.
     func fail(_ error: APIError) -> Step {
         guard hasHead else { return .respond(request.response(to: error)) }
@@ -106,8 +116,15 @@ struct LogReader {
         text.reserveCapacity(768)
         if isEvents, batch == nil { text += "event: data\ndata: ".utf8 }
         let maxBytes = isEvents ? limits.stepBytes : limits.pageBytes
-        var batch = batch.take() ?? EntryBatch(log.page(from: start.next, maxBytes: maxBytes))
+        let remaining =
+            batch.map { $0.current..<$0.indexes.upperBound } ?? log.page(from: start.next, maxBytes: maxBytes)
+        if let blocks = log.blocksToLoad(for: remaining) {
+            releaseBlocks()
+            return .load(blocks)
+        }
+        var batch = batch.take() ?? EntryBatch(remaining)
         batch.encode(log, as: request, limit: limits.stepBytes, into: &text)
+        if !log.isArchived(batch.current) { loaded = [:] }
         if !batch.isComplete { self.batch = batch }
         let end = StreamOffset(epoch: start.epoch, next: batch.indexes.upperBound, cluster: start.cluster)
         position = end

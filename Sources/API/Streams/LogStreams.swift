@@ -16,7 +16,7 @@ public final class LogStreams {
     }
 
     public final class Stream {
-        fileprivate enum Stage { case awaitingBarrier, idle, queued, closed }
+        fileprivate enum Stage { case awaitingBarrier, idle, queued, loading, closed }
 
         fileprivate var reader: LogReader
         /// `nil` once it is closed.
@@ -105,6 +105,7 @@ public final class LogStreams {
         guard streams.remove(stream) else { return }
         stream.stage = .closed
         stream.channel = nil
+        stream.reader.releaseBlocks()
         openCalls.close(stream.registration.take())
         let name = stream.reader.request.name
         if byName[name]?.remove(stream) == true, byName[name]?.isEmpty == true { byName[name] = nil }
@@ -139,7 +140,10 @@ public final class LogStreams {
 
     private func tick() {
         if now - barrierSentAt >= Self.barrierMilliseconds { confirm { _ in } }
-        for stream in streams.elements { resume(stream) }
+        for stream in streams.elements {
+            if stream.channel?.isWritable == false { stream.reader.releaseBlocks() }
+            resume(stream)
+        }
     }
 
     // MARK: Turns
@@ -182,7 +186,7 @@ public final class LogStreams {
             : stream.reader.next(state, now: now, hasClientLeft: channel.hasClientLeft)
         perform(step, stream)
         return switch step {
-        case .wait: 1 << 10
+        case .wait, .load: 1 << 10
         case .respond(let response): max(1 << 10, response.bodyByteCount)
         case .write(_, let text, _): max(1 << 10, text.count)
         }
@@ -192,6 +196,16 @@ public final class LogStreams {
         guard let channel = stream.channel else { return }
         switch step {
         case .wait: break
+        case .load(let blocks):
+            stream.stage = .loading
+            replica.load(blocks) { [self] result in
+                guard stream.stage == .loading else { return }
+                do throws(RequestFailure) { stream.reader.loaded = try result.get() } catch {
+                    return perform(stream.reader.fail(APIError(error)), stream)
+                }
+                stream.stage = .idle
+                resume(stream)
+            }
         case .respond(let response):
             close(stream)
             channel.respond(response)

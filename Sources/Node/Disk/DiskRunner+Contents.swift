@@ -8,6 +8,7 @@ import TLS
 extension DiskRunner {
     func perform(_ job: ChunkJob, completion: @escaping (ChunkJob.Result) -> Void) {
         let work = { @Sendable [image] in job.perform(in: image, digest: ContentDigest.sha256) }
+        if case .archive(.load) = job { return worker.submit(.blockReads, work, completion: completion) }
         guard case .read = job else { return run(.digests, work, completion) }
         throttle.schedule { [worker] in worker.submit(.contentReads, work, completion: completion) }
     }

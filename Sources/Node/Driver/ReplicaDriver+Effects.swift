@@ -27,8 +27,8 @@ extension ReplicaDriver {
         case .answer(let answer, let id): self.answer(answer, to: id)
         case .answerLater(let query, let id):
             loop.defer(isSmall: query.isPointLookup) { [weak self] in
-                guard let self else { return }
-                self.answer(replica.result(of: query), to: id)
+                guard let self, let result = replica.result(of: query, for: id) else { return }
+                self.answer(result, to: id)
             }
         case .requestJoin(let target, let nodeID, let address, let asLearner):
             let call = JoinCall(nodeID: nodeID, address: address, asLearner: asLearner)
@@ -134,7 +134,7 @@ extension ReplicaDriver {
 
     /// Logs once that the disk fills up.
     func reportFillingDisk() {
-        let trouble = fillingDisk ?? lowInodes
+        let trouble = fillingDisk ?? lowInodes ?? fillingArchive
         if let trouble, !hasReportedFillingDisk { note(.warning, "\(trouble)") }
         hasReportedFillingDisk = trouble != nil
     }

@@ -79,8 +79,19 @@ extension ReplicaDriver {
     }
 
     private func addContents(_ status: ContentsStatus, to document: inout MetricsDocument) {
-        document.add("raftd_contents_heaps", "Heaps that have contents.", replica.stateMachine.contents.heaps.count)
-        document.add("raftd_contents_size_bytes", "Disk space used by heap contents on this node.", status.size)
+        document.add("raftd_contents_heaps", "Heaps that have contents.", replica.stateMachine.contents.heapCount)
+        document.add(
+            "raftd_sessions_resident_bytes", "Memory used by session logs.", replica.stateMachine.residentSessionBytes)
+        document.add("raftd_sessions_archivable_bytes", "Memory that archiving can free.", replica.reclaimableBytes)
+        document.add(
+            "raftd_sessions_archived_bytes", "Size of the archived entries of session logs.",
+            replica.stateMachine.archivedBytes)
+        document.add("raftd_archive_packs", "Files of archived entries.", replica.stateMachine.contents.packCount)
+        document.add(
+            "raftd_archive_lost_sessions", "Session logs with archived entries on no reachable member.",
+            status.lostSessions)
+        document.add(
+            "raftd_contents_size_bytes", "Disk space used by heap contents and packs on this node.", status.size)
         document.add("raftd_contents_limit_bytes", "This node's --max-contents-size.", status.limit)
         document.add("raftd_contents_missing_bytes", "Size of the heap contents missing on this node.", status.missing)
         document.add(

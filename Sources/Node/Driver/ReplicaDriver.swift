@@ -137,7 +137,7 @@ final class ReplicaDriver: ReplicaAccess {
         let now = loop.nowNanoseconds
         switch answer {
         // Steps of a transfer are no requests.
-        case .done, .bytes: break
+        case .done, .bytes, .blocks: break
         default:
             requests.record(nanoseconds: now - start, now: now)
             if !loop.isDoingLongWork, answerSlice.isSpent(on: loop) {

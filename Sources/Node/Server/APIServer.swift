@@ -314,7 +314,7 @@ final class APIServer {
         switch handler {
         case .watch: try watch(request, handle)
         case .logStream: try LogStreamChannel.serve(request, handle, by: logStreams)
-        case .backup: try Backup.take(of: replica, by: request.caller, handle, openCalls)
+        case .backup: try Backup.take(of: replica, request, handle, openCalls)
         case .etcd: GatewayChannel.serve(request, handle, by: etcd)
         case .upload: try transfers.upload(request, handle)
         case .download: try transfers.download(request, handle)

@@ -5,28 +5,31 @@ import Startup
 import StateMachine
 import Transport
 
-/// One `GET /v1/backup`: streams a snapshot of the state, without the contents of heaps. A backup that ends early
+/// One `GET /v1/backup`: streams a snapshot of the state with its packs, without the contents of heaps. A backup that ends early
 /// resets its connection.
 final class Backup {
     private let openCalls: OpenCalls
-    private var encoder: SnapshotEncoder
+    private let source: BackupStream
     private var registration: OpenCalls.Call?
     private var stream: ResponseStream?
 
-    private init(_ state: StateMachine, _ openCalls: OpenCalls) {
+    private init(_ source: BackupStream, _ openCalls: OpenCalls) {
         self.openCalls = openCalls
-        encoder = SnapshotEncoder(state)
+        self.source = source
     }
 
     /// - Throws: 503 if there are too many backups, or the state is corrupt.
     static func take(
-        of replica: any ReplicaAccess, by caller: Caller, _ handle: ResponseHandle, _ openCalls: OpenCalls
+        of replica: any ReplicaAccess, _ request: APIRequest, _ handle: ResponseHandle, _ openCalls: OpenCalls
     ) throws(APIError) {
         do { try openCalls.checkAdmission(of: .backup) } catch { throw APIError(error) }
+        let caller = request.caller
+        // A header, since raftctl also sends it to older nodes, which reject unknown parameters.
+        let includesPacks = request.http.headers.first("raftd-packs") != "omit"
         replica.ask(.read(.snapshot, .linearizable), by: caller) { answer in
             guard case .snapshot(let state) = answer else { return handle.respond(answer.refusal) }
-            Backup(state, openCalls).start(
-                at: state.lastApplied, heapCount: state.contents.heaps.count, by: caller, handle)
+            Backup(BackupStream(state, includesPacks: includesPacks, replica: replica), openCalls).start(
+                at: state.lastApplied, heapCount: state.contents.heapCount, by: caller, handle)
         }
     }
 
@@ -34,6 +37,7 @@ final class Backup {
         do {
             registration = try openCalls.open(.backup, by: caller) { [self] _ in abort() }
         } catch {
+            finish()
             return handle.respond(APIError(error).response)
         }
         let head = HTTPResponse(
@@ -44,6 +48,7 @@ final class Backup {
                 HTTPHeader("Raftd-Omitted-Heap-Contents", String(heapCount)),
             ])
         stream = handle.stream(head, onEvent: take)
+        source.onReady = pump
         pump()
     }
 
@@ -59,11 +64,14 @@ final class Backup {
 
     private func pump() {
         while let stream, stream.isWritable {
-            guard let frame = encoder.next() else {
+            switch source.next() {
+            case .bytes(let bytes): stream.write(bytes)
+            case .wait: return
+            case .failure: return abort()
+            case .end:
                 stream.end()
                 return finish()
             }
-            stream.write(frame)
         }
     }
 
@@ -74,6 +82,7 @@ final class Backup {
 
     private func finish() {
         stream = nil
+        source.close()
         openCalls.close(registration.take())
     }
 }

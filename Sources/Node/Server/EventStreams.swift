@@ -37,7 +37,7 @@ final class EventStreams {
         fileprivate var owesWord = false
         /// True if its source holds an event back.
         fileprivate var isHoldingBack = false
-        /// True while large events wait for room or for a worker.
+        /// True while large events wait for room or for a worker, or archived ones for the disk.
         fileprivate var isEncoding: Bool = false
 
         fileprivate init(_ source: any EventSource, now: UInt64) {
@@ -237,6 +237,15 @@ final class EventStreams {
             response.write(byteCount: byteCount, encode) { [weak self] in
                 stream.isEncoding = false
                 stream.lastSent = self?.loop.nowNanoseconds ?? 0
+                self?.wake(stream)
+            }
+            return 1
+        case .archived(let blocks, let supply):
+            stream.standing = .blocked
+            stream.isEncoding = true
+            replica.load(blocks) { [weak self] result in
+                supply(result)
+                stream.isEncoding = false
                 self?.wake(stream)
             }
             return 1

@@ -49,6 +49,8 @@ public enum Event: Sendable {
     case corrupt([InstanceID])
     /// The members that lack so much of the log that they confirm no new entry for a while. Only for the fault tolerance.
     case lagging([Member.Number])
+    /// The learners that must not be promoted yet, even if they have the whole log.
+    case unpromotable([Member.Number])
     /// The state machine now holds the leader's snapshot of this position, and the log before it is void.
     ///
     /// Step this event when the reset of the log is handed to the disk, not when it is done: later entries are written behind it.

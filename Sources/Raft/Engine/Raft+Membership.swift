@@ -46,6 +46,7 @@ extension Raft {
         let limit = settings.electionTimeoutMinMilliseconds
         let ready = progress.first { progress in
             configuration[progress.number]?.isToBePromoted == true && progress.instance != nil && progress.hasSpace
+                && !unpromotable.contains(progress.number)
                 && now.milliseconds(since: progress.lastContact) < limit
                 && progress.catchUp.isDone(limitMilliseconds: limit, now: now)
         }

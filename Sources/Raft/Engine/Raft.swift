@@ -51,6 +51,7 @@ public struct Raft: Sendable {
     public internal(set) var corrupt: [InstanceID] = []
     /// The members that lack much of the log, as this leader has found.
     public internal(set) var lagging: [Member.Number] = []
+    var unpromotable: [Member.Number] = []
     /// The last entry that a leader has called committed since this node started.
     var committedHeard = LogPosition.zero
     /// The last read index from a leader; see ``commitReadIndex()``.
@@ -160,6 +161,7 @@ public struct Raft: Sendable {
         case .storage(let state): noteStorage(state, now: now)
         case .corrupt(let instances): noteCorruptMembers(instances)
         case .lagging(let members): lagging = members
+        case .unpromotable(let members): unpromotable = members
         case .snapshotInstalled(let position, let configuration, let index):
             installSnapshot(position, configuration: configuration, configurationIndex: index)
         case .compacted(let position): compact(through: position)

@@ -201,6 +201,10 @@ struct ChunkLedger: Sendable {
         }
     }
 
+    func wasInUse(_ id: Chunk.ID, atAnyOf revisions: [UInt64]) -> Bool {
+        revisions.contains { revision in self[id].map { $0.namedAt <= revision && revision < $0.releasedAt } ?? false }
+    }
+
     /// Ascending.
     func garbage(inShard shard: Int) -> [Chunk.ID] { shards[shard].garbage.sorted() }
 }

@@ -9,6 +9,7 @@ final class Contents {
         case fetch(Fetch, from: Member)
         case inventory(InstanceID)
         case audit(InstanceID, epoch: LogPosition)
+        case promotion(InstanceID)
     }
 
     /// The purpose of a ``ChunkJob``.
@@ -20,6 +21,9 @@ final class Contents {
         case file(Fetch, since: Instant)
         /// This node's file is read for another member.
         case serving(Chunk.ID, since: Instant, PeerHeader, token: UInt64)
+        case blocks(BlockRead)
+        case archiver(step: UInt64)
+        case loss
     }
 
     var ledger: ChunkLedger
@@ -31,6 +35,7 @@ final class Contents {
     var repair = Repair()
     var scrub: Scrub
     var excerpts = Excerpts()
+    var blockReads: BlockReads = BlockReads()
     /// The work under way, by number; looked up.
     var questions: [UInt64: Question] = [:]
     var jobs: [UInt64: Job] = [:]
@@ -64,6 +69,7 @@ extension Replica {
         driveSweeps(now: now)
         driveUploads(now: now)
         driveExcerpts(now: now)
+        driveBlockReads(now: now)
         driveFetches(now: now)
         if contents.sweeps.hasCaughtUp, !admission.isRemoved, !isStopping {
             driveRepair(now: now)
@@ -89,6 +95,15 @@ extension Replica {
             contents.sweeps.spared[transfer] = chunks
             answer(.done, to: id)
         case .read(let chunk): fetch(chunk, for: .client(id), now: now)
+        case .load(let blocks): load(blocks, for: .client(id))
+        case .hold(let revision):
+            contents.sweeps.heldRevisions.append(revision)
+            answer(.done, to: id)
+        case .release(let revision):
+            let place = contents.sweeps.heldRevisions.firstIndex(of: revision)
+            if let place { contents.sweeps.heldRevisions.remove(at: place) }
+            contents.sweeps.urgentUntil = max(contents.sweeps.urgentUntil, stateMachine.contents.sweep + 1)
+            answer(.done, to: id)
         case .end(let transfer):
             contents.sweeps.spared[transfer] = nil
             endUpload(transfer)
@@ -97,12 +112,16 @@ extension Replica {
     }
 
     /// Follows the entry just applied, which was about contents.
-    func contentsApplied() {
+    func contentsApplied(_ outcome: ContentsOutcome) {
         contents.wake()
+        if !archiver.isIdle { archiver.wake() }
         let state = stateMachine.contents
         guard let change = state.latest, change.revision == stateMachine.lastApplied else { return }
         contents.ledger.name(change.added, at: change.revision)
         contents.ledger.release(change.dropped, at: change.revision, under: state.sweep)
+        guard case .archived(let rejected) = outcome else { return }
+        archiver.rejectedBlocks = rejected
+        if !change.dropped.isEmpty { contents.sweeps.urgentUntil = state.sweep + 2 }
     }
 
     // MARK: Other members
@@ -132,6 +151,7 @@ extension Replica {
         case .fetch(let fetch, let member): fetchAnswered(fetch, by: member, response, now: now)
         case .inventory(let instance): inventoryTold(by: instance, response)
         case .audit(let instance, let epoch): noteInventory(response, of: instance, epoch: epoch, now: now)
+        case .promotion(let instance): notePacks(response, of: instance)
         case nil: break
         }
     }
@@ -154,6 +174,10 @@ extension Replica {
         case .serving(let id, let since, let header, let token):
             let bytes = judgeFile(of: id, result, readSince: since, now: now)
             reply(.chunks(bytes.map(ChunkResponse.bytes) ?? .missing), to: header, token: token)
+        case .blocks(let read):
+            if case .archive(.blocks(let blocks)) = result { blocksLoaded(blocks, for: read, now: now) }
+        case .archiver(let step): if case .archive(let result) = result { archiver.receive(result, step: step) }
+        case .loss: if case .archive(.loss(let loss)) = result { lossFound(loss, now: now) }
         case nil: preconditionFailure("chunk job \(number) was not started")
         }
     }

@@ -1,4 +1,5 @@
 public import Raft
+import StateMachine
 
 extension Replica {
     /// A member is a little behind after most uploads. That is a trouble from this time on, in milliseconds, or from this size.
@@ -10,7 +11,8 @@ extension Replica {
         status.limit = settings.contents.maxSize
         status.missing = UInt64(contents.ledger.missingBytes)
         status.garbage = UInt64(contents.ledger.garbageBytes)
-        status.lostHeaps = UInt64(contents.repair.lostHeaps.count)
+        status.lostHeaps = UInt64(contents.repair.loss.heaps.count)
+        status.lostSessions = UInt64(contents.repair.loss.sessions.count)
         status.damaged = contents.scrub.damaged
         return status
     }
@@ -19,7 +21,7 @@ extension Replica {
     public func contentsTrouble(now: Instant) -> Trouble? {
         let (status, name) = (contentsStatus, identity.nodeID)
         guard !admission.isRemoved else { return nil }
-        if status.lostHeaps > 0 { return .contentsLost(of: contents.repair.lostHeaps, silent: contents.repair.silent) }
+        if let lost = contents.repair.troubles.first { return lost }
         if let since = contents.repair.missingSince {
             if let (reason, time) = contents.writer.shortage, time >= since,
                 now.milliseconds(since: time) < 10 * settings.stallRetryMilliseconds
@@ -33,6 +35,6 @@ extension Replica {
             }
         }
         let percent = Int(100 * Double(status.size - status.garbage) / Double(max(1, status.limit)))
-        return percent >= 90 ? .contentsFill(name, percent: percent) : nil
+        return percent >= 90 && stateMachine.contents.packCount == 0 ? .contentsFill(name, percent: percent) : nil
     }
 }

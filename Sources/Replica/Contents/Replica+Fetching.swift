@@ -19,6 +19,7 @@ final class Fetch {
         /// A client that wants this chunk.
         case client(ClientRequest.ID)
         case excerpt(Excerpt)
+        case blocks(BlockRead)
         case repair
         case scrub
     }
@@ -149,6 +150,7 @@ extension Replica {
             case .hold(let hold): settle(hold, now: now)
             case .client(let request): answer(result, to: request)
             case .excerpt(let excerpt): add(result, to: excerpt)
+            case .blocks(let read): packFetched(id, bytes, silent: fetch.silent, for: read, now: now)
             case .repair: contents.repair.running -= 1
             case .scrub: contents.scrub.isReading = false
             }

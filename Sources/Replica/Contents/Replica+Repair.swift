@@ -21,8 +21,17 @@ struct Repair {
     /// The chunks that no source had when they were sought last, and the members that were silent then.
     fileprivate var lost: Set<Chunk.ID> = []
     private(set) var silent: [String] = []
-    /// The heaps that have such chunks.
-    fileprivate(set) var lostHeaps: [String] = []
+    /// Their size, if every member has responded; else 0.
+    fileprivate(set) var lostBytes: Int = 0
+    /// The data in such chunks, and the time of the next search for it; `nil` while a worker searches.
+    fileprivate(set) var loss: ContentsLoss = ContentsLoss()
+    fileprivate var nextSearch: Instant? = .zero
+
+    var troubles: [Trouble] {
+        let heaps = loss.heaps.map { String(decoding: $0, as: UTF8.self) }
+        return (loss.sessions.isEmpty ? [] : [.archiveLost(of: loss.sessions, silent: silent)])
+            + (heaps.isEmpty ? [] : [.contentsLost(of: heaps, silent: silent)])
+    }
 
     mutating func note(_ id: Chunk.ID, isLost: Bool, silent: [String]) {
         if isLost { lost.insert(id) } else { lost.remove(id) }
@@ -35,7 +44,7 @@ extension Replica {
         guard contents.ledger.missingBytes > 0 else {
             contents.ledger.wanted = FIFO()
             (contents.repair.tried, contents.repair.missingSince) = ([], nil)
-            (contents.repair.lost, contents.repair.lostHeaps) = ([], [])
+            (contents.repair.lost, contents.repair.lostBytes, contents.repair.loss) = ([], 0, ContentsLoss())
             return
         }
         if contents.repair.missingSince == nil { contents.repair.missingSince = now }
@@ -56,7 +65,7 @@ extension Replica {
         contents.wake(at: now.advanced(byMilliseconds: settings.retryDelayMilliseconds))
     }
 
-    /// Puts what was tried in vain behind what is wanted, and finds the heaps that are lost. The more chunks there are, the rarer.
+    /// Puts what was tried in vain behind what is wanted, and finds the data that is lost. The more chunks there are, the rarer.
     private func beginRepairPass(now: Instant) {
         let pause = settings.stallRetryMilliseconds * UInt64(1 + contents.ledger.count / 100_000)
         contents.repair.nextPass = now.advanced(byMilliseconds: pause)
@@ -67,17 +76,24 @@ extension Replica {
         contents.repair.leftOver = left.first
         contents.repair.tried = []
         let lost = contents.repair.lost.filter { contents.ledger[$0]?.isMissing == true }
-        var heaps: [String] = []
-        stateMachine.contents.heaps.forEach { heap, stored in
-            guard !lost.isEmpty else { return false }
-            if stored.manifest.chunks.contains(where: { lost.contains($0.id) }) {
-                heaps.append(String(decoding: heap, as: UTF8.self))
-            }
-            return true
+        contents.repair.lost = lost
+        contents.repair.lostBytes =
+            contents.repair.silent.isEmpty ? lost.reduce(0) { $0 + (contents.ledger[$1]?.size ?? 0) } : 0
+        // A lagging node refers to chunks that the others have deleted.
+        guard !lost.isEmpty, raft.leader == nil || staleness(now: now) == nil else {
+            return contents.repair.loss = ContentsLoss()
         }
-        if !heaps.isEmpty, contents.repair.lostHeaps.isEmpty {
-            report(.error, "\(Trouble.contentsLost(of: heaps, silent: contents.repair.silent))")
-        }
-        (contents.repair.lost, contents.repair.lostHeaps) = (lost, heaps)
+        guard let due = contents.repair.nextSearch, now >= due else { return }
+        contents.repair.nextSearch = nil
+        start(.archive(.findLoss(stateMachine.sessionArchive, lost)), .loss)
+    }
+
+    func lossFound(_ loss: ContentsLoss, now: Instant) {
+        contents.repair.nextSearch = now.advanced(byMilliseconds: UInt64(stateMachine.sessionLogCount / 100))
+        guard !contents.repair.lost.isEmpty else { return }
+        let known = contents.repair.troubles.count
+        contents.repair.loss = loss
+        guard contents.repair.troubles.count > known else { return }
+        for trouble in contents.repair.troubles { report(.error, "\(trouble)") }
     }
 }

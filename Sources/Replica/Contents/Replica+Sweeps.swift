@@ -12,6 +12,10 @@ struct Sweeps {
     fileprivate var garbageSince: Instant?
     /// The chunks of running downloads.
     var spared: [ContentsRequest.Transfer: [Chunk]] = [:]
+    /// The revisions of the backups that this node streams.
+    var heldRevisions: [UInt64] = []
+    /// Sweeps are urgent up to this one, so that the space of deleted conversations returns soon.
+    var urgentUntil: UInt64 = 0
 
     /// The most chunks that one turn checks.
     fileprivate static let maximumLooks: Int = 4096
@@ -52,7 +56,7 @@ extension Replica {
             return contents.sweeps.garbageSince = nil
         }
         var interval = settings.contents.sweepMilliseconds
-        if isRoomShort(now: now) || contents.ledger.hasGarbageToPurge {
+        if isRoomShort(now: now) || contents.ledger.hasGarbageToPurge || sweep < contents.sweeps.urgentUntil {
             interval = min(interval, settings.contents.urgentSweepMilliseconds)
         }
         var since = contents.sweeps.garbageSince ?? now
@@ -79,6 +83,7 @@ extension Replica {
         while taken.count < limit, looks < Sweeps.maximumLooks, let id = takeSweepCandidate() {
             looks += 1
             guard contents.ledger.isRemovable(id, at: sweep, holds: stateMachine.backups.holds) else { continue }
+            guard !contents.ledger.wasInUse(id, atAnyOf: contents.sweeps.heldRevisions) else { continue }
             contents.ledger.change(id) { $0.file = .absent }
             taken.append(id)
         }

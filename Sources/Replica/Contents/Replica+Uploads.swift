@@ -36,12 +36,28 @@ extension Replica {
         start(.digest(bytes), .part(part))
     }
 
+    /// Has the members store the packs of a batch. The archiver logs the entry, and ends the upload.
+    func uploadPacks(_ batch: ArchiveBatch, now: Instant) -> Upload {
+        let upload = Upload(number: contents.takeNumber(), transfer: nil)
+        (upload.isArchive, upload.waitingSince) = (true, now)
+        upload.renew(under: stateMachine.contents.sweep)
+        for (bytes, pack) in zip(batch.packs, batch.command.packs) {
+            let part = Upload.Part(bytes, request: nil)
+            part.digest = pack.id
+            upload.parts.append(part)
+            contents.uploads.byteCount += bytes.count
+        }
+        contents.uploads.all.append(upload)
+        contents.wake()
+        return upload
+    }
+
     func endUpload(_ transfer: ContentsRequest.Transfer) {
         guard let place = contents.uploads.all.lastIndex(where: { $0.transfer == transfer }) else { return }
         end(contents.uploads.all.remove(at: place), .failed(.unavailable(reason: "the upload was aborted")))
     }
 
-    private func end(_ upload: Upload, _ ending: Answer) {
+    func end(_ upload: Upload, _ ending: Answer) {
         upload.ending = ending
         while !upload.parts.isEmpty {
             if let request = contents.uploads.removeFirstPart(of: upload).request { answer(ending, to: request) }
@@ -92,7 +108,8 @@ extension Replica {
         upload.holders[instance, default: holder].asked += 1
         let ticket = Upload.Ticket(
             upload: upload, holder: instance, place: holder.asked, round: holder.round, weight: weight)
-        let bytes = isSmall && !isRenewal ? contents.uploads.bytes(of: chunk.id) : nil
+        // A delayed message must not bring a pack back after a purge.
+        let bytes = isSmall && !isRenewal && !upload.isArchive ? contents.uploads.bytes(of: chunk.id) : nil
         let request = Hold(chunk, sweep: upload.sweep, isRenewal: isRenewal, bytes: bytes ?? [])
         if instance == identity.instance {
             hold(request, for: .upload(ticket), now: now)
@@ -104,6 +121,7 @@ extension Replica {
 
     func holdAnswered(_ ticket: Upload.Ticket, _ response: ChunkResponse?, now: Instant) {
         let upload = ticket.upload
+        if upload.isArchive { archiver.wake() }
         contents.uploads.windows[ticket.holder]?.count -= 1
         contents.uploads.windows[ticket.holder]?.bytes -= ticket.weight
         guard var holder = upload.holders[ticket.holder], holder.round == ticket.round else { return }

@@ -82,6 +82,8 @@ final class Upload {
     var chunks: [Chunk] = []
     var digest: ContentDigest?
     var write: Write?
+    /// True for the archiver's packs.
+    var isArchive: Bool = false
     /// Looked up; iterated only where the order does not show.
     var holders: [InstanceID: Holder] = [:]
     /// The sweep under which all promises in `holders` were asked for.

@@ -78,8 +78,9 @@ extension Replica {
         let reasons = next.voters.filter { check.lack(of: $0) != 0 }.map { voter in
             "\(voter.name) \(check.lack(of: voter).map { "lacks \(Printable.size($0))" } ?? "does not respond")"
         }
+        let archived = stateMachine.contents.packCount > 0 ? " and archived conversations" : ""
         return """
-            without \(name), no majority would have the contents of all heaps: \(reasons.joined(separator: ", ")). \
+            without \(name), no majority would have the contents of all heaps\(archived): \(reasons.joined(separator: ", ")). \
             Retry when raftctl status shows none missing, or use --lose-copies ("lose_copies": true) to proceed \
             without them
             """
@@ -101,5 +102,10 @@ extension Replica {
 }
 
 extension Operation {
-    var isUpload: Bool { if case .put = contentsCommand { true } else { false } }
+    var isUpload: Bool {
+        switch contentsCommand {
+        case .put, .archive: true
+        default: false
+        }
+    }
 }

@@ -23,6 +23,8 @@ struct PurgeUpkeep {
 
     /// The state's mark, and the time at which this node first saw it as leader.
     fileprivate var mark: (index: LogIndex, since: Instant)?
+    /// The reason why packs have kept deleted entries, and the time of the next attempt.
+    fileprivate(set) var packs: (obstacle: String?, retryAt: Instant) = (nil, .zero)
     fileprivate var erasure: Erasure?
     fileprivate var run: OwnWrite = OwnWrite()
     fileprivate var report: OwnWrite = OwnWrite()
@@ -39,9 +41,10 @@ extension Replica {
         if case .done = purge.erasure?.stage { purge.erasure?.purge } else { nil }
     }
 
-    /// Once a turn. It polls, so that other turns cost one comparison.
+    /// Once a turn. It polls, also for the archiver, so that other turns cost one comparison.
     func drivePurges(now: Instant, wallClock: UInt64) {
         guard now >= purge.deadline else { return }
+        archiver.wake()
         var isBusy = false
         if !isStopping, !admission.isRemoved {
             schedulePurge(now: now, wallClock: wallClock)
@@ -58,6 +61,7 @@ extension Replica {
     private func schedulePurge(now: Instant, wallClock: UInt64) {
         // A snapshot would keep an empty node from accepting an invitation.
         guard raft.isLeader, mayLog(format: .format8), takeover.hasData || raft.configuration.members.count > 1 else {
+            purge.packs = (nil, .zero)
             return purge.mark = nil
         }
         let mark = stateMachine.purges.mark
@@ -69,10 +73,17 @@ extension Replica {
             mark.index == 0
             ? includesHistory || waited >= PurgeSettings.firstMarkMilliseconds
             : max(wallClock, mark.timestamp) - min(wallClock, mark.timestamp) >= settings.purge.intervalMilliseconds
-        guard isDue || stateMachine.purges.isRequested, waited >= settings.purge.delayMilliseconds,
+        let isNew = isDue || stateMachine.purges.requested > stateMachine.purges.evictedThrough
+        let isUnfinished = stateMachine.purges.isRequested || purge.packs.obstacle != nil
+        guard isNew || isUnfinished && now >= purge.packs.retryAt, waited >= settings.purge.delayMilliseconds,
             mayAttempt(purge.run), now >= purge.run.nextAttempt
-        else { return }
-        purge.run = attempt(.purge(.run(mark: mark.index, includesHistory: includesHistory)), now: now)
+        else { return archiver.purgePass = nil }
+        guard let pass = rewritePacks(before: mark.index, now: now) else { return }
+        let isPartial = pass.failure != nil
+        purge.packs = (pass.failure, now.advanced(byMilliseconds: 2 * settings.purge.delayMilliseconds))
+        guard isNew || !isPartial else { return }
+        purge.run = attempt(
+            .purge(.run(mark: mark.index, includesHistory: includesHistory, isPartial: isPartial)), now: now)
     }
 
     // MARK: Every member
@@ -138,7 +149,9 @@ extension Replica {
 
     private var garbageObstacle: String {
         if let failure = contents.writer.removalFailure { return "it cannot remove heap contents: \(failure)" }
-        if !stateMachine.backups.holds.isEmpty { return "a running backup holds deleted heap contents" }
+        if !stateMachine.backups.holds.isEmpty || !contents.sweeps.heldRevisions.isEmpty {
+            return "a running backup holds deleted heap contents"
+        }
         return "it is removing deleted heap contents, which waits for running uploads and downloads"
     }
 
@@ -149,6 +162,7 @@ extension Replica {
             return .needsFormat8(
                 identity.nodeID, flag: settings.maxSessionSize == nil ? "purge-after" : "max-session-size")
         }
+        if let reason = purge.packs.obstacle { return .packsNotErased(reason: reason) }
         guard let erasure = purge.erasure, let obstacle = purge.status.obstacle,
             now.milliseconds(since: erasure.begunAt) > settings.purge.intervalMilliseconds
         else { return nil }

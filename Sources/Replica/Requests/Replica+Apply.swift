@@ -104,7 +104,7 @@ extension Replica {
     @inline(__always)
     private func finishApplying(_ entry: LogEntry, _ outcome: Outcome?, now: Instant) {
         noteGrants(now: now)
-        if case .contents = outcome { contentsApplied() }
+        if case .contents(let change) = outcome { contentsApplied(change) }
         if case .session = outcome { commitNotices.isDue = true }
         if case .backup = outcome { contents.wake() }
         while let proposal = proposals.take(at: entry.index) {
@@ -128,6 +128,7 @@ extension Outcome {
     fileprivate var activity: String? {
         switch self {
         case .etcd: "applying an etcd write"
+        case .contents(.archived): "applying a batch of archived entries"
         case .contents, .heap: "applying a change of a heap"
         case .session: "applying a change of a session log"
         case .lease: "applying a change of leases"

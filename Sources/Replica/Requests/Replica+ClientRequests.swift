@@ -6,7 +6,7 @@ import StateMachine
 
 extension Replica {
     func handleClientRequest(_ request: ClientRequest, now: Instant) {
-        if case .contents(.end(let transfer)) = request.body { return handle(.end(transfer), id: request.id, now: now) }
+        if case .contents(let step) = request.body, step.isCleanup { return handle(step, id: request.id, now: now) }
         guard !refusesClients else {
             return answer(.failed(.unavailable(reason: "node \(identity.nodeID) is shutting down")), to: request.id)
         }
@@ -97,6 +97,16 @@ extension Replica {
         if !reads.renewals.isEmpty { due = min(due ?? .never, reads.nextRenewals) }
         // A pause that is over ends with the next flush; without a leader there is nobody to ask.
         return raft.leader == nil ? nil : due.map { max($0, now.advanced(byMilliseconds: 1)) }
+    }
+}
+
+extension ContentsRequest {
+    /// True if it must be executed even while the node serves no clients.
+    fileprivate var isCleanup: Bool {
+        switch self {
+        case .end, .release: true
+        default: false
+        }
     }
 }
 

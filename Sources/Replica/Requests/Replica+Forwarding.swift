@@ -232,12 +232,21 @@ extension Replica {
         for batch in arrived {
             let (propose, header, token, time) = batch
             let byteCount = propose.commands.reduce(0) { $0 + ($1.count > settings.smallWriteBytes ? $1.count : 0) }
-            if raft.isLeader, !mayAppend(byteCount, waitingSince: time, now: now) {
+            if raft.isLeader,
+                awaitsArchiver(propose, since: time, now: now) || !mayAppend(byteCount, waitingSince: time, now: now)
+            {
                 forwards.arrived.append(batch)
             } else {
                 self.propose(propose, header: header, token: token, now: now, wallClock: wallClock)
             }
         }
+    }
+
+    /// It decodes nothing, since it is asked in every turn. So deletes wait as well.
+    private func awaitsArchiver(_ propose: Propose, since start: Instant, now: Instant) -> Bool {
+        let growth = propose.commands.reduce(0) { max($0, $1.count) }
+        return admission.contentBytes + backlog + growth > admission.stateLimit && requestSpace(for: growth)
+            && mayAwaitArchiver(since: start, now: now)
     }
 
     private func propose(_ propose: Propose, header: PeerHeader, token: UInt64, now: Instant, wallClock: UInt64) {
@@ -271,7 +280,11 @@ extension Replica {
             // discarded: what cannot be read is no upload. One that is turned away so is sent again in a moment
             if isFencing, (try? Command.decode(command))?.operation.isUpload == true { return .notLeader }
             if !isUniform, let reason = upgradeRefusal(ofCommand: command) { return .unavailable(reason: reason) }
-            return quotaRefusal(ofCommand: command).map { .quotaExceeded(reason: $0) }
+            return switch quotaRefusal(ofCommand: command) {
+            case .full(let reason): .quotaExceeded(reason: reason)
+            case .archiving: .unavailable(reason: QuotaRefusal.archivingReason)
+            case nil: nil
+            }
         }
     }
 

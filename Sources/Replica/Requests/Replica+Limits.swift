@@ -25,6 +25,15 @@ struct Admission {
     let stateLimit: UInt64
 }
 
+/// The reason why a write does not fit into the state.
+enum QuotaRefusal: Equatable {
+    case full(reason: String)
+    /// The archiver is making space. The write waits for that, and is then rejected as overloaded.
+    case archiving
+
+    static let archivingReason: String = "writes arrive faster than conversations are archived to disk; retry later"
+}
+
 extension Replica {
     /// Finds what the requests of the next turn are held against, if it may have changed.
     func updateAdmission() {
@@ -59,19 +68,29 @@ extension Replica {
     }
 
     /// The reason why an operation may not enlarge the state; `nil` if it may.
-    func quotaRefusal(of operation: Operation) -> String? {
+    func quotaRefusal(of operation: Operation) -> QuotaRefusal? {
         let growth = operation.byteCount + (operation.contentsCommand.map { stateMachine.contents.growth(by: $0) } ?? 0)
         guard UInt64(admission.contentBytes + backlog + growth) > admission.stateLimit,
             stateMachine.mayGrow(by: operation)
         else { return nil }
-        return """
-            the state has \(admission.contentBytes) bytes, and the smallest --max-state-size of the members is \
-            \(admission.stateLimit); deletes always work
-            """
+        if requestSpace(for: growth) { return .archiving }
+        let cause = archiver.obstacle.map { "; archiving has stopped, since \($0)" } ?? ""
+        return .full(
+            reason: """
+                the state has \(admission.contentBytes) bytes, and the smallest --max-state-size of the members is \
+                \(admission.stateLimit)\(cause); deletes always work
+                """)
+    }
+
+    /// True while a write may wait for the archiver. Half of its time is left for its commitment.
+    func mayAwaitArchiver(since start: Instant, now: Instant) -> Bool {
+        let end = start.advanced(byMilliseconds: settings.requestTimeoutMilliseconds / 2)
+        if now < end { flowControl.deadline = min(flowControl.deadline, end) }
+        return now < end
     }
 
     /// The same for a command as it travels.
-    func quotaRefusal(ofCommand bytes: [UInt8]) -> String? {
+    func quotaRefusal(ofCommand bytes: [UInt8]) -> QuotaRefusal? {
         // Only commands that arrive while the state is nearly full are decoded. A short one may copy the longest list of chunks.
         let growth = bytes.count + Manifest.maximumChunks * Manifest.chunkOverhead
         guard UInt64(admission.contentBytes + backlog + growth) > admission.stateLimit,

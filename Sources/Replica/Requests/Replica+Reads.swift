@@ -267,13 +267,18 @@ extension Replica {
             startExcerpt(excerpt, for: id)
         } else if query.isPage || !allows(.reading) && (ending.isEmpty || query.renewedLeases.isEmpty) {
             effects.append(.answerLater(query, to: id))
-        } else {
-            answer(result(of: query, ending: ending), to: id)
+        } else if let result = result(of: query, for: id, ending: ending) {
+            answer(result, to: id)
         }
     }
 
     /// The answer to a query by the present state, which may be newer than the one that a read has waited for.
-    public func result(of query: Query, ending: Set<UInt64> = []) -> Answer {
+    /// - Returns: `nil` if archived entries must be read first. Another `Effect.answerLater` follows then.
+    public func result(of query: Query, for id: ClientRequest.ID, ending: Set<UInt64> = []) -> Answer? {
+        switch query {
+        case .session, .withRevision(.session): return sessionResult(of: query, for: id)
+        default: break
+        }
         if let corruptionReason { return .failed(.unavailable(reason: corruptionReason)) }
         // The frequent queries do not copy the state.
         return switch query {

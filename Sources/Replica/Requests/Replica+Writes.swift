@@ -163,7 +163,10 @@ extension Replica {
             guard let write = writes.waiting[number] else { continue }
             if let refusal = refusal(of: write.operation, spaceRefusal) {
                 // A copy that was forwarded may be in the log: the write cannot be refused any more, so it waits for space.
-                if write.mayBeLogged { held.append(number) } else { finishWrite(number, refusal) }
+                let waits =
+                    write.mayBeLogged
+                    || quotaRefusal(of: write.operation) == .archiving && mayAwaitArchiver(since: write.begun, now: now)
+                if waits { held.append(number) } else { finishWrite(number, refusal) }
                 continue
             }
             guard !(write.operation.isUpload && isFencingUploads),
@@ -202,7 +205,11 @@ extension Replica {
             return .failed(.overloaded(reason: "\(backlog) bytes are waiting to be committed and written; retry later"))
         }
         if let reason = upgradeRefusal(of: operation) { return .failed(.unavailable(reason: reason)) }
-        return quotaRefusal(of: operation).map { .failed(.quotaExceeded(reason: $0)) }
+        return switch quotaRefusal(of: operation) {
+        case .full(let reason): .failed(.quotaExceeded(reason: reason))
+        case .archiving: .failed(.overloaded(reason: QuotaRefusal.archivingReason))
+        case nil: nil
+        }
     }
 
     /// The command of a write. One that was forwarded before keeps its request id, since a copy may be in the log already.

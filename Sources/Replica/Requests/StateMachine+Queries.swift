@@ -4,14 +4,14 @@ public import StateMachine
 extension StateMachine {
     /// The answer to a query, from this state alone.
     /// - Parameter ending: the tokens of leases whose end is in the log already: they are lost.
-    public func answer(_ query: Query, ending: Set<UInt64> = []) -> Answer {
+    public func answer(_ query: Query, ending: Set<UInt64> = [], loaded: LoadedBlocks = [:]) -> Answer {
         switch query {
         case .get(let key): .value(get(key))
         case .list(let prefix, let startAfter, let limit, let maxBytes):
             .page(list(prefix: prefix, startAfter: startAfter, limit: limit, maxBytes: maxBytes))
         case .level(let prefix, let delimiter, let startAfter, let limit):
             .level(level(prefix: prefix, delimiter: delimiter, startAfter: startAfter, limit: limit))
-        case .session(let query): .session(answer(query))
+        case .session(let query): .session(answer(query, loaded: loaded))
         case .heap(let query): .heap(answer(query))
         // The bytes are not in the state.
         case .excerpt(let query): .heap(.heap(heap(query.heap)))
@@ -25,7 +25,7 @@ extension StateMachine {
         case .etcd(let operation): keyspace.answer(operation)
         case .etcdKey(let key): .etcdKey(etcdKey(key), revision: etcdRevision)
         case .revision: .revision(lastApplied)
-        case .withRevision(let query): .withRevision(answer(query), lastApplied)
+        case .withRevision(let query): .withRevision(answer(query, loaded: loaded), lastApplied)
         case .snapshot: .snapshot(self)
         case .tokens: .tokens(allTokens, isClosed: isClosed)
         }

@@ -6,16 +6,19 @@ public enum ChunkJob: Sendable {
     case digest([UInt8])
     /// `ChunkFile.read`, and the digest if it `isChecked`.
     case read(Chunk.ID, isChecked: Bool)
+    indirect case archive(ArchiveJob)
 
     public enum Result: Sendable {
         case bytes([UInt8], ContentDigest?)
         case unreadable(reason: String)
+        indirect case archive(ArchiveJob.Result)
     }
 
     /// Does the work, on any thread.
     public func perform(in image: some DirectoryImage, digest: ([UInt8]) -> ContentDigest) -> Result {
         switch self {
         case .digest(let bytes): return .bytes(bytes, digest(bytes))
+        case .archive(let job): return .archive(job.perform(in: image, digest: digest))
         case .read(let id, let isChecked):
             do {
                 let bytes = try ChunkFile.read(id, from: image)

@@ -26,7 +26,7 @@ public enum Effect: Sendable {
     case send(PeerRequest, to: String, Channel, SendContext)
     case reply(PeerResponse, token: UInt64)
     case answer(Answer, to: ClientRequest.ID)
-    /// Answer with `Replica.result(of:)`, when there is time for it. Answers that wait for their clients must not all be in memory at once.
+    /// Answer with `Replica.result(of:for:)`, when there is time for it. Answers that wait for their clients must not all be in memory at once.
     case answerLater(Query, to: ClientRequest.ID)
     /// `POST /raft/join` there, as an operator would; answered by `Input.joinAnswered`.
     case requestJoin(to: String, nodeID: String, address: String, asLearner: Bool)

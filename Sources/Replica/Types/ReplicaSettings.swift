@@ -6,6 +6,7 @@ public struct ReplicaSettings: Sendable {
     public var log: SegmentedLog.Settings
     public var contents = ContentsSettings()
     public var purge: PurgeSettings = PurgeSettings()
+    public var archive: ArchiveSettings = ArchiveSettings()
     /// `--max-session-size`
     public var maxSessionSize: UInt64?
     /// The time after which a client's request is answered as unavailable or unknown.

@@ -42,6 +42,8 @@ struct ContentsModel {
             versions[heap, default: []].append((index, Array(lists.joined())))
         case .delete(let heap, _): versions[heap, default: []].append((index, nil))
         case .sweep(let last): sweep = max(sweep, last + 1)
+        // Simulation+Archive.swift checks the packs.
+        case .archive: break
         }
         let named = Set(versions.values.flatMap { $0.last?.chunks ?? [] }.map(\.id))
         owed = owed.filter { named.contains($0.key) }

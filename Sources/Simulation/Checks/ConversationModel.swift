@@ -224,15 +224,15 @@ struct ConversationModel {
     }
 
     /// - Returns: how a state differs from the model; `nil` if it does not.
-    func difference(from state: StateMachine) -> String? {
+    func difference(from answer: (SessionQuery) -> SessionAnswer) -> String? {
         let names: [[UInt8]] = logs.keys.sorted { $0.lexicographicallyPrecedes($1) }
-        let listed: SessionAnswer = state.answer(
+        let listed: SessionAnswer = answer(
             .names(prefix: Self.prefix, startAfter: nil, limit: .max, maxBytes: .max))
         guard listed == .names(names, next: nil) else { return "other conversations than \(names.map(\.text))" }
         for name in names {
             let all: SessionQuery = .entries(session: name, startAfter: nil, limit: .max, maxBytes: .max)
             guard let log = logs[name],
-                case .summarized(.entries(let entries, _), let found?) = state.answer(
+                case .summarized(.entries(let entries, _), let found?) = answer(
                     .summarized(all, session: name, withState: true))
             else { return "no \(name.text)" }
             var values: [[UInt8]: [UInt8]] = [:]

@@ -70,6 +70,9 @@ public enum Counter: String, CaseIterable, Sendable {
     case chunkSwept = "chunks swept"
     case conversationWritten = "writes of conversations"
     case conversationExpired = "conversations that expired"
+    case packAdded = "packs added"
+    case packRemoved = "packs removed"
+    case blocksRead = "reads of archived blocks"
     case tokenRead = "tokens received by readers"
     case replyCompleted = "readers that saw a complete reply"
     case replyStopped = "readers that saw a stopped reply"
@@ -103,7 +106,7 @@ public struct Counters: Sendable {
         case .outcome(.session(.forked)): add(.logForked)
         case .outcome(.heap): add(.tagsChanged)
         case .outcome, .value, .page, .level, .session, .heap, .lease, .renewed, .revision, .snapshot, .tokens,
-            .excerpt, .leaseTime, .keyspace, .etcdKey, .bytes, .done, .withRevision, .failed:
+            .excerpt, .leaseTime, .keyspace, .etcdKey, .bytes, .blocks, .done, .withRevision, .failed:
             break
         }
     }

@@ -80,6 +80,7 @@ extension Simulation {
         node.observedLog.applied = last
         guard last == model.lastApplied else { return }
         try compareState(node, replica)
+        if model.contents.lastChange >= first { try checkArchive(node, replica.stateMachine) }
         if model.conversations.lastChange >= first { try compareConversations(node, replica.stateMachine) }
     }
 
@@ -88,7 +89,7 @@ extension Simulation {
         guard let entry = try clusterLog.noteApplied(position, by: node.nodeID) else { return }
         if let repeated = repeats.note(entry) { counters.add(repeated) }
         try model.apply(entry)
-        if model.contents.lastChange == index { try checkCopies() }
+        if model.contents.lastChange == index { try checkCopies(model.contents.owed) }
     }
 
     /// Checks that a node's state is the model's.
@@ -135,7 +136,7 @@ extension Simulation {
     }
 
     private func compareConversations(_ node: SimulatedNode, _ state: StateMachine) throws(Violation) {
-        guard let difference = model.conversations.difference(from: state) else { return }
+        guard let difference = model.conversations.difference(from: { resolve($0, in: state) }) else { return }
         throw Violation("at index \(state.lastApplied), \(node.nodeID) holds \(difference)")
     }
 
@@ -144,8 +145,7 @@ extension Simulation {
     ) throws(Violation) {
         for session in sessions {
             let expected = model.resources.entries(of: session)
-            let found = state.answer(
-                SessionQuery.entries(session: session, startAfter: nil, limit: .max, maxBytes: .max))
+            let found = resolve(.entries(session: session, startAfter: nil, limit: .max, maxBytes: .max), in: state)
             guard found != .entries(expected, next: nil) else { continue }
             throw Violation(
                 "\(node.nodeID) holds \(Simulation.describe(found)) in \(String(decoding: session, as: UTF8.self)) at index \(state.lastApplied), where \(Simulation.describe(.entries(expected, next: nil))) belong"

@@ -110,7 +110,8 @@ extension Simulation {
             let result = job.perform(in: node.disk, digest: ContentDigest.simulated)
             simulation.deliver(.chunkJobDone(id: id, result), to: node.place, boot: boot)
         }
-        if case .read = job { queue.add(finish, at: diskTime(node)) } else { queue.add(finish, at: now) }
+        if case .archive(.load) = job { counters.add(.blocksRead) }
+        if case .digest = job { queue.add(finish, at: now) } else { queue.add(finish, at: diskTime(node)) }
     }
 
     func finishSnapshotRead(_ read: SnapshotRead, at node: SimulatedNode, boot: UInt64) {

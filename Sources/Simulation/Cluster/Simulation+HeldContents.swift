@@ -22,9 +22,9 @@ struct ObservedChunks {
 
 extension Simulation {
     /// Sentences 1 and 3.
-    func checkCopies() throws(Violation) {
+    func checkCopies(_ owed: [Chunk.ID: Int]) throws(Violation) {
         let contents = model.contents
-        for (id, owed) in contents.owed.sorted(by: { $0.key < $1.key }) {
+        for (id, owed) in owed.sorted(by: { $0.key < $1.key }) {
             let copies = contents.configuration.voters.compactMap(\.instance).count { instance in
                 guard let node = nodes.first(where: { $0.instance == instance }) else { return true }
                 return node.disk.holds(id) || node.observedChunks.spoilt.contains(id)
@@ -75,7 +75,7 @@ extension Simulation {
     public func awaitEqualContents(withinMilliseconds limit: UInt64 = 60_000) throws(Violation) {
         var difference = ""
         for _ in 0...limit / 200 {
-            let named = model.contents.owed.keys
+            let named = observedPacks.current.union(model.contents.owed.keys)
             let odd = members.first { $0.disk.chunkPaths.count != named.count || !named.allSatisfy($0.disk.holds) }
             if odd == nil, leader != nil { return }
             difference =

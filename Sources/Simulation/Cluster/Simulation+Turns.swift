@@ -87,7 +87,7 @@ extension Simulation {
             queue.add(.snapshotRead(read, node: node.place, boot: node.boot), at: diskTime(node))
         case .answer(let answer, let id): answered(answer, to: id)
         case .answerLater(let query, let id):
-            if let replica = node.replica { answered(replica.result(of: query), to: id) }
+            if let result = node.replica?.result(of: query, for: id) { answered(result, to: id) }
         case .requestJoin(let target, let nodeID, let address, let asLearner):
             let request = AdminRequest.join(nodeID: nodeID, address: address, asLearner: asLearner)
             requestJoin(request, of: target, from: node)

@@ -28,6 +28,11 @@ extension Workload {
             Workload(name: "purge", summary: "a whole node replaces its segments, snapshot and chunks in a purge") {
                 try purge()
             },
+            Workload(
+                name: "archive", summary: "a whole node archives entries, rewrites their packs and sweeps the old ones"
+            ) {
+                try archive()
+            },
         ]
     }
 
@@ -148,6 +153,31 @@ extension Workload {
         simulation.submit(.write(.purge(.request)), to: 0)
         try recorder.run("the purge") { simulation.nodes[0].replica?.completedPurge != nil }
         try recorder.put(30, at: 0)
+        try recorder.seal()
+        return recorder.trace
+    }
+
+    private static func archive() throws -> DiskTrace {
+        var settings = world(nodes: 3)
+        settings.publishesAttributes = true
+        settings.replica.purge.delayMilliseconds = 500
+        settings.replica.contents.urgentSweepMilliseconds = 100
+        settings.replica.archive.idleMilliseconds = 100
+        settings.replica.archive.limits.packBytes = 512
+        let recorder = ClusterRecorder(settings, seed: 5, watching: 2)
+        let (simulation, name) = (recorder.simulation, Array("s".utf8))
+        try recorder.start([0, 1, 2])
+        try recorder.run("the cluster") { simulation.model.format >= .format8 }
+        guard simulation.leader?.place != 2 else { throw Violation("the watched node leads, so it promises no packs") }
+        for size in [700, 300, 100] {
+            let step = SessionEntry(
+                inputHeap: nil, outputHeap: name, outputFS: nil, code: Array(repeating: 0x61, count: size))
+            simulation.submit(.write(.session(SessionCommand(name, .append(step, expecting: .anything)))), to: 2)
+        }
+        try recorder.run("the packs") { simulation.counters[.packAdded] == 3 }
+        simulation.submit(.write(.session(SessionCommand(name, .trim(before: 1)))), to: 2)
+        try recorder.run("the sweep") { simulation.counters[.chunkSwept] == 9 }
+        try recorder.put(30, at: 2)
         try recorder.seal()
         return recorder.trace
     }

@@ -124,7 +124,7 @@ extension ClientLoad {
     private func readResources(of node: SimulatedNode, _ state: StateMachine) throws(Violation) {
         for session in requests.resources.sessions {
             let query = SessionQuery.entries(session: session, startAfter: nil, limit: .max, maxBytes: .max)
-            try record(.session(query), .session(state.answer(query)), at: node)
+            try record(.session(query), .session(simulation.resolve(query, in: state)), at: node)
         }
         for heap in requests.resources.heaps {
             let query = HeapQuery.tags(heap: heap)
@@ -179,7 +179,7 @@ struct WatchClient {
             events += page
             return isNew
         case .belowFloor(let floor):
-            if floor <= state.purges.latest.erasedThrough + 1 { return false }
+            if floor <= state.purges.evictedThrough + 1 { return false }
             throw Violation("a watch cannot go on after \(position): changes are kept from revision \(floor) on only")
         }
     }

@@ -45,7 +45,7 @@ final class PurgeLoad {
                 continue
             }
             let mayShorten = requestsPurges || simulation.settings.replica.purge.deadlineMilliseconds != nil
-            guard mayShorten || state.purges.requested > 0 || state.purges.latest.erasedThrough == 0 else {
+            guard mayShorten || state.purges.requested > 0 || state.purges.evictedThrough == 0 else {
                 throw Violation("a default purge has shortened the histories")
             }
             if state.purges.pendingMembers(of: state.configuration, through: index).isEmpty { return }
@@ -84,7 +84,7 @@ final class PurgeLoad {
 
     private func steps(for marker: [UInt8]) -> [ClientRequest.Body] {
         let key = IdempotencyKey(scope: marker, fingerprint: 1)
-        switch Int.random(in: 0..<4, using: &random) {
+        switch Int.random(in: 0..<5, using: &random) {
         case 0:
             return [
                 .write(.put(key: marker, value: marker, condition: .none)),
@@ -102,6 +102,16 @@ final class PurgeLoad {
                 .write(.heap(HeapCommand(marker, .merge([TagChange(key: marker, value: marker)]))), key: key),
                 .write(.heap(HeapCommand(marker, .clear))),
             ]
+        case 3:
+            // The second entry keeps their block alive.
+            let name = Array("trimmed".utf8)
+            let end = simulation.model.resources.entries(of: name).last.map { $0.index + 1 } ?? 0
+            let step = { (text: [UInt8]) in SessionEntry(inputHeap: nil, outputHeap: text, outputFS: nil, code: text) }
+            let actions: [SessionCommand.Action] = [
+                .append(step(marker), expecting: .anything, at: end), .append(step(name), expecting: .anything),
+                .trim(before: end + 1),
+            ]
+            return actions.map { .write(.session(SessionCommand(name, $0))) }
         default:
             return [
                 .contents(.store(marker, .contents(.put(heap: marker, Manifest(), .none)), key: nil)),

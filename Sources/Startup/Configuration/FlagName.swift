@@ -26,6 +26,7 @@ enum FlagName: String, CaseIterable, Sendable {
     case maxHeapSize = "max-heap-size"
     case maxContentsSize = "max-contents-size"
     case sweepInterval = "sweep-interval"
+    case archiveAfter = "archive-after"
     case purgeAfter = "purge-after"
     case maxSessionSize = "max-session-size"
     case segmentSize = "segment-size"

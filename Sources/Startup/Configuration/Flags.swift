@@ -48,6 +48,7 @@ struct DaemonFlags: SettingsCommand {
             .insecure: security.insecure ? "true" : nil, .sessionDBPath: storage.sessionDBPath,
             .maxValueSize: storage.maxValueSize, .maxAppendSize: storage.maxAppendSize,
             .maxHeapSize: storage.maxHeapSize, .maxSessionSize: storage.maxSessionSize, .purgeAfter: storage.purgeAfter,
+            .archiveAfter: storage.archiveAfter,
             .maxContentsSize: storage.maxContentsSize, .sweepInterval: storage.sweepInterval,
             .maxHistorySize: storage.maxHistorySize, .maxTxnOps: clients.maxTxnOps,
             .advertiseClientURLs: Self.text(of: clients.advertiseClientUrls),
@@ -208,7 +209,8 @@ struct StorageFlags: ParsableArguments {
     var maxHeapSize: String?
 
     @Option(
-        help: "The maximum disk space for the contents of all heaps on this node. (default: half of the disk)",
+        help:
+            "The maximum disk space for the contents of all heaps and for archived entries on this node. (default: half of the disk)",
         value: "size")
     var maxContentsSize: String?
 
@@ -223,6 +225,12 @@ struct StorageFlags: ParsableArguments {
             "Erase deleted data from all files and histories within this time, 1m or more. A third of it remains as history. (default: 30d, and the histories are not shortened)",
         value: "time")
     var purgeAfter: String?
+
+    @Option(
+        help:
+            "Also move the entries of session logs to disk after this time without a change; `never` keeps all in memory. (default: only when memory is short)",
+        value: "time")
+    var archiveAfter: String?
 
     @Option(
         help: "The maximum size of one session log, 1KiB or more; a write beyond it gets 413. (default: no limit)",

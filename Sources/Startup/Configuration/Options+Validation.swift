@@ -36,6 +36,8 @@ extension Options {
         maxHeapSize = try settings.size(.maxHeapSize, in: heapSizes) ?? Default.maxHeapSize
         maxContentsSize = try settings.size(.maxContentsSize, in: 1...UInt64.max)
         sweepMilliseconds = try settings.milliseconds(.sweepInterval, in: 100...604_800_000)
+        archives = settings[.archiveAfter]?.text.lowercased() != "never"
+        archiveMilliseconds = archives ? try settings.milliseconds(.archiveAfter, in: 0...3650 * 86_400_000) : nil
         purgeMilliseconds = try settings.milliseconds(.purgeAfter, in: 60_000...3650 * 86_400_000)
         maxSessionSize = try settings.size(.maxSessionSize, in: 1024...UInt64.max)
         segmentSize = try settings.size(.segmentSize, in: 128 << 10...1 << 30) ?? Default.segmentSize

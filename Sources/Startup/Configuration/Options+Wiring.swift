@@ -2,6 +2,7 @@ import HTTP
 public import Raft
 public import Reactor
 public import Replica
+import StateMachine
 import Storage
 
 extension Options {
@@ -25,6 +26,9 @@ extension Options {
         settings.maxHistorySize = maxHistorySize
         settings.maxSessionSize = maxSessionSize
         settings.purge.deadlineMilliseconds = purgeMilliseconds
+        settings.archive.isEnabled = archives
+        settings.archive.idleMilliseconds = archiveMilliseconds
+        settings.archive.limits.takesShortTails = archiveMilliseconds == 0
         settings.maxFormat = maxFormat
         settings.clientURLs = clientURLs.map(\.description)
         if let maxContentsSize { settings.contents.maxSize = maxContentsSize }

@@ -23,6 +23,9 @@ public struct Options: Sendable, Equatable {
     public let sweepMilliseconds: UInt64?
     /// `--purge-after`
     public let purgeMilliseconds: UInt64?
+    /// `--archive-after`: false for `never`, and else the time if one is given.
+    let archives: Bool
+    let archiveMilliseconds: UInt64?
     let maxSessionSize: UInt64?
     public let segmentSize: UInt64
     /// The number of applied entries after which the log is compacted, if it is larger than the last snapshot.

@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 import HTTP
 import Raft
@@ -85,11 +86,11 @@ public struct ForcedRecovery {
         let old = try ChunkFolder("\(path)/\(ChunkFile.directory)")
         for chunk in heaps.joined() where old.has(chunk) && !folder.has(chunk) { try folder.link(chunk, from: old) }
         try folder.sync()
-        let incomplete = heaps.count { !$0.allSatisfy(folder.has) }
-        guard incomplete > 0 else { return }
-        say(
-            "contents of \(incomplete) heaps are not on this disk: copy the files of another member or of a backup into \(old.path)"
-        )
+        let loss = state.sessionArchive.loss(of: Set(heaps.joined().filter { !folder.has($0) }.map(\.id)))
+        let advice = "are not on this disk: copy the files of another member or of a backup into \(old.path)"
+        if !loss.heaps.isEmpty { say("contents of \(loss.heaps.count) heaps \(advice)") }
+        if !loss.sessions.isEmpty { say("archived entries of these \(loss.sessions.count) conversations \(advice)") }
+        for name in loss.sessions { say("  \(Printable.text(String(decoding: name, as: UTF8.self)))") }
     }
 
     /// Completes a recovery that a crash has interrupted between the two renames.

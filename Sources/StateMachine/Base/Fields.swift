@@ -21,6 +21,21 @@ extension RandomID: ByteEncodable {
     func encode(into writer: inout ByteWriter) { writer.append(self) }
 }
 
+extension ContentDigest: ByteEncodable {}
+
+/// The digest, and the size as a varint.
+extension Chunk: ByteEncodable {
+    func encode(into writer: inout ByteWriter) {
+        id.encode(into: &writer)
+        writer.appendVarint(UInt64(size))
+    }
+
+    init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
+        self.init(id: try Chunk.ID(reading: &reader), size: Int(clamping: try reader.readVarint()))
+        guard Chunk.sizes.contains(size) else { throw .malformed("a chunk of \(size) bytes") }
+    }
+}
+
 /// Behind their length.
 extension [UInt8]: ByteEncodable {
     func encode(into writer: inout ByteWriter) { writer.appendLengthPrefixed(self) }
@@ -64,6 +79,13 @@ extension ByteReader {
         let count = try readVarint()
         guard count <= UInt64(remaining / minimumSize) else { throw .truncated }
         return Int(count)
+    }
+
+    /// Reads what ``Counted`` wrote.
+    mutating func readList<Element>(
+        minimumSize: Int, _ read: (inout ByteReader) throws(Failure) -> Element
+    ) throws(Failure) -> [Element] {
+        try (0..<readCount(minimumSize: minimumSize)).map { _ throws(Failure) in try read(&self) }
     }
 
     mutating func readRandomID() throws(Failure) -> RandomID {

@@ -83,6 +83,8 @@ struct SnapshotCursor: Sendable {
     var innerPlace: UInt64?
     /// The numbers of the shared objects that were written. Looked up, never iterated.
     var numbers: [ObjectIdentifier: UInt64] = [:]
+    /// The keys of the shared items that were written. Likewise.
+    var written: Set<[UInt8]> = []
 
     /// Writes the entries of a map, from this place on, until the frame is full.
     /// - Returns: `true` when nothing is left.

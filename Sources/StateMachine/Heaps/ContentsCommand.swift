@@ -14,6 +14,8 @@ public enum ContentsCommand: Sendable, Equatable {
     case delete(heap: [UInt8], Condition)
     /// Begins the next sweep, unless another node has since this one.
     case sweep(after: UInt64)
+    /// Only a leader logs it, and it is never forwarded.
+    case archive(ArchiveCommand, Promise)
 
     /// The word of some members that they have all chunks of a put, and keep them until sweep number `sweep + 2`.
     public struct Promise: Sendable, Equatable {
@@ -24,12 +26,19 @@ public enum ContentsCommand: Sendable, Equatable {
             self.holders = holders
             self.sweep = sweep
         }
+
+        fileprivate init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
+            holders = try reader.readList(minimumSize: 16) { reader throws(ByteReader.Failure) in
+                try reader.readRandomID()
+            }
+            sweep = try reader.readUInt64()
+        }
     }
 
     var mayGrowState: Bool {
         switch self {
         case .put, .compose: true
-        case .delete, .sweep: false
+        case .delete, .sweep, .archive: false
         }
     }
 
@@ -40,6 +49,7 @@ public enum ContentsCommand: Sendable, Equatable {
         case .compose(let heap, let parts, _, _): parts.reduce(heap.count) { $0 + $1.count }
         case .delete(let heap, _): heap.count
         case .sweep: 8
+        case .archive(let command, _): command.byteCount
         }
     }
 }
@@ -73,6 +83,8 @@ public enum ContentsOutcome: Sendable, Equatable {
     /// `existed` is false if there were neither contents nor tags.
     case deleted(revision: UInt64, existed: Bool)
     case swept
+    /// A rejected block differed from its entries, which stay where they were.
+    case archived(rejectedBlocks: UInt64)
     /// Nothing changed. `current` is the revision of the contents, `nil` without any.
     case conditionFailed(current: UInt64?)
     /// Nothing changed: the promise is too old for this sweep, or not that of a majority of the voters. It must be asked for again.
@@ -92,6 +104,7 @@ public enum ContentsOutcome: Sendable, Equatable {
 //     2 compose   heap, count, each part, condition, largest size u64
 //     3 delete    heap, condition
 //     4 sweep     the sweep before u64
+//     5 archive   as in ArchiveCommand.swift, then holders and sweep as for a put
 extension ContentsCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
@@ -101,6 +114,8 @@ extension ContentsCommand: ByteEncodable {
             writer.append(kind: 2, heap, Counted(parts), condition, maxSize)
         case .delete(let heap, let condition): writer.append(kind: 3, heap, condition)
         case .sweep(let last): writer.append(kind: 4, last)
+        case .archive(let command, let promise):
+            writer.append(kind: 5, command, Counted(promise.holders), promise.sweep)
         }
     }
 
@@ -110,9 +125,7 @@ extension ContentsCommand: ByteEncodable {
         case 1:
             let (heap, manifest) = (try reader.readName(), try Manifest(reading: &reader))
             let condition = try Condition(reading: &reader)
-            var holders: [InstanceID] = []
-            for _ in 0..<(try reader.readCount(minimumSize: 16)) { holders.append(try reader.readRandomID()) }
-            self = .put(heap: heap, manifest, condition, Promise(holders: holders, sweep: try reader.readUInt64()))
+            self = .put(heap: heap, manifest, condition, try Promise(reading: &reader))
         case 2:
             let (heap, count) = (try reader.readName(), try reader.readCount(minimumSize: 2))
             guard (1...ContentsCommand.maximumParts).contains(count) else {
@@ -123,6 +136,7 @@ extension ContentsCommand: ByteEncodable {
             self = .compose(heap: heap, parts: parts, try Condition(reading: &reader), maxSize: try reader.readUInt64())
         case 3: self = .delete(heap: try reader.readName(), try Condition(reading: &reader))
         case 4: self = .sweep(after: try reader.readUInt64())
+        case 5: self = .archive(try ArchiveCommand(reading: &reader), try Promise(reading: &reader))
         default: throw .unknown("the change \(kind) of a heap's contents is unknown")
         }
     }
@@ -140,6 +154,7 @@ extension ContentsOutcome: ByteEncodable {
         case .notHeld(let sweep): writer.append(kind: 5, sweep)
         case .partMissing(let place): writer.append(kind: 6, place)
         case .tooLarge(let size, let chunks): writer.append(kind: 7, size, chunks)
+        case .archived(let rejected): writer.append(kind: 8, rejected)
         }
     }
 
@@ -156,6 +171,7 @@ extension ContentsOutcome: ByteEncodable {
         case 5: self = .notHeld(sweep: try reader.readUInt64())
         case 6: self = .partMissing(place: try reader.readUInt64())
         case 7: self = .tooLarge(size: try reader.readUInt64(), chunks: try reader.readUInt64())
+        case 8: self = .archived(rejectedBlocks: try reader.readUInt64())
         default: throw .malformed("the outcome \(kind) of a heap's contents is unknown")
         }
     }

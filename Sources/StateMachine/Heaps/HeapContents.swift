@@ -19,7 +19,9 @@ public struct HeapContents: Sendable {
     /// The bytes that a heap takes beside its name and its manifest.
     private static let overhead = 192
 
+    /// Includes the packs of archived entries, which sort last.
     public private(set) var heaps = OrderedMap<StoredContents>()
+    public private(set) var packCount: Int = 0
     /// The number of the last sweep; 0 before the first.
     public private(set) var sweep: UInt64 = 0
     /// For the books of this node's folder. No part of the state.
@@ -71,6 +73,8 @@ public struct HeapContents: Sendable {
         case .sweep(let last):
             if last == sweep { sweep += 1 }
             return .swept
+        case .archive(_, let promise):
+            return isKept(promise, in: configuration) ? .archived(rejectedBlocks: 0) : .notHeld(sweep: sweep)
         }
     }
 
@@ -79,7 +83,7 @@ public struct HeapContents: Sendable {
         switch command {
         case .put(_, let manifest, _, _): manifest.byteCount
         case .compose(_, let parts, _, _): parts.reduce(0) { $0 + (heaps.get($1)?.manifest.byteCount ?? 0) }
-        case .delete, .sweep: 0
+        case .delete, .sweep, .archive: 0
         }
     }
 
@@ -107,6 +111,7 @@ public struct HeapContents: Sendable {
     @discardableResult
     private mutating func replace(_ heap: [UInt8], by contents: StoredContents?) -> StoredContents? {
         let previous = if let contents { heaps.put(heap, contents) } else { heaps.remove(heap) }
+        if Self.isPack(heap) { packCount += (contents == nil ? 0 : 1) - (previous == nil ? 0 : 1) }
         if let previous {
             bytes -= HeapContents.overhead + heap.count + previous.manifest.byteCount
             heapsHash -= HeapContents.hash(heap, previous)
@@ -135,6 +140,40 @@ public struct HeapContents: Sendable {
     }
 }
 
+// MARK: Packs
+
+// A pack is a hidden heap of one chunk, so it is repaired, scrubbed, swept and backed up like the others. Its name is
+// 0xFF, which does not occur in UTF-8, and its digest.
+extension HeapContents {
+    private static let packPrefix: [UInt8] = [0xFF]
+
+    public static func isPack(_ name: [UInt8]) -> Bool { name.starts(with: packPrefix) }
+
+    /// The number of heaps that clients can see.
+    public var heapCount: Int { heaps.count - packCount }
+
+    public func hasPack(_ id: Chunk.ID) -> Bool { heaps.get(Self.packPrefix + id.bytes) != nil }
+
+    /// In the order of their names.
+    public func packs(after last: Chunk.ID? = nil, limit: Int = .max) -> [Chunk] {
+        var packs: [Chunk] = []
+        heaps.forEach(from: Self.packPrefix + (last.map { $0.bytes + [0] } ?? [])) { _, stored in
+            packs += stored.manifest.chunks
+            return packs.count < limit
+        }
+        return packs
+    }
+
+    mutating func changePacks(adding added: [Chunk], removing removed: [Chunk.ID], revision: UInt64) {
+        var previous = removed.compactMap { replace(Self.packPrefix + $0.bytes, by: nil) }
+        previous += added.compactMap {
+            replace(
+                Self.packPrefix + $0.id.bytes, by: StoredContents(manifest: Manifest(chunks: [$0]), revision: revision))
+        }
+        latest = Change(revision: revision, added: added, dropped: previous.flatMap(\.manifest.chunks))
+    }
+}
+
 // MARK: In a snapshot
 
 // An item: u8 1, name (length, bytes), revision u64, manifest; they ascend by name. The last item, after the first sweep: u8 2, its number u64.
@@ -154,11 +193,17 @@ extension HeapContents {
         let kind = try reader.readUInt8()
         switch kind {
         case 1 where sweep == 0:
-            let (heap, revision) = (try reader.readName(), try reader.readUInt64())
+            let heap = try reader.readLengthPrefixedBytes(maxCount: Name.maximumCount)
+            let (revision, manifest) = (try reader.readUInt64(), try Manifest(reading: &reader))
+            guard
+                Self.isPack(heap)
+                    ? manifest.chunks.map({ Self.packPrefix + $0.id.bytes }) == [heap]
+                    : !heap.isEmpty && UTF8Text.isValid(heap)
+            else { throw .malformed("a heap with contents has an invalid name") }
             guard !heaps.hasEntry(from: heap), revision >= 1, revision <= end else {
                 throw .malformed("the heaps with contents do not ascend, or one was written after \(end)")
             }
-            replace(heap, by: StoredContents(manifest: try Manifest(reading: &reader), revision: revision))
+            replace(heap, by: StoredContents(manifest: manifest, revision: revision))
         case 2 where sweep == 0:
             sweep = try reader.readUInt64()
             guard sweep >= 1, sweep <= end else { throw .malformed("\(sweep) sweeps in \(end) entries") }

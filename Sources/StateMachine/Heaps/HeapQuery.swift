@@ -46,7 +46,8 @@ extension HeapQuery {
             var found: [HeapAnswer.Heap] = []
             contents.heaps.forEach(from: KeyOrder.first(prefix: prefix, after: startAfter)) { name, stored in
                 let tags = tagged.tags(of: name)
-                guard name.starts(with: prefix), page.admits(name.count + tags.byteCount) else { return false }
+                guard name.starts(with: prefix), !HeapContents.isPack(name), page.admits(name.count + tags.byteCount)
+                else { return false }
                 found.append(HeapAnswer.Heap(name: name, tags: tags.tags, contents: stored))
                 return true
             }

@@ -59,11 +59,7 @@ public struct Manifest: Sendable, Equatable {
 // The bytes of a manifest: count, each chunk as digest 32 and size (varint); u8 (0: no digest), digest 32 if it is 1; type (length, bytes).
 extension Manifest: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
-        writer.appendVarint(UInt64(chunks.count))
-        for chunk in chunks {
-            chunk.id.encode(into: &writer)
-            writer.appendVarint(UInt64(chunk.size))
-        }
+        Counted(chunks).encode(into: &writer)
         digest.encode(into: &writer)
         type.encode(into: &writer)
     }
@@ -72,16 +68,10 @@ extension Manifest: ByteEncodable {
         let count = try reader.readCount(minimumSize: ContentDigest.byteCount + 1)
         guard count <= Manifest.maximumChunks else { throw .malformed("a heap of \(count) chunks") }
         var chunks: [Chunk] = []
-        for _ in 0..<count {
-            let chunk = Chunk(id: try Chunk.ID(reading: &reader), size: Int(clamping: try reader.readVarint()))
-            guard Chunk.sizes.contains(chunk.size) else { throw .malformed("a chunk of \(chunk.size) bytes") }
-            chunks.append(chunk)
-        }
+        for _ in 0..<count { chunks.append(try Chunk(reading: &reader)) }
         let digest = try reader.readFlag() ? try ContentDigest(reading: &reader) : nil
         let type = try reader.readLengthPrefixedBytes(maxCount: Manifest.maximumTypeCount)
         guard Manifest.isType(type) else { throw .malformed("a media type is not printable ASCII") }
         self.init(chunks: chunks, digest: digest, type: type)
     }
 }
-
-extension ContentDigest: ByteEncodable {}

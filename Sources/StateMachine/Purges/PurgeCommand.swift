@@ -6,8 +6,10 @@ public enum PurgeCommand: Sendable, Equatable {
     /// Asks for the erasure of all that was deleted before this entry.
     case request
     /// Erases from the state what was deleted before the mark at this index. Ignored if the mark has moved.
-    /// - Parameter includesHistory: a requested purge includes it in any case.
-    case run(mark: LogIndex, includesHistory: Bool)
+    /// - Parameters:
+    ///   - includesHistory: a requested purge includes it in any case.
+    ///   - isPartial: true if packs still have deleted entries, so that a request stays pending.
+    case run(mark: LogIndex, includesHistory: Bool, isPartial: Bool = false)
     /// A member's files have nothing that this purge has erased.
     case report(InstanceID, PurgeProgress)
 }
@@ -22,12 +24,13 @@ public struct PurgeProgress: Sendable, Equatable {
     public init() {}
 }
 
-// The bytes of a command: 1; or 2, mark u64, history u8; or 3, instance 16, entry u64, erased through u64.
+// The bytes of a command: 1; or 2 (4 if partial), mark u64, history u8; or 3, instance 16, entry u64, erased through u64.
 extension PurgeCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .request: writer.append(kind: 1)
-        case .run(let mark, let includesHistory): writer.append(kind: 2, mark, includesHistory)
+        case .run(let mark, let includesHistory, let isPartial):
+            writer.append(kind: isPartial ? 4 : 2, mark, includesHistory)
         case .report(let instance, let progress): writer.append(kind: 3, instance, progress)
         }
     }
@@ -37,6 +40,7 @@ extension PurgeCommand: ByteEncodable {
         case 1: self = .request
         case 2: self = .run(mark: try reader.readUInt64(), includesHistory: try reader.readFlag())
         case 3: self = .report(try reader.readRandomID(), try PurgeProgress(reading: &reader))
+        case 4: self = .run(mark: try reader.readUInt64(), includesHistory: try reader.readFlag(), isPartial: true)
         case let kind: throw .unknown("the step \(kind) of a purge is unknown")
         }
     }

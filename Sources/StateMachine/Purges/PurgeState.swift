@@ -18,6 +18,8 @@ public struct PurgeState: Sendable {
     public private(set) var requested: LogIndex = 0
     /// The last purge that has run.
     public private(set) var latest: PurgeProgress = PurgeProgress()
+    /// The mark of the last purge that shortened the histories, even a partial one.
+    public private(set) var evictedThrough: LogIndex = 0
     /// Ascending by instance.
     private var reports: [(instance: InstanceID, progress: PurgeProgress)] = []
 
@@ -40,13 +42,14 @@ public struct PurgeState: Sendable {
 
     /// A pending request keeps its mark, so that frequent requests cannot postpone it.
     mutating func request(at now: Mark) {
-        if !isRequested { mark = now }
+        if requested <= evictedThrough { mark = now }
         requested = now.index
     }
 
-    mutating func noteRun(at now: Mark, includesHistory: Bool) {
+    mutating func noteRun(at now: Mark, includesHistory: Bool, isPartial: Bool) {
         latest.entry = now.index
-        if includesHistory { latest.erasedThrough = mark.index }
+        if includesHistory { evictedThrough = mark.index }
+        if includesHistory, !isPartial { latest.erasedThrough = mark.index }
         mark = now
     }
 
@@ -70,12 +73,12 @@ public struct PurgeState: Sendable {
     }
 }
 
-// One item of a snapshot: the mark's index, etcd revision, clock and time, and the last request, as varints; the last
+// One item of a snapshot: the mark's index, etcd revision, clock and time, the last request and eviction, as varints; the last
 // purge as in PurgeCommand.swift; count, and for each report the instance 16 and its purge.
 extension PurgeState {
     func encode(into writer: inout ByteWriter) {
         guard mark.index > 0 else { return }
-        for number in [mark.index, UInt64(mark.etcdRevision), mark.clock, mark.timestamp, requested] {
+        for number in [mark.index, UInt64(mark.etcdRevision), mark.clock, mark.timestamp, requested, evictedThrough] {
             writer.appendVarint(number)
         }
         latest.encode(into: &writer)
@@ -92,6 +95,7 @@ extension PurgeState {
             index: try reader.readVarint(), etcdRevision: try reader.readRevision(), clock: try reader.readVarint(),
             timestamp: try reader.readVarint())
         requested = try reader.readVarint()
+        evictedThrough = try reader.readVarint()
         latest = try PurgeProgress(reading: &reader)
         for _ in 0..<(try reader.readCount(minimumSize: 32)) {
             reports.append((try reader.readRandomID(), try PurgeProgress(reading: &reader)))

@@ -10,6 +10,8 @@ struct SessionChunks: Sendable {
     private var chunks = OrderedMap<Shared>()
     /// About how many bytes they take.
     private(set) var bytes = 0
+    /// The chunks that have moved to disk.
+    var archive: BlockTable = BlockTable()
 
     /// Adds a chunk of a log.
     /// - Returns: the one that the log must keep, which has the same entries.

@@ -43,6 +43,12 @@ public struct LoggedSessionEntry: Sendable, Equatable {
     /// Unix time in milliseconds: the leader's, or the one that a staged entry was given.
     public let timestamp: UInt64
     public let entry: SessionEntry
+    /// The archived block whose bytes it shares, which counts as in use meanwhile.
+    var block: LoadedBlock?
+
+    public static func == (left: LoggedSessionEntry, right: LoggedSessionEntry) -> Bool {
+        (left.index, left.timestamp, left.entry) == (right.index, right.timestamp, right.entry)
+    }
 
     public init(index: UInt64, timestamp: UInt64, entry: SessionEntry) {
         self.index = index

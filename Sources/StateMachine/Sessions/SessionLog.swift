@@ -1,6 +1,6 @@
 import Bytes
 
-/// One session log: entries with the indexes `first..<next`, in chunks that copies share.
+/// One session log: entries with the indexes `first..<next`, in archived spans and then in chunks that copies share.
 ///
 /// Trimming moves `first`. Only truncation lowers `next`, so that indexes are used again. A copy takes O(chunks); only the last chunk is ever written to, and copied before if it is
 /// shared. The others are closed: ``SessionLogs`` keeps those with the same entries once.
@@ -10,16 +10,20 @@ struct SessionLog: Sendable {
     static let overhead = 256
     /// The bytes of a log's reference to a chunk.
     static let referenceOverhead: Int = 16
+    /// A smaller open chunk is not worth a descriptor.
+    private static let minimumTailBytes: Int = 1 << 10
 
     /// The least index that is still there; `next` when there is none.
     private(set) var first: UInt64
     /// The index of the next entry.
     private(set) var next: UInt64
-    /// - Invariant: none is empty; together they have the entries from `first` to `next`. All but the last are closed.
+    /// The entries before ``firstResident``.
+    private(set) var spans: [Span] = []
+    /// - Invariant: none is empty; together they have the entries from ``firstResident`` to `next`. All but the last are closed.
     private(set) var chunks: [Chunk] = []
-    /// The sum over the entries.
+    /// The sum over the spans and the resident entries.
     private(set) var entriesHash = StateHash.zero
-    /// The sum of ``Chunk/byteCount``.
+    /// The sum of ``Chunk/byteCount`` and ``Span/byteCount``.
     private var entryBytes: Int = 0
 
     /// The log that it was forked from; `nil` for one that was begun, or forked by a release before 0.3.
@@ -40,12 +44,18 @@ struct SessionLog: Sendable {
     var count: UInt64 { next - first }
     var isEmpty: Bool { first == next }
 
-    /// The newest entry; `nil` when there is none.
-    var latest: LoggedSessionEntry? { isEmpty ? nil : entry(at: next - 1) }
+    /// The index of the first entry in memory; ``next`` if there is none.
+    var firstResident: UInt64 { chunks.first?.first ?? next }
+    var referenceCount: Int { spans.count + chunks.count }
+    var epoch: UInt64 { header?.epoch ?? SessionHeader.implied.epoch }
 
     /// The output heap and time of the newest entry.
     /// - Complexity: O(1), whatever the size of the entries.
-    var head: SessionSummary.Latest? { chunks.last.map { SessionSummary.Latest(ofEncoded: $0[next - 1]) } }
+    func head(in table: BlockTable) -> SessionSummary.Latest? {
+        if let chunk = chunks.last { return SessionSummary.Latest(ofEncoded: chunk[next - 1]) }
+        guard let span = spans.last, let entry = table[span.id].entries(in: span.indexes).last else { return nil }
+        return SessionSummary.Latest(outputHeap: entry.outputHeap, timestamp: entry.timestamp)
+    }
 
     /// The revision of the last change.
     var revision: UInt64 { header?.revision ?? SessionHeader.implied.revision }
@@ -55,20 +65,25 @@ struct SessionLog: Sendable {
 
     /// The part of ``size`` that a truncation at `index` removes.
     /// - Complexity: O(chunks from there on).
-    func size(from index: UInt64) -> Int {
-        guard index < next, !isEmpty else { return 0 }
+    func size(from index: UInt64, in table: BlockTable) -> Int {
+        guard index < next else { return 0 }
+        let archived = spans(overlapping: index..<next).reduce(0) {
+            $0 + $1.clamped(to: index..<next, in: table).byteCount
+        }
+        guard !chunks.isEmpty else { return archived }
         let dropped = chunks[place(of: index)...]
         let cut = dropped[dropped.startIndex]
         let kept = (cut.first..<max(cut.first, index)).reduce(0) { $0 + cut[$1].count + Self.entryOverhead }
-        return dropped.reduce(0) { $0 + $1.byteCount } - kept
+        return dropped.reduce(archived) { $0 + $1.byteCount } - kept
     }
 
     /// The work of sharing or freeing some entries, in chunks of the usual size.
     func cost(of range: Range<UInt64>) -> Int {
-        let range = range.clamped(to: indexes)
-        guard !range.isEmpty else { return 0 }
+        let archived = 2 * spans(overlapping: range).count
+        let range = range.clamped(to: firstResident..<next)
+        guard !range.isEmpty else { return archived }
         let count = place(of: range.upperBound - 1) - place(of: range.lowerBound) + 1
-        return count * max(1, entryBytes / chunks.count / Int(Chunk.usualBytes))
+        return archived + count * max(1, entryBytes / referenceCount / Int(Chunk.usualBytes))
     }
 
     var status: SessionStatus { header?.status ?? .open }
@@ -114,31 +129,39 @@ struct SessionLog: Sendable {
     /// The chunk that takes the next entry; `nil` if that begins a new one.
     var openChunk: Chunk? { chunks.last.flatMap { $0.isClosed ? nil : $0 } }
 
+    /// The size of the open chunk if it is worth archiving; else 0.
+    var archivableTailBytes: Int {
+        let bytes = openChunk?.byteCount ?? 0
+        return bytes < Self.minimumTailBytes ? 0 : bytes
+    }
+
     /// The closed chunks.
     var closedChunks: ArraySlice<Chunk> { openChunk == nil ? chunks[...] : chunks.dropLast() }
 
     /// Puts a chunk in the place of one with the same entries.
     mutating func replaceChunk(at place: Int, by chunk: Chunk) { chunks[place] = chunk }
 
-    /// Drops the entries before `index`; none beyond the end.
+    /// Drops the entries before `index`; none beyond the end. ``clampSpans(in:)`` must follow.
     /// - Returns: the closed chunks that went, and the one that came in the place of the last of them, if that was cut.
     /// - Complexity: O(chunks), and O(bytes) of the chunk that is cut.
     mutating func trim(before index: UInt64) -> (gone: [Chunk], rest: Chunk?) {
         let index = min(index, next)
         guard index > first else { return ([], nil) }
+        first = index
+        guard index > firstResident else { return ([], nil) }
         let last = place(of: index - 1)
         let rest = chunks[last].slice(index..<chunks[last].next)
-        first = index
         return (replaceChunks(0..<last + 1, by: rest), rest.isClosed ? rest : nil)
     }
 
-    /// Drops the entries from `index` on.
+    /// Drops the entries from `index` on. ``clampSpans(in:)`` must follow.
     /// - Returns: the closed chunks that were dropped or cut.
     /// - Precondition: `index` is among ``indexes``.
     /// - Complexity: O(chunks dropped), and O(bytes) of the chunk that is cut.
     mutating func truncate(from index: UInt64) -> [Chunk] {
         let start = place(of: index)
-        let dropped = replaceChunks(start..<chunks.count, by: chunks[start].slice(chunks[start].first..<index))
+        let rest = index > firstResident ? chunks[start].slice(chunks[start].first..<index) : Chunk(first: index)
+        let dropped = replaceChunks(start..<chunks.count, by: rest)
         next = index
         if let known = origin, known.last >= index {
             origin = index == 0 ? nil : SessionOrigin(session: known.session, last: index - 1)
@@ -149,11 +172,50 @@ struct SessionLog: Sendable {
     /// A log of the entries up to and including one.
     /// - Precondition: there is an entry at `last`.
     /// - Complexity: O(chunks), and O(bytes) of the chunk that is cut.
-    func prefix(through last: UInt64, origin: SessionOrigin?) -> SessionLog {
+    func prefix(through last: UInt64, origin: SessionOrigin?, in table: BlockTable) -> SessionLog {
         var log = self
         if last + 1 < next { _ = log.truncate(from: last + 1) }  // discarded: the source keeps them
+        _ = log.clampSpans(in: table)  // discarded: the new log is not counted yet
         log.origin = origin
         return log
+    }
+
+    /// Narrows the spans to ``indexes``, after a cut.
+    mutating func clampSpans(in table: BlockTable) -> (removed: [Span], added: [Span]) {
+        guard let low = spans.first?.indexes.lowerBound, let high = spans.last?.indexes.upperBound,
+            low < first || high > next
+        else { return ([], []) }
+        let places = spans(overlapping: low < first ? low..<first : next..<high).indices
+        let removed = Array(spans[places])
+        let added = removed.filter { $0.indexes.overlaps(indexes) }.map { $0.clamped(to: indexes, in: table) }
+        replaceSpans(places, by: added)
+        return (removed, added)
+    }
+
+    /// Replaces one chunk for each span, which has the same entries.
+    /// - Returns: the closed ones among them.
+    mutating func replaceFirstChunks(by added: [Span]) -> [Chunk] {
+        replaceSpans(spans.count..<spans.count, by: added)
+        return replaceChunks(0..<added.count, by: Chunk(first: next))
+    }
+
+    /// - Precondition: the log has no resident entries, and the span begins at ``next``.
+    mutating func append(_ span: Span) {
+        replaceSpans(spans.count..<spans.count, by: [span])
+        next = span.indexes.upperBound
+    }
+
+    private mutating func replaceSpans(_ places: Range<Int>, by added: [Span]) {
+        for span in spans[places] {
+            entriesHash -= span.hash
+            entryBytes -= span.byteCount
+        }
+        for span in added {
+            entriesHash += span.hash
+            entryBytes += span.byteCount
+        }
+        spans.replaceSubrange(places, with: added)
+        if spans.capacity > 4 * spans.count + 16 { spans = spans.map { $0 } }
     }
 
     /// Replaces chunks by the part that remains of them, which may be empty.
@@ -168,15 +230,15 @@ struct SessionLog: Sendable {
         entryBytes += rest.byteCount
         chunks.replaceSubrange(places, with: rest.first == rest.next ? [] : [rest])
         // A short fork of a long log must not keep its capacity.
-        if chunks.capacity > 4 * chunks.count + 16 { chunks = chunks.map { $0 } }
+        if chunks.isEmpty || chunks.capacity > 4 * chunks.count + 16 { chunks = chunks.map { $0 } }
         return closed
     }
 
-    /// Calls `body` with the entries from `index` on as they are kept, in order, until it returns `false`.
+    /// Calls `body` with the resident entries from `index` on as they are kept, in order, until it returns `false`.
     /// - Complexity: O(log chunks), and O(1) an entry.
     func forEach(from index: UInt64, _ body: (_ index: UInt64, _ encoded: ArraySlice<UInt8>) -> Bool) {
         guard index < next else { return }
-        var index = max(index, first)
+        var index = max(index, firstResident)
         for chunk in chunks[place(of: index)...] {
             while index < chunk.next {
                 guard body(index, chunk[index]) else { return }
@@ -185,30 +247,11 @@ struct SessionLog: Sendable {
         }
     }
 
-    /// The newest entries before `end`, ascending: at most `limit` and `maxBytes`, but for a single one.
-    /// - Complexity: O(bytes) of what it returns, and O(log chunks) an entry.
-    func tail(before end: UInt64 = .max, limit: Int, maxBytes: Int) -> [LoggedSessionEntry] {
-        var page = PageFill(limit: limit, maxBytes: maxBytes)
-        let end = min(end, next)
-        var start = end
-        while start > first, page.admits(chunks[place(of: start - 1)][start - 1].count) { start -= 1 }
-        return (start..<end).map { entry(at: $0) }
-    }
+    /// - Precondition: there is a resident entry at `index`.
+    subscript(index: UInt64) -> ArraySlice<UInt8> { chunks[place(of: index)][index] }
 
-    /// - Precondition: there is an entry at `index`.
-    func entry(at index: UInt64) -> LoggedSessionEntry {
-        SessionLog.decoded(index, chunks[place(of: index)][index])
-    }
-
-    /// The entry at `index` if it has this hash; `nil` if it was dropped, or another log has the name now.
-    /// - Parameter revision: of its append. Within an epoch an index has one content, so no hash is needed.
-    func entry(at index: UInt64, hash: UInt64, revision: UInt64) -> LoggedSessionEntry? {
-        guard indexes.contains(index) else { return nil }
-        let encoded = chunks[place(of: index)][index]
-        let isSameEpoch = header.map { $0.epoch > SessionHeader.implied.epoch && $0.epoch <= revision } ?? false
-        guard isSameEpoch || StateHash.sessionEntry(Array(encoded), index: index).low == hash else { return nil }
-        return SessionLog.decoded(index, encoded)
-    }
+    /// - Precondition: likewise.
+    func entry(at index: UInt64) -> LoggedSessionEntry { SessionLog.decoded(index, self[index]) }
 
     static func decoded(_ index: UInt64, _ encoded: ArraySlice<UInt8>) -> LoggedSessionEntry {
         do {

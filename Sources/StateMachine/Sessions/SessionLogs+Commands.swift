@@ -11,7 +11,7 @@ extension SessionLogs {
         _ entry: SessionEntry, to name: [UInt8], expecting head: ExpectedHead, at expectedIndex: UInt64?,
         _ moment: SessionMoment, history: inout ChangeHistory
     ) -> SessionOutcome {
-        if let refusal = Self.refusal(of: get(name), head, expectedIndex) { return refusal }
+        if let refusal = refusal(of: get(name), head, expectedIndex) { return refusal }
         let isCreated: Bool = create(name, header: moment.keepsHeaders ? SessionHeader(at: moment) : nil)
         var index: UInt64 = 0
         change(name) { log, chunks in
@@ -24,13 +24,13 @@ extension SessionLogs {
             ? .appendedToEmpty(revision: moment.revision) : .appended(index: index, revision: moment.revision)
     }
 
-    private static func refusal(of log: SessionLog?, _ head: ExpectedHead, _ index: UInt64?) -> SessionOutcome? {
+    private func refusal(of log: SessionLog?, _ head: ExpectedHead, _ index: UInt64?) -> SessionOutcome? {
         if let rejection = log?.status.rejection { return rejection }
         if let index {
             if log?.header?.isTruncated == true { return .logTruncated }
             if index != log?.next ?? 0 { return .indexMismatch(next: log?.next ?? 0) }
         }
-        let found: [UInt8]? = head == .anything ? nil : log?.head?.outputHeap
+        let found: [UInt8]? = head == .anything ? nil : log?.head(in: archive)?.outputHeap
         return head.holds(for: found) ? nil : .headMismatch(head: found)
     }
 
@@ -47,10 +47,11 @@ extension SessionLogs {
         let isCreated: Bool = create(name, header: SessionHeader(at: moment))
         let written: SessionWritten? = change(name) { log, chunks in
             var header: SessionHeader = log.header ?? .implied
-            if log.header == nil { header.changedAt = log.head?.timestamp ?? 0 }
+            if log.header == nil { header.changedAt = log.head(in: chunks.archive)?.timestamp ?? 0 }
             var details: [ChangeDetail] = []
             if let index = write.truncation.map({ max($0, log.first) }), index < log.next {
                 for chunk in log.truncate(from: index) { chunks.remove(chunk) }
+                chunks.archive.exchange(log.clampSpans(in: chunks.archive))
                 (header.epoch, header.isTruncated) = (moment.revision, true)
                 details.append(.truncation(next: index))
             }
@@ -105,7 +106,7 @@ extension SessionLogs {
         let origin: SessionOrigin = SessionOrigin(session: name, last: chosen ?? source.next - 1)
         guard source.indexes.contains(origin.last) else { return .entryMissing }
         guard get(target) == nil else { return .targetExists }
-        var fork: SessionLog = source.prefix(through: origin.last, origin: knowsOrigin ? origin : nil)
+        var fork: SessionLog = source.prefix(through: origin.last, origin: knowsOrigin ? origin : nil, in: archive)
         if moment.keepsHeaders || source.header != nil {
             fork.header = SessionHeader(at: moment, forkOf: source.header)
         }
@@ -161,7 +162,7 @@ extension SessionLogs {
         var batch: PageFill = PageFill(limit: Self.maximumDeleted.logs, maxBytes: Self.maximumDeleted.chunks)
         var names: [[UInt8]] = []
         logs.forEach(from: prefix) { name, log in
-            guard name.starts(with: prefix), batch.admits(log.chunks.count) else { return false }
+            guard name.starts(with: prefix), batch.admits(log.referenceCount) else { return false }
             names.append(name)
             return true
         }
@@ -173,7 +174,7 @@ extension SessionLogs {
         var batch: PageFill = PageFill(limit: Self.maximumDeleted.logs, maxBytes: Self.maximumDeleted.chunks)
         var names: [[UInt8]] = []
         deadlines.forEach { name, deadline in
-            guard deadline <= clock, batch.admits(get(name)?.chunks.count ?? 0) else { return false }
+            guard deadline <= clock, batch.admits(get(name)?.referenceCount ?? 0) else { return false }
             names.append(name)
             return true
         }

@@ -2,7 +2,9 @@ import Bytes
 
 extension SessionLogs {
     /// - Complexity: O(log n), and O(bytes) of the page.
-    func answer(_ query: SessionQuery, at moment: SessionMoment, isHeld: (LeaseClaim) -> Bool) -> SessionAnswer {
+    func answer(_ query: SessionQuery, loaded: LoadedBlocks, at moment: SessionMoment, isHeld: (LeaseClaim) -> Bool)
+        -> SessionAnswer
+    {
         switch query {
         case .names(let prefix, let startAfter, let limit, let maxBytes):
             let (names, next) = page(prefix, startAfter, PageFill(limit: limit, maxBytes: maxBytes)) { name, _ in
@@ -11,31 +13,38 @@ extension SessionLogs {
             return .names(names, next: next)
         case .summaries(let prefix, let startAfter, let limit, let maxBytes, let withState):
             let (named, next) = page(prefix, startAfter, PageFill(limit: limit, maxBytes: maxBytes)) { name, log in
-                let summary: SessionSummary = SessionSummary(log, at: moment, withState: withState, isHeld: isHeld)
+                let summary: SessionSummary = SessionSummary(
+                    log, in: archive, at: moment, withState: withState, isHeld: isHeld)
                 return (SessionAnswer.Named(name: name, summary: summary), summary.state?.byteCount ?? 0)
             }
             return .summaries(named, next: next)
         case .recent(let prefix, let startAfter, let limit, let maxBytes, let withState):
             return recent(prefix, after: startAfter, byTime: moment.ordersByTime, limit: limit, maxBytes: maxBytes) {
-                SessionSummary($0, at: moment, withState: withState, isHeld: isHeld)
+                SessionSummary($0, in: archive, at: moment, withState: withState, isHeld: isHeld)
             }
         case .summarized(let query, let session, let withState):
+            let inner = answer(query, loaded: loaded, at: moment, isHeld: isHeld)
+            if case .archived = inner { return inner }
             return .summarized(
-                answer(query, at: moment, isHeld: isHeld),
-                get(session).map { SessionSummary($0, at: moment, withState: withState, isHeld: isHeld) })
-        case .entries(let session, let startAfter, let limit, let maxBytes, false):
-            return entries(of: session, startAfter: startAfter, limit: limit, maxBytes: maxBytes)
-        case .entries(let session, let startAfter, let limit, let maxBytes, true):
-            return newestEntries(of: session, before: startAfter ?? .max, limit: limit, maxBytes: maxBytes)
+                inner,
+                get(session).map { SessionSummary($0, in: archive, at: moment, withState: withState, isHeld: isHeld) })
+        case .entries(let session, let startAfter, let limit, let maxBytes, let newestFirst):
+            return view(session, loaded: loaded)?.entries(
+                after: startAfter, newestFirst: newestFirst, PageFill(limit: limit, maxBytes: maxBytes))
+                ?? .entries([], next: nil)
         case .search(let session, let text, let startAfter, let limit, let maxBytes, let newestFirst):
-            return search(
-                session, for: text, startAfter: startAfter, newestFirst: newestFirst,
-                PageFill(limit: limit, maxBytes: maxBytes))
+            return view(session, loaded: loaded)?.search(
+                for: text, after: startAfter, newestFirst: newestFirst, PageFill(limit: limit, maxBytes: maxBytes))
+                ?? .entries([], next: nil)
         case .tail(let session, let limit, let maxBytes):
-            return .tail(get(session).map { $0.tail(limit: limit, maxBytes: maxBytes) })
-        case .latest(let session): return .latest(get(session)?.latest)
+            return view(session, loaded: loaded)?.tail(PageFill(limit: limit, maxBytes: maxBytes)) { .tail($0) }
+                ?? .tail(nil)
+        case .latest(let session):
+            return view(session, loaded: loaded)?.tail(PageFill(limit: 1, maxBytes: 0)) { .latest($0.last) }
+                ?? .latest(nil)
         case .summary(let session):
-            return .summary(get(session).map { SessionSummary($0, at: moment, withState: true, isHeld: isHeld) })
+            return .summary(
+                get(session).map { SessionSummary($0, in: archive, at: moment, withState: true, isHeld: isHeld) })
         }
     }
 
@@ -56,51 +65,49 @@ extension SessionLogs {
         }
         return (items, fill.isCut ? last : nil)
     }
+}
 
-    private func entries(of session: [UInt8], startAfter: UInt64?, limit: Int, maxBytes: Int) -> SessionAnswer {
-        guard let log = get(session), startAfter != .max else { return .entries([], next: nil) }
-        var page = PageFill(limit: limit, maxBytes: maxBytes)
-        var entries: [LoggedSessionEntry] = []
-        log.forEach(from: startAfter.map { $0 + 1 } ?? 0) { index, encoded in
-            guard page.admits(encoded.count) else { return false }
-            entries.append(SessionLog.decoded(index, encoded))
-            return true
+extension SessionView {
+    /// The most entries, and the most of their bytes, that one page of a search looks at: the event loop waits.
+    private static let searched: PageFill = PageFill(limit: 2048, maxBytes: 1 << 20)
+
+    /// The entries of a page in either order, and the index to continue after.
+    private func page(after last: UInt64?, newestFirst: Bool, _ fill: PageFill) -> (Range<UInt64>, next: UInt64?) {
+        if newestFirst {
+            let range = page(before: last ?? .max, fill)
+            return (range, range.lowerBound > log.first ? range.lowerBound : nil)
         }
-        return .entries(entries, next: page.isCut ? entries.last?.index : nil)
+        let range = page(from: last.map { min($0, log.next) + 1 } ?? 0, fill)
+        return (range, range.upperBound < log.next ? range.upperBound - 1 : nil)
     }
 
-    /// The most entries, and the most of their bytes, that one page of a search looks at: the event loop waits.
-    private static let searched = PageFill(limit: 2048, maxBytes: 1 << 20)
+    fileprivate func entries(after last: UInt64?, newestFirst: Bool, _ fill: PageFill) -> SessionAnswer {
+        let (range, next) = page(after: last, newestFirst: newestFirst, fill)
+        if let blocks = blocksToLoad(for: range) { return .archived(blocks) }
+        return .entries(newestFirst ? range.reversed().map { self[$0] } : range.map { self[$0] }, next: next)
+    }
 
-    private func search(
-        _ session: [UInt8], for text: [UInt8], startAfter: UInt64?, newestFirst: Bool, _ page: PageFill
-    ) -> SessionAnswer {
-        guard let log = get(session) else { return .entries([], next: nil) }
-        let (first, end) = (log.indexes.lowerBound, log.indexes.upperBound)
-        let left =
-            newestFirst
-            ? first..<max(first, min(startAfter ?? end, end))
-            : min(end, max(first, startAfter.map { $0 == .max ? $0 : $0 + 1 } ?? 0))..<end
+    fileprivate func tail(_ fill: PageFill, _ answer: ([LoggedSessionEntry]) -> SessionAnswer) -> SessionAnswer {
+        let range = page(before: .max, fill)
+        return blocksToLoad(for: range).map(SessionAnswer.archived) ?? answer(range.map { self[$0] })
+    }
+
+    fileprivate func search(for text: [UInt8], after start: UInt64?, newestFirst: Bool, _ fill: PageFill)
+        -> SessionAnswer
+    {
+        let (range, next) = page(after: start, newestFirst: newestFirst, Self.searched)
+        if let blocks = blocksToLoad(for: range) { return .archived(blocks) }
         let pattern = BytePattern(text)
-        var searched = SessionLogs.searched
-        var page = page
+        var (fill, last) = (fill, start)
         var found: [LoggedSessionEntry] = []
-        var last = startAfter
-        for step in 0..<UInt64(left.count) {
-            let entry = log.entry(at: newestFirst ? left.upperBound - 1 - step : left.lowerBound + step)
-            guard searched.admits(entry.entry.byteCount) else { return .entries(found, next: last) }
+        for step in 0..<UInt64(range.count) {
+            let entry = self[newestFirst ? range.upperBound - 1 - step : range.lowerBound + step]
             if pattern.isIn(entry.entry.message?.data ?? entry.entry.code) {
-                guard page.admits(entry.entry.byteCount) else { return .entries(found, next: last) }
+                guard fill.admits(entry.entry.byteCount) else { return .entries(found, next: last) }
                 found.append(entry)
             }
             last = entry.index
         }
-        return .entries(found, next: nil)
-    }
-
-    private func newestEntries(of session: [UInt8], before end: UInt64, limit: Int, maxBytes: Int) -> SessionAnswer {
-        guard let log = get(session) else { return .entries([], next: nil) }
-        let entries = log.tail(before: end, limit: limit, maxBytes: maxBytes)
-        return .entries(entries.reversed(), next: entries.first.flatMap { $0.index > log.first ? $0.index : nil })
+        return .entries(found, next: next)
     }
 }

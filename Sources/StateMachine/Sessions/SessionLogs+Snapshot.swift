@@ -6,6 +6,9 @@ public import Bytes
 //
 // From disk format 8 on, a chunk that several logs have is written once, in place of the first log's entries: 5, its number (from 0 on), then
 // (length, bytes) of its entries, each as (length, bytes). Later logs have 6 and that number.
+//
+// Archived entries precede the others, as spans: first index and count after 7 (a block of this log alone) or 8 (the first use of a shared
+// one), then the descriptor as in ArchivedBlock.swift; or after 9 (a later use), then the block's id.
 extension SessionLogs {
     private enum ItemKind {
         static let log: UInt8 = 1
@@ -14,12 +17,16 @@ extension SessionLogs {
         static let withHeader: UInt8 = 4
         static let sharedChunk: UInt8 = 5
         static let reference: UInt8 = 6
+        static let block: UInt8 = 7
+        static let sharedBlock: UInt8 = 8
+        static let blockReference: UInt8 = 9
     }
 
     func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter, sharing: Bool) -> Bool {
         var isOver = true
         var next = SnapshotCursor()
         swap(&next.numbers, &cursor.numbers)
+        swap(&next.written, &cursor.written)
         logs.forEach(from: cursor.key) { name, log in
             guard writer.count < SnapshotFormat.frameSize else {
                 next.key = name
@@ -37,7 +44,9 @@ extension SessionLogs {
                 log.origin?.encode(into: &writer)
                 log.header?.encode(into: &writer)
             }
-            next.innerPlace = encode(log, from: start ?? log.first, into: &writer, sharing: sharing, &next.numbers)
+            next.innerPlace =
+                encodeSpans(of: log, from: start ?? log.first, into: &writer, &next.written)
+                ?? encode(log, from: start ?? log.first, into: &writer, sharing: sharing, &next.numbers)
             next.key = name
             isOver = next.innerPlace == nil
             return isOver
@@ -46,7 +55,22 @@ extension SessionLogs {
         return isOver
     }
 
-    /// Writes the entries of a log from `start` on, until the frame is full.
+    /// Like ``encode(_:from:into:sharing:_:)``, for archived entries.
+    private func encodeSpans(
+        of log: SessionLog, from start: UInt64, into writer: inout ByteWriter, _ written: inout Set<[UInt8]>
+    ) -> UInt64? {
+        for span in log.spans(overlapping: start..<log.next) {
+            guard writer.count < SnapshotFormat.frameSize else { return span.indexes.lowerBound }
+            let isShared = archive.isShared(span.id)
+            let isFirst = !isShared || written.insert(span.id.key).inserted
+            writer.append(!isShared ? ItemKind.block : isFirst ? ItemKind.sharedBlock : ItemKind.blockReference)
+            writer.append(blockIndexes: span.indexes)
+            if isFirst { archive[span.id].encode(into: &writer) } else { span.id.encode(into: &writer) }
+        }
+        return nil
+    }
+
+    /// Writes the resident entries of a log from `start` on, until the frame is full.
     /// - Returns: the index of the first one that is left.
     private func encode(
         _ log: SessionLog, from start: UInt64, into writer: inout ByteWriter, sharing: Bool,
@@ -82,6 +106,9 @@ extension SessionLogs {
         case entry(encoded: ArraySlice<UInt8>)
         /// The next entries of the log; `nil` if an earlier item of this number had them.
         case sharedChunk(number: UInt64, entries: ArraySlice<UInt8>?)
+        /// The next entries of the log are archived.
+        case block(Range<UInt64>, ArchivedBlock, isShared: Bool)
+        case blockReference(Range<UInt64>, ArchivedBlock.ID)
 
         /// - Parameter end: the last index applied.
         init(reading reader: inout ByteReader, end: UInt64, isStage: Bool) throws(ByteReader.Failure) {
@@ -108,6 +135,12 @@ extension SessionLogs {
                     number: try reader.readVarint(),
                     entries: try reader.readLengthPrefixedSlice(maxCount: reader.remaining))
             case ItemKind.reference: self = .sharedChunk(number: try reader.readVarint(), entries: nil)
+            case ItemKind.block where !isStage, ItemKind.sharedBlock where !isStage:
+                self = .block(
+                    try reader.readBlockIndexes(), try ArchivedBlock(reading: &reader),
+                    isShared: kind == ItemKind.sharedBlock)
+            case ItemKind.blockReference:
+                self = .blockReference(try reader.readBlockIndexes(), try ArchivedBlock.ID(reading: &reader))
             default: throw .malformed("an item \(kind) of the session logs is unknown")
             }
         }
@@ -145,7 +178,18 @@ extension SessionLogs {
                     throw .malformed("the shared chunk \(number) is unknown, or does not continue its session log")
                 }
                 last?.log.append(shared[Int(number)])
+            case .block(let indexes, let block, _):
+                guard logs.archive.get(block.id) == nil else { throw .malformed("an archived block is repeated") }
+                logs.archive.put(block)
+                try append(indexes, of: block)
+            case .blockReference(let indexes, let id): try append(indexes, of: logs.archive.get(id))
             }
+        }
+
+        private mutating func append(_ indexes: Range<UInt64>, of block: ArchivedBlock?) throws(ByteReader.Failure) {
+            guard let block, block.has(indexes), last?.log.chunks.isEmpty == true, last?.log.next == indexes.lowerBound
+            else { throw .malformed("an archived block is unknown, or does not continue its session log") }
+            last?.log.append(SessionLog.Span(indexes, of: block))
         }
 
         private mutating func append(_ logged: LoggedSessionEntry) throws(ByteReader.Failure) {

@@ -8,7 +8,11 @@ struct SessionLogs: Sendable {
     /// The bytes beside the closed chunks.
     private var ownBytes = 0
     /// About how many bytes they take, names included, the same on every node. What forks share counts once.
-    var bytes: Int { chunks.bytes + ownBytes }
+    var bytes: Int { chunks.bytes + chunks.archive.bytes + ownBytes }
+    /// The sum of ``SessionLog/archivableTailBytes``.
+    private var tailBytes: Int = 0
+    /// The part of ``bytes`` that archiving can free.
+    var archivableBytes: Int { chunks.bytes + tailBytes }
     /// The sum over the logs.
     private(set) var hash = StateHash.zero
 
@@ -19,10 +23,20 @@ struct SessionLogs: Sendable {
 
     func get(_ name: [UInt8]) -> SessionLog? { logs.get(name) }
 
+    func view(_ name: [UInt8], loaded: LoadedBlocks) -> SessionView? {
+        get(name).map { SessionView(log: $0, table: archive, loaded: loaded) }
+    }
+
+    var archive: BlockTable {
+        get { chunks.archive }
+        _modify { yield &chunks.archive }
+    }
+
     /// Puts a log that was made elsewhere under a name.
     mutating func put(_ name: [UInt8], _ log: SessionLog) {
         var log = log
         for place in log.closedChunks.indices { log.replaceChunk(at: place, by: chunks.add(log.chunks[place])) }
+        archive.exchange((removed: [], added: log.spans))
         if let previous = logs.put(name, log) { forget(name, previous) }
         note(name, log)
     }
@@ -45,11 +59,13 @@ struct SessionLogs: Sendable {
             ownBytes -= SessionLogs.ownBytes(name, log)
             hash -= .sessionLog(name, log)
             entryCount -= log.count
+            tailBytes -= log.archivableTailBytes
             let deadline: UInt64 = log.header?.deadline ?? 0
             defer {
                 ownBytes += SessionLogs.ownBytes(name, log)
                 hash += .sessionLog(name, log)
                 entryCount += log.count
+                tailBytes += log.archivableTailBytes
                 deadlines.move(name, from: deadline, to: log.header?.deadline ?? 0)
             }
             return body(&log, &chunks)
@@ -60,21 +76,24 @@ struct SessionLogs: Sendable {
         ownBytes += SessionLogs.ownBytes(name, log)
         hash += .sessionLog(name, log)
         entryCount += log.count
+        tailBytes += log.archivableTailBytes
         deadlines.move(name, from: 0, to: log.header?.deadline ?? 0)
     }
 
     private mutating func forget(_ name: [UInt8], _ log: SessionLog) {
         for chunk in log.closedChunks { chunks.remove(chunk) }
+        archive.exchange((removed: log.spans, added: []))
         ownBytes -= SessionLogs.ownBytes(name, log)
         hash -= .sessionLog(name, log)
         entryCount -= log.count
+        tailBytes -= log.archivableTailBytes
         deadlines.move(name, from: log.header?.deadline ?? 0, to: 0)
     }
 
     private static func ownBytes(_ name: [UInt8], _ log: SessionLog) -> Int {
         let entries: Int = (log.openChunk?.byteCount ?? 0) + log.chunks.count * SessionLog.referenceOverhead
         let header: Int = (log.origin?.session.count ?? 0) + (log.header?.state.byteCount ?? 0) + log.status.byteCount
-        return SessionLog.overhead + name.count + entries + header
+        return SessionLog.overhead + name.count + entries + log.spans.count * SessionLog.Span.overhead + header
     }
 }
 
@@ -113,5 +132,6 @@ extension SessionLog {
         let (gone, rest): ([Chunk], Chunk?) = trim(before: index)
         if let rest { replaceChunk(at: 0, by: shared.add(rest)) }
         for chunk in gone { shared.remove(chunk) }
+        shared.archive.exchange(clampSpans(in: shared.archive))
     }
 }

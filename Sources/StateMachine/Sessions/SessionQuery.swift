@@ -44,6 +44,8 @@ public enum SessionAnswer: Sendable, Equatable {
     indirect case summary(SessionSummary?)
     /// The summary is `nil` when there is no such log.
     indirect case summarized(SessionAnswer, SessionSummary?)
+    /// The query needs these blocks: load them, and ask again. The replica does that, so no client gets this.
+    case archived([ArchivedBlock])
 
     /// The summary of a log, and its name.
     public struct Named: Sendable, Equatable {

@@ -30,12 +30,14 @@ public struct SessionSummary: Sendable, Equatable {
     /// True if the log is bound to a lease that has ended.
     public let isWriterLost: Bool
 
-    init(_ log: SessionLog, at moment: SessionMoment, withState: Bool, isHeld: (LeaseClaim) -> Bool) {
+    init(
+        _ log: SessionLog, in table: BlockTable, at moment: SessionMoment, withState: Bool, isHeld: (LeaseClaim) -> Bool
+    ) {
         let header: SessionHeader = log.header ?? .implied
         let isTracked: Bool = moment.keepsHeaders || log.header != nil
         indexes = log.indexes
         origin = log.origin
-        latest = log.head
+        latest = log.head(in: table)
         revision = isTracked ? header.revision : 0
         epoch = isTracked ? header.epoch : 0
         changedAt = log.header?.changedAt ?? latest?.timestamp

@@ -16,8 +16,10 @@ public struct SnapshotDecoder: Sendable {
     /// Of all before `pending`.
     private var crc = CRC32C()
 
-    /// The size of the contents marker if it was read, else 0. The end frame does not count it.
-    private var markerSize: UInt64 = 0
+    /// The chunks that follow the snapshot, once their marker was read.
+    public private(set) var appendix: BackupFraming.Appendix?
+    /// The end frame does not count the marker.
+    private var markerSize: UInt64 { UInt64(appendix?.marker.count ?? 0) }
     fileprivate var keyCount: Int = 0
     fileprivate var sessionCount: Int = 0
     /// The number of bytes after which only the outline is kept.
@@ -47,8 +49,8 @@ public struct SnapshotDecoder: Sendable {
         while let end = try frameEnd(from: start) {
             let frame = pending[start..<end]
             if hasPrologue {
-                if isBackup, markerSize == 0, frame.elementsEqual(BackupFraming.contentsMarker) {
-                    markerSize = UInt64(frame.count)
+                if isBackup, appendix == nil, let marked = BackupFraming.Appendix(marker: frame) {
+                    appendix = marked
                     start = end
                     continue
                 }

@@ -24,6 +24,9 @@ public struct SnapshotEncoder: Sendable {
     /// CRC-32C of all bytes it has made; final once `next` has returned `nil`.
     public var checksum: UInt32 { crc.value }
 
+    /// True once `next` has returned the end frame.
+    public var isFinished: Bool { if case .done = step { true } else { false } }
+
     /// The next bytes; `nil` at the end.
     /// - Complexity: O(bytes), at most those of a frame: a MiB and an item.
     public mutating func next() -> [UInt8]? {

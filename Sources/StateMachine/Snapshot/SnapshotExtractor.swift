@@ -1,4 +1,5 @@
 import Bytes
+public import Raft
 
 /// Reads the keys, session logs and leases of a snapshot one by one, in the memory of one frame. It verifies all
 /// checksums, and continues after a corrupt frame.
@@ -16,6 +17,8 @@ public struct SnapshotExtractor: Sendable {
         /// Entries that several logs have, for ``LoggedSessionEntry/all(in:from:)``. Only the first item of a number
         /// has them, and it is reported even if its log is skipped.
         case sharedChunk(number: UInt64, entries: ArraySlice<UInt8>?)
+        /// Archived entries. The block is `nil` if its descriptor was in a damaged frame.
+        case archived(Range<UInt64>, ArchivedBlock?)
         /// A key that expires with a lease of `ttl` milliseconds, if it has this revision; `nil` for any.
         case leasedKey([UInt8], revision: UInt64?, ttl: UInt64)
         /// Items are missing here.
@@ -37,9 +40,29 @@ public struct SnapshotExtractor: Sendable {
     private var skipsEntries: Bool = true
     /// In milliseconds, by lease ID.
     private var etcdTTLs: [Int64: UInt64] = [:]
+    private var sharedBlocks: [ArchivedBlock.ID: ArchivedBlock] = [:]
 
-    /// - Parameter includesLog: false for the logs whose entries are skipped.
-    public init(includesLog: @escaping @Sendable ([UInt8]) -> Bool) { self.includesLog = includesLog }
+    private let readsEntries: Bool
+    private var appendix: BackupFraming.Appendix?
+    private var contents: HeapContents = HeapContents()
+
+    /// - Parameters:
+    ///   - readsEntries: false for a scan that skips resident entries, and finds the ``chunkOffsets`` instead.
+    ///   - includesLog: false for the logs whose entries are skipped.
+    public init(readsEntries: Bool = true, includesLog: @escaping @Sendable ([UInt8]) -> Bool) {
+        self.readsEntries = readsEntries
+        self.includesLog = includesLog
+    }
+
+    /// After the end, the positions of the chunks that follow in a backup file.
+    public var chunkOffsets: [Chunk.ID: UInt64] {
+        var (offsets, next): ([Chunk.ID: UInt64], UInt64) = ([:], offset)
+        for chunk in appendix?.chunks(of: contents) ?? [] {
+            offsets[chunk.id] = next
+            next += UInt64(chunk.size)
+        }
+        return offsets
+    }
 
     /// - Parameter bytes: the next piece; `nil` at the end of the input.
     /// - Throws: if the input is not a snapshot of a known version.
@@ -82,7 +105,7 @@ public struct SnapshotExtractor: Sendable {
     }
 
     private mutating func read(_ frame: ArraySlice<UInt8>, into items: inout [Item]) throws(ByteReader.Failure) {
-        guard !frame.elementsEqual(BackupFraming.contentsMarker) else { return }
+        if let marked = BackupFraming.Appendix(marker: frame) { return appendix = marked }
         var reader = try SnapshotFormat.open(frame)
         let kind = try reader.readUInt8()
         if kind > StateMachine.Part.keys.rawValue, !isAfterKeys {
@@ -98,12 +121,13 @@ public struct SnapshotExtractor: Sendable {
         crc.update(frame)
         while !reader.isAtEnd {
             switch StateMachine.Part(rawValue: kind) {
-            case .keys:
+            case .keys where readsEntries:
                 let key = try reader.readStoredKey()
                 let revision = try reader.readVarint()
                 let value = try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
                 items.append(.key(key, value: value, revision: revision))
             case .sessionLogs: if let item = try readSessionItem(&reader) { items.append(item) }
+            case .heapContents where !readsEntries: try contents.restore(from: &reader, end: .max)
             case .leases:
                 let (name, lease) = try Leases.readItem(from: &reader)
                 if let id = EtcdLease.id(name) { etcdTTLs[id] = lease.milliseconds }
@@ -128,11 +152,15 @@ public struct SnapshotExtractor: Sendable {
                 name: name, indexes: log.first..<next, changedAt: log.header?.changedAt,
                 ttl: header.ttl == 0 ? nil : header.ttl, state: header.state, closure: header.status.closure)
         case .entry(let encoded):
-            guard !skipsEntries else { return nil }
+            guard readsEntries, !skipsEntries else { return nil }
             let logged = try LoggedSessionEntry(index: 0, encoded)
             return .entry(logged.entry, timestamp: logged.timestamp)
         case .sharedChunk(let number, let entries):
             return skipsEntries && entries == nil ? nil : .sharedChunk(number: number, entries: entries)
+        case .block(let indexes, let block, let isShared):
+            if isShared { sharedBlocks[block.id] = block }
+            return skipsEntries ? nil : .archived(indexes, block)
+        case .blockReference(let indexes, let id): return skipsEntries ? nil : .archived(indexes, sharedBlocks[id])
         }
     }
 }

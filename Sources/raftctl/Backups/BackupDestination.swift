@@ -27,8 +27,8 @@ struct BackupReport {
     let size: UInt64
     /// False if heap contents were left out or are missing.
     let isComplete: Bool
-    /// The heaps whose contents the cluster could not supply. With any, the backup is partial.
-    let incompleteHeaps: [[UInt8]]
+    /// The data that the cluster could not supply. With any, the backup is partial.
+    let loss: ContentsLoss
     var lines: [String]
     var fields: JSONObject
 
@@ -40,7 +40,7 @@ struct BackupReport {
         document["size"] = JSONValue(size)
         document["complete"] = .bool(isComplete)
         document["conversations"] = JSONValue(UInt64(outline.sessionCount))
-        document["incomplete_heap_names"] = JSONValue(names: incompleteHeaps)
+        document.add(loss)
         guard format == .table else { return Console.say(JSONValue.object(document).text) }
         Console.say(lines.joined(separator: "\n"))
         // Scripts of earlier releases read the exact lines of a backup to a file.

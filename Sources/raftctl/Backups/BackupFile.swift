@@ -34,21 +34,23 @@ struct BackupFile {
     /// - Returns: the other chunks, each with a description of the damage.
     func readContents(_ body: (Chunk, [UInt8]) throws -> Void) throws -> [(chunk: Chunk, damage: String)] {
         var damaged: [(chunk: Chunk, damage: String)] = []
+        let appended = Set(reader.appendix.map(outline.chunks) ?? [])
         var done: UInt64 = 0
         func take(_ chunk: Chunk, _ inFile: [UInt8]?) throws {
             done += UInt64(chunk.size)
             StandardIO.progress("\(Printable.size(done)) of contents read")
             if let bytes = inFile ?? folder?.intactBytes(of: chunk) { return try body(chunk, bytes) }
-            guard let path = folder.map({ "\($0.path)/\(chunk.id)" }), !reader.hasContents else {
+            guard let path = folder.map({ "\($0.path)/\(chunk.id)" }), !appended.contains(chunk) else {
                 let damage = missingChunks.contains(chunk.id) ? "was lost before the backup" : "is corrupt or truncated"
                 return damaged.append((chunk, "chunk \(chunk.id) in \(name) \(damage)"))
             }
             damaged.append((chunk, "\(path) is \(StandardIO.exists(path) ? "corrupt" : "missing")"))
         }
-        if reader.hasContents {
-            try reader.readContents(take)
-        } else if folder != nil {
-            for chunk in outline.chunks() { try take(chunk, nil) }
+        try reader.readContents(take)
+        if folder != nil {
+            for chunk in outline.chunks() where !appended.contains(chunk) { try take(chunk, nil) }
+        } else if reader.appendix == nil {
+            damaged += outline.chunks(.packs).map { ($0, "pack \($0.id) is not in \(name): give --contents DIR") }
         }
         return damaged
     }

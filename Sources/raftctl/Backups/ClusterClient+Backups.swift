@@ -23,7 +23,8 @@ extension ClusterClient {
                 let receiver: SnapshotReceiver = try SnapshotReceiver(sink)
                 var time: UInt64?
                 var failure: (any Error)?
-                let end: StreamEnd = stream(HTTPClientRequest(.get, "/v1/backup"), from: address) { bytes in
+                let request = HTTPClientRequest(.get, "/v1/backup", headers: [HTTPHeader("Raftd-Packs", "omit")])
+                let end: StreamEnd = stream(request, from: address) { bytes in
                     time = time ?? Moment.unixMilliseconds
                     do { try receiver.add(bytes) } catch { failure = error }
                     StandardIO.progress("\(Printable.size(receiver.size)) of the snapshot received")
@@ -103,17 +104,4 @@ extension ClusterClient {
 
 extension Chunk {
     fileprivate var request: HTTPClientRequest { HTTPClientRequest(.get, "/v1/chunks/\(id)") }
-}
-
-extension ShownText {
-    /// Such as `2 heaps (a, b)`, with at most ten names.
-    static func heaps(_ heaps: [[UInt8]]) -> String {
-        let names: [String] = heaps.prefix(10).map { shown($0, limit: Name.maximumCount) }
-        let rest: String = heaps.count > 10 ? ", …; --output json lists all" : ""
-        return "\(count(heaps.count, "heap")) (\(names.joined(separator: ", "))\(rest))"
-    }
-}
-
-extension JSONValue {
-    init(names: [[UInt8]]) { self = .array(names.map { .string(String(decoding: $0, as: UTF8.self)) }) }
 }

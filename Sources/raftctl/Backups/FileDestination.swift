@@ -34,7 +34,8 @@ final class FileDestination: BackupDestination {
         let sink: any ByteSink = file ?? StandardOutputSink()
         let snapshot: ReceivedSnapshot = try source.snapshot(into: sink)
         let outline: SnapshotOutline = snapshot.outline
-        let chunks: [Chunk] = omitsContents ? [] : outline.chunks()
+        let appendix: BackupFraming.Appendix = omitsContents ? .packs : .contents
+        let chunks: [Chunk] = outline.chunks(appendix)
         var copied: UInt64 = 0
         if let folder {
             copied = try copy(chunks.filter { !folder.hasIntact($0) }, source) { chunk, bytes in
@@ -43,23 +44,24 @@ final class FileDestination: BackupDestination {
             try folder.sync()
             try sink.append(snapshot.endFrame)
         } else {
-            try sink.append((chunks.isEmpty ? [] : BackupFraming.contentsMarker) + snapshot.endFrame)
+            try sink.append((chunks.isEmpty ? [] : appendix.marker) + snapshot.endFrame)
             copied = try copy(chunks, source) { try sink.append($1 ?? $0.placeholder) }
         }
         let path: String = missing.isEmpty || acceptsPartial || file == nil ? path : pathOfPartial
         if let file { try file.finish(as: path) } else { try StandardOutputSink.sync() }
 
-        let incomplete: [[UInt8]] = outline.heaps(with: missing)
-        let heaps: String = ShownText.count(outline.heapCount - incomplete.count, "heap")
+        let loss = outline.loss(of: missing)
+        let archived = outline.packCount > 0 ? " and the archived entries of conversations" : ""
+        let heaps: String = ShownText.count(outline.heapCount - loss.heaps.count, "heap")
         let isComplete: Bool = !omitsContents || outline.heapCount == 0
         var lines: [String] = [
             "\(ShownText.count(outline.keyCount, "key")) at revision \(outline.revision) \(outline.keyCount == 1 ? "is" : "are") in \(path)"
         ]
         if let folder {
             lines.append(
-                "the contents of \(heaps) are in \(folder.path); \(Printable.size(copied)) were new")
-        } else if !chunks.isEmpty {
-            lines.append("it includes the contents of \(heaps), \(Printable.size(copied))")
+                "the contents of \(heaps)\(archived) are in \(folder.path); \(Printable.size(copied)) were new")
+        } else if !chunks.isEmpty, !omitsContents {
+            lines.append("it includes the contents of \(heaps)\(archived), \(Printable.size(copied))")
         }
         if !isComplete { Console.complain("the contents of \(heaps) are not in this backup (--without-contents)") }
         var fields = JSONObject()
@@ -68,7 +70,7 @@ final class FileDestination: BackupDestination {
         return BackupReport(
             outline: outline, location: file == nil ? "standard output on \(hostName)" : describeLocal(path),
             size: chunks.reduce(snapshot.size) { $0 + UInt64($1.size) }, isComplete: isComplete && missing.isEmpty,
-            incompleteHeaps: incomplete, lines: lines,
+            loss: loss, lines: lines,
             fields: fields)
     }
 

@@ -80,7 +80,7 @@ final class RepositoryDestination: BackupDestination {
             """
         return BackupReport(
             outline: outline, location: location, size: manifest.size, isComplete: manifest.missingChunks.isEmpty,
-            incompleteHeaps: outline.heaps(with: manifest.missingChunks), lines: [line], fields: fields)
+            loss: outline.loss(of: manifest.missingChunks), lines: [line], fields: fields)
     }
 
     /// Prunes the other backups of the report's cluster.

@@ -40,7 +40,7 @@ struct RestoreCommand: ParsableCommand {
 
     @Flag(
         help:
-            "Restore even if contents of heaps are missing or corrupt. Those heaps are unreadable until they are rewritten."
+            "Restore even if contents of heaps or archived entries are missing or corrupt. They are unreadable until they are rewritten."
     )
     var allowMissingContents: Bool = false
 
@@ -108,7 +108,7 @@ struct RestoreCommand: ParsableCommand {
             let cluster = SuccessorCluster(
                 of: nodeID, at: address, continuing: source.state, after: source.state.position,
                 revisionBump: bumpRevision ?? SuccessorCluster.defaultRevisionBump)
-            report(cluster, source, incompleteHeaps: try write(cluster, from: source))
+            report(cluster, source, loss: try write(cluster, from: source))
         }
     }
 
@@ -136,8 +136,8 @@ struct RestoreCommand: ParsableCommand {
     }
 
     /// After a failure only the empty directory `unfinished` remains.
-    /// - Returns: the heaps without all their contents.
-    private func write(_ cluster: SuccessorCluster, from source: any RestoreSource) throws -> [[UInt8]] {
+    /// - Returns: the data that is not restored.
+    private func write(_ cluster: SuccessorCluster, from source: any RestoreSource) throws -> ContentsLoss {
         try PrivateFolder.makeAll(dir)
         // Restores into one directory take turns.
         let lock: OpenFile = try OpenFile(dir, fullPath: dir, flags: O_RDONLY | O_DIRECTORY)
@@ -145,11 +145,11 @@ struct RestoreCommand: ParsableCommand {
         defer { withExtendedLifetime(lock) {} }
         try checkIsNew()
         do {
-            let incompleteHeaps: [[UInt8]] = try fill(try SuccessorCluster.prepare(unfinished), from: source)
+            let loss: ContentsLoss = try fill(try SuccessorCluster.prepare(unfinished), from: source)
             try NewFile.write([], to: "\(unfinished)/\(NodeDirectory.restoreMarker)")
             try cluster.finish(unfinished)
             try PrivateFolder.rename(unfinished, to: path)
-            return incompleteHeaps
+            return loss
         } catch {
             // discarded: the first error says more
             try? PrivateFolder.clear(unfinished)
@@ -157,8 +157,8 @@ struct RestoreCommand: ParsableCommand {
         }
     }
 
-    /// - Returns: the heaps without all their contents.
-    private func fill(_ folder: ChunkFolder, from source: any RestoreSource) throws -> [[UInt8]] {
+    /// - Returns: the data that is not restored.
+    private func fill(_ folder: ChunkFolder, from source: any RestoreSource) throws -> ContentsLoss {
         let outline = SnapshotOutline(source.state)
         var missing: Set<Chunk.ID> = Set(outline.chunks().map(\.id))
         let damage: [String] = try source.copyContents { chunk, bytes in
@@ -169,11 +169,11 @@ struct RestoreCommand: ParsableCommand {
         StandardIO.endProgress()
         for line in damage.prefix(10) { Console.complain(line) }
         if damage.count > 10 { Console.complain("and \(damage.count - 10) more: list them with raftctl verify") }
-        let heaps: String = ShownText.heaps(outline.heaps(with: missing))
-        guard allowMissingContents || !source.suppliesContents || missing.isEmpty && damage.isEmpty else {
-            let loss: String = missing.isEmpty ? "" : " and lacks the contents of \(heaps)"
+        let loss = outline.loss(of: missing)
+        guard allowMissingContents || damage.isEmpty && (missing.isEmpty || !source.suppliesContents) else {
+            let lack = missing.isEmpty ? "" : " and lacks \(ShownText.loss(loss))"
             throw ToolFailure(
-                "nothing was restored: the backup is damaged\(loss). Use another backup, or restore what is intact with --allow-missing-contents"
+                "nothing was restored: the backup is damaged\(lack). Use another backup, or restore what is intact with --allow-missing-contents"
             )
         }
         if !missing.isEmpty {
@@ -181,13 +181,13 @@ struct RestoreCommand: ParsableCommand {
                 source.suppliesContents
                 ? "the backup is damaged" : "they are not in the backup, and --contents DIR was not given"
             Console.complain(
-                "the contents of \(heaps) are not restored: \(reason). Their files can be copied into \(path)/contents later"
+                "\(ShownText.loss(loss)) are not restored: \(reason). Their files can be copied into \(path)/contents later"
             )
         }
-        return outline.heaps(with: missing)
+        return loss
     }
 
-    private func report(_ cluster: SuccessorCluster, _ source: any RestoreSource, incompleteHeaps: [[UInt8]]) {
+    private func report(_ cluster: SuccessorCluster, _ source: any RestoreSource, loss: ContentsLoss) {
         let backup: StateMachine = source.state
         let conversations: Int = SnapshotOutline(backup).sessionCount
         switch output {
@@ -217,9 +217,9 @@ struct RestoreCommand: ParsableCommand {
             object["cluster_id"] = .string(cluster.clusterID.description)
             object["keys"] = JSONValue(UInt64(backup.count))
             object["revision"] = JSONValue(cluster.position.index)
-            object["heaps"] = JSONValue(UInt64(backup.contents.heaps.count))
-            object["incomplete_heaps"] = JSONValue(UInt64(incompleteHeaps.count))
-            object["incomplete_heap_names"] = JSONValue(names: incompleteHeaps)
+            object["heaps"] = JSONValue(UInt64(backup.contents.heapCount))
+            object["incomplete_heaps"] = JSONValue(UInt64(loss.heaps.count))
+            object.add(loss)
             object["conversations"] = JSONValue(UInt64(conversations))
             object["source"] = source.id.map { .object($0.fields) }
             Console.say(JSONValue.object(object).text)

@@ -69,7 +69,8 @@ struct RepositoryBackup: RestoreSource {
             index.filter { chunks.contains($0.chunk) }, take)
         if salvages, !missing.isEmpty {
             // discarded: the caller finds out which chunks are still missing
-            _ = try repository.readChunks(try repository.copies(of: missing).subtracting(damaged.keys), take)
+            _ = try repository.readChunks(
+                try repository.copies(where: missing.contains).subtracting(damaged.keys), take)
         }
         return (damage + damaged.values).map(\.description).sorted()
     }
@@ -95,7 +96,8 @@ extension Repository {
         if chosen.status == .partial {
             let complete = others.last { $0.status == .complete }.map { "; the newest complete one is \($0.id.short)" }
             Console.complain(
-                "backup \(chosen.id.short) is partial: it lacks the contents of some heaps\(complete ?? "")")
+                "backup \(chosen.id.short) is partial: it lacks the contents of some heaps or conversations\(complete ?? "")"
+            )
         }
         return chosen
     }

@@ -22,14 +22,15 @@ struct TakeBackupCommand: ClusterCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Store heap contents in this directory instead of FILE, one file per chunk. Backups can share the directory.",
+            "Store heap contents and archived entries in this directory instead of FILE, one file per chunk. Backups can share the directory.",
             valueName: "dir"))
     var contents: String?
 
-    @Flag(help: "Omit heap contents from FILE.")
+    @Flag(help: "Omit heap contents from FILE. It still has all conversations.")
     var withoutContents: Bool = false
 
-    @Flag(help: "Succeed with a partial backup if the cluster has lost the contents of some heaps.")
+    @Flag(
+        help: "Succeed with a partial backup if the cluster has lost the contents of some heaps, or archived entries.")
     var allowMissingContents: Bool = false
 
     @OptionGroup var repository: RepositoryOptions
@@ -135,7 +136,7 @@ struct TakeBackupCommand: ClusterCommand {
                 Console.complain(
                     "the cluster neither protects this backup from garbage collection nor records it: \(reason)")
             }
-            if outline.heapCount > 0 { try start.hold?.narrow(to: outline.revision) }
+            if outline.heapCount + outline.packCount > 0 { try start.hold?.narrow(to: outline.revision) }
         }
         defer { start.hold?.cancel() }
         let report = try destination.write(from: source)
@@ -150,9 +151,9 @@ struct TakeBackupCommand: ClusterCommand {
 
     /// Reports a partial backup, as an error unless it is accepted.
     private func judge(_ report: BackupReport) throws {
-        guard !report.incompleteHeaps.isEmpty else { return }
+        guard !report.loss.isEmpty else { return }
         let loss =
-            "the backup is partial: no reachable member has the contents of \(ShownText.heaps(report.incompleteHeaps))"
+            "the backup is partial: no reachable member has \(ShownText.loss(report.loss))"
         guard !allowMissingContents else { return Console.complain(loss) }
         throw ToolFailure(
             "\(loss). Everything else was saved. Check raftctl status, or accept the loss with --allow-missing-contents"

@@ -10,7 +10,7 @@ struct VerifyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify", abstract: "Reads an entire backup file or repository, and verifies every digest.",
         discussion:
-            "Exit status 1 if anything is missing or corrupt. Like a node, it needs enough memory for all keys and session logs."
+            "Exit status 1 if anything is missing or corrupt. Like a node, it needs enough memory for all keys and the entries that are not archived."
     )
 
     @Argument(
@@ -55,7 +55,7 @@ struct VerifyCommand: ParsableCommand {
         let heaps: String = ShownText.count(outline.heapCount, "heap")
         let lacksContents: Bool = !file.suppliesContents && outline.heapCount > 0
         var fields = JSONObject()
-        let lost: [[UInt8]] = outline.heaps(with: Set(damaged.map(\.chunk.id)))
+        let lost = outline.loss(of: Set(damaged.map(\.chunk.id)))
         let isIntact: Bool = damaged.count == file.missingChunks.count
         let isAccepted: Bool = damaged.isEmpty || isIntact && allowMissingContents
         fields["ok"] = .bool(isAccepted)
@@ -65,7 +65,7 @@ struct VerifyCommand: ParsableCommand {
         fields["keys"] = JSONValue(UInt64(outline.keyCount))
         fields["heaps"] = JSONValue(UInt64(outline.heapCount))
         fields["conversations"] = JSONValue(UInt64(outline.sessionCount))
-        fields["incomplete_heap_names"] = JSONValue(names: lost)
+        fields.add(lost)
         fields["damaged"] = .array(damaged.map { .string($0.damage) })
         let intact: String =
             "\(file.name) is intact: \(ShownText.count(outline.keyCount, "key"))\(lacksContents ? "" : " and \(heaps)") at revision \(outline.revision)"
@@ -80,7 +80,7 @@ struct VerifyCommand: ParsableCommand {
         }
         guard !damaged.isEmpty else { return }
         let loss =
-            "the backup is \(isIntact ? "partial" : "damaged") and lacks the contents of \(ShownText.heaps(lost))"
+            "the backup is \(isIntact ? "partial" : "damaged") and lacks \(ShownText.loss(lost))"
         guard isAccepted else { throw ToolFailure("\(loss): take a new one") }
         Console.complain(loss)
     }
@@ -89,12 +89,12 @@ struct VerifyCommand: ParsableCommand {
         let result: Verification = try repository.verify(selection.selection)
         StandardIO.endProgress()
         let damagedCount: Int = result.backups.count { !$0.damage.isEmpty }
-        let partialCount: Int = allowMissingContents ? 0 : result.backups.count { !$0.incompleteHeaps.isEmpty }
+        let partialCount: Int = allowMissingContents ? 0 : result.backups.count { !$0.loss.isEmpty }
         if output == .json {
             let backups: [JSONValue] = result.backups.map { backup in
                 var fields: JSONObject = backup.id.fields
                 fields["conversations"] = backup.sessionCount.map { JSONValue(UInt64($0)) } ?? .null
-                fields["incomplete_heap_names"] = JSONValue(names: backup.incompleteHeaps)
+                fields.add(backup.loss)
                 fields["damaged"] = .array(
                     backup.damage.map { ["object": .string($0.path), "reason": .string($0.reason.rawValue)] })
                 return .object(fields)
@@ -106,12 +106,12 @@ struct VerifyCommand: ParsableCommand {
             Console.say(document.text)
         } else {
             for backup in result.backups {
-                let status = !backup.damage.isEmpty ? "DAMAGED" : backup.incompleteHeaps.isEmpty ? "intact" : "PARTIAL"
+                let status = !backup.damage.isEmpty ? "DAMAGED" : backup.loss.isEmpty ? "intact" : "PARTIAL"
                 let count = backup.sessionCount.map { "  \(ShownText.count($0, "conversation"))" } ?? ""
                 Console.say("\(backup.id.short)  \(UTCTime.text(milliseconds: backup.id.time))  \(status)\(count)")
                 for object in backup.damage { Console.say("  \(object)") }
-                if !backup.incompleteHeaps.isEmpty {
-                    Console.say("  it lacks the contents of \(ShownText.heaps(backup.incompleteHeaps))")
+                if !backup.loss.isEmpty {
+                    Console.say("  it lacks \(ShownText.loss(backup.loss))")
                 }
             }
             Console.say("\(Printable.size(result.verifiedBytes)) verified")

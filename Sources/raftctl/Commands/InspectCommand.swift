@@ -51,6 +51,7 @@ struct InspectCommand: ParsableCommand {
             }
             for place in listed.indices { listed[place].isCommitted = listed[place].entry.index <= log.commitIndex }
             directory.damages += snapshots.compactMap(\.damage) + log.damages + applied.damages
+            directory.checkPacks(of: applied.machine)
             let report = InspectionReport(
                 directory: directory, snapshots: snapshots, log: log, applied: applied,
                 entries: entries == nil ? nil : listed,

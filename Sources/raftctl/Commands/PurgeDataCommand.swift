@@ -13,7 +13,7 @@ struct PurgeDataCommand: ClusterCommand {
             not done; it then finishes by itself.
             """)
 
-    /// The time for which the last members may be unreachable, as during a restart.
+    /// The time for which the last members may be unreachable or a pack unreadable, as during a restart.
     private static let graceSeconds: UInt64 = 20
 
     @Option(
@@ -53,7 +53,10 @@ struct PurgeDataCommand: ClusterCommand {
             let status = try client.send(HTTPClientRequest(.get, "/v1/purge?index=\(index)"), effect: .none).document()
             let seconds = (client.nodes.loop.nowNanoseconds - start) / 1_000_000_000
             let awaited = Self.pending(status).filter { $0["leftovers"]?.array?.isEmpty ?? true }
-            if awaited.contains(where: { $0["reason"]?.string != "it is unreachable" }) { lastActive = seconds }
+            let isBlocked = status["blocked"]?.bool == true
+            if !isBlocked, awaited.contains(where: { $0["reason"]?.string != "it is unreachable" }) {
+                lastActive = seconds
+            }
             guard let first = awaited.first, seconds < wait?.seconds ?? min(600, lastActive + Self.graceSeconds) else {
                 return status
             }

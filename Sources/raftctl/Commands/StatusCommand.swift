@@ -49,6 +49,12 @@ struct StatusReport {
             let head = ["NODE", "CONTENTS", "LIMIT", "MISSING", "GARBAGE"]
             lines += [TextTable([head] + health.members.map(contentsRow)).text, ""]
         }
+        if let member = health.members.first(where: { $0["node_id"]?.string == asked }),
+            let resident = member["sessions_resident"]?.uint64, let archived = member["sessions_archived"]?.uint64,
+            resident > 0
+        {
+            lines.append("conversations: \(Printable.size(resident)) resident, \(Printable.size(archived)) archived")
+        }
         if let hold = health.document["format_hold"]?.string { lines.append(ShownText.line(hold)) }
         if let pending = health.document["purge_pending"]?.array, !pending.isEmpty {
             lines.append("purge pending on " + pending.map { ShownText.shown($0.string) }.joined(separator: ", "))

@@ -38,10 +38,11 @@ enum ExportedBackup {
     }
 
     func export(_ selection: Selection, to writer: ExportWriter) throws {
-        try withSnapshot(rewinds: selection.includesKeys) { source in
-            var export = SnapshotExport(selection, to: writer)
+        try withSnapshot { source in
             var size: UInt64 = 0
             do {
+                let packs = try BackupPacks(of: self, snapshot: source, selection)
+                var export = SnapshotExport(selection, to: writer, load: packs.load)
                 try export.run(
                     next: {
                         let piece = try source.next()
@@ -98,13 +99,13 @@ enum ExportedBackup {
         }
     }
 
-    /// - Parameter rewinds: true to copy a pipe to a temporary file first.
-    private func withSnapshot(rewinds: Bool, _ body: (any ByteSource) throws -> Void) throws {
+    /// A pipe is copied to a temporary file first.
+    private func withSnapshot(_ body: (any ByteSource) throws -> Void) throws {
         switch self {
         case .stored(let backup, let repository): try repository.withSnapshot(of: backup.id, body)
         case .file(let path, _):
             let source = try FileSource.open(path)
-            guard rewinds, !source.isAtStartOfFile else { return try body(source) }
+            guard !source.isAtStartOfFile else { return try body(source) }
             let staging = try StagingFolder.temporary()
             let copy = try FileSink(staging.newPath())
             while let piece = try source.next() { try copy.append(piece) }

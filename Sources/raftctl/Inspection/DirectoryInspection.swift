@@ -1,4 +1,5 @@
 import Raft
+import StateMachine
 import Storage
 
 /// Reads the small files of a data directory and reports damage, without changing anything.
@@ -36,6 +37,17 @@ struct DirectoryInspection {
             throw DiskReadFailure(path: path, reason: what)
         } catch {
             throw ToolFailure("\(error)")
+        }
+    }
+
+    /// Names each conversation with a pack that is missing or has the wrong size.
+    mutating func checkPacks(of state: StateMachine) {
+        let missing = state.contents.packs().filter {
+            // discarded: an unreadable file counts as missing
+            (try? image.size(of: ChunkFile.path(of: $0.id))) != UInt64($0.size)
+        }
+        damages += state.sessionArchive.loss(of: Set(missing.map(\.id))).sessions.map {
+            "\(ChunkFile.directory): archived entries of \(ShownText.shown($0, limit: Name.maximumCount)) are missing"
         }
     }
 

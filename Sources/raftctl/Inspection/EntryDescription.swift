@@ -65,7 +65,7 @@ struct EntryDescription {
         case .mcpSession(let command): return words(command)
         case .token(let command): return words(command)
         case .purge(.request): return "request a purge"
-        case .purge(.run(let mark, _)): return "purge through index \(mark)"
+        case .purge(.run(let mark, _, _)): return "purge through index \(mark)"
         case .purge(.report(let instance, let purge)):
             return "\(instance) has completed the purge at index \(purge.entry)"
         case .backup(let command): return "backup \(ShownText.line("\(command)"))"
@@ -96,6 +96,8 @@ struct EntryDescription {
         case .compose(let heap, let parts, let condition, _):
             "heap \(ShownText.shown(heap)): compose from \(ShownText.count(parts.count, "part"))\(words(condition))"
         case .delete(let heap, let condition): "heap \(ShownText.shown(heap)): delete\(words(condition))"
+        case .archive(let batch, _):
+            "archive \(batch.sessionCount) session logs, add \(batch.packs.count) packs and release \(batch.released.count)"
         case .sweep(let last): "garbage collection of contents after round \(last)"
         }
     }

@@ -33,11 +33,20 @@ final class FileSource: ByteSource {
         guard lseek(descriptor, 0, SEEK_SET) == 0 else { throw DiskFailure(operation: "seek", path: name, code: errno) }
     }
 
+    /// Reads without moving the position; less only at the end of the file.
+    func read(_ range: Range<Int>, after offset: UInt64) throws -> [UInt8] {
+        try [UInt8](unsafeUninitializedCapacity: range.count) { buffer, count in
+            let result = pread(descriptor, buffer.baseAddress, range.count, Int(offset) + range.lowerBound)
+            guard result >= 0 else { throw DiskFailure(operation: "read", path: name, code: errno) }
+            count = result
+        }
+    }
+
     func next() throws -> [UInt8]? {
         let piece: [UInt8] = try [UInt8](unsafeUninitializedCapacity: 256 << 10) { buffer, count in
             var result: Int
             repeat {
-                result = read(descriptor, buffer.baseAddress, buffer.count)
+                result = Glibc.read(descriptor, buffer.baseAddress, buffer.count)
             } while result < 0 && errno == EINTR
             guard result >= 0 else { throw DiskFailure(operation: "read", path: name, code: errno) }
             count = result

@@ -80,6 +80,18 @@ struct ErasureTests {
         #expect(try simulation.get("key", at: 0) == "public")
     }
 
+    @Test("A member does not report while a removal is running")
+    func runningRemoval() throws {
+        let simulation = try cluster { $0.nodes = 1 }
+        let replica = try simulation.replica(0)
+        replica.storage.running[.max] = DiskJob(id: .max, jobClass: .side, operations: [])
+        try requestPurge(simulation)
+        simulation.run(forMilliseconds: 3000)
+        #expect(replica.purge.status.obstacle == "it is removing old files")
+        replica.storage.running[.max] = nil
+        try awaitErasure(simulation)
+    }
+
     @Test("A learner that is down stays pending, and erases its garbage after its restart")
     func learner() throws {
         let simulation = try cluster { $0.founders = 2 }

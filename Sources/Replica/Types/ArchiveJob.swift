@@ -1,0 +1,66 @@
+public import Raft
+public import StateMachine
+
+/// Work on archived entries that takes too long for the replica's thread.
+public enum ArchiveJob: Sendable {
+    /// Reads blocks from `packs`, or else from this node's files.
+    case load([ArchivedBlock], packs: [Chunk.ID: [UInt8]])
+    case chooseLogs(SessionArchive, freeing: Int, changedBefore: UInt64, ArchiveLimits)
+    case choosePacks(SessionArchive, isPurging: Bool, ArchiveLimits)
+    case archive(SessionArchive, ArraySlice<[UInt8]>, reusesBlocks: Bool, ArchiveLimits)
+    case rewrite(SessionArchive, [Chunk.ID], LoadedBlocks, ArchiveLimits)
+    case findLoss(SessionArchive, Set<Chunk.ID>)
+
+    public enum Result: Sendable {
+        /// Without those that are missing or corrupt.
+        case blocks(LoadedBlocks)
+        case logs([[UInt8]])
+        case packs([Chunk.ID])
+        case batch(ArchiveBatch)
+        case loss(ContentsLoss)
+    }
+
+    func perform(in image: some DirectoryImage, digest: ([UInt8]) -> ContentDigest) -> Result {
+        switch self {
+        case .load(let blocks, let packs): .blocks(Self.load(blocks, from: packs, or: image))
+        case .chooseLogs(let archive, let bytes, let time, let limits):
+            .logs(archive.oldestLogs(freeing: bytes, orChangedBefore: time, limits))
+        case .choosePacks(let archive, let isPurging, let limits):
+            .packs(archive.packsToRewrite(isPurging: isPurging, limits))
+        case .archive(let archive, let names, let reusesBlocks, let limits):
+            .batch(archive.batch(archiving: names, reusesBlocks: reusesBlocks, limits, digest: digest))
+        case .rewrite(let archive, let packs, let loaded, let limits):
+            .batch(archive.batch(rewriting: packs, from: loaded, limits, digest: digest))
+        case .findLoss(let archive, let chunks): .loss(archive.loss(of: chunks))
+        }
+    }
+
+    private static func load(
+        _ blocks: [ArchivedBlock], from packs: [Chunk.ID: [UInt8]], or image: some DirectoryImage
+    ) -> LoadedBlocks {
+        var loaded: LoadedBlocks = [:]
+        for block in blocks {
+            // discarded: the replica then verifies the whole pack, and reports the error
+            loaded[block.id] = try? LoadedBlock(block) { extent in
+                if let pack = packs[extent.pack] { return Array(pack[extent.range.clamped(to: pack.indices)]) }
+                return try image.read(
+                    ChunkFile.path(of: extent.pack), offset: UInt64(extent.range.lowerBound), count: extent.range.count)
+            }
+        }
+        return loaded
+    }
+}
+
+/// The settings for archived entries. Times are in milliseconds.
+public struct ArchiveSettings: Sendable {
+    /// False for `--archive-after never`. Existing packs are still read and rewritten.
+    public var isEnabled: Bool = true
+    /// `--archive-after`; `nil` archives only under memory pressure.
+    public var idleMilliseconds: UInt64?
+    public var limits: ArchiveLimits = ArchiveLimits()
+    /// The least time between two scans of the logs.
+    public var scanMilliseconds: UInt64 = 100
+    /// The bytes of loaded blocks from which on further reads wait, and the longest wait.
+    public var maxLoadedBytes: Int = 128 << 20
+    public var readTimeoutMilliseconds: UInt64 = 30_000
+}

@@ -1,0 +1,69 @@
+import Raft
+public import StateMachine
+
+// The models know nothing of archiving, so all comparisons with them check that it is transparent. In addition:
+//
+// 1. Held: every pack is durable on a majority of the current voters, counting copies that a fault destroyed.
+// 2. Counted: the use of blocks and packs equals what a snapshot of the state gives.
+
+/// The packs of the newest state.
+struct ObservedPacks {
+    fileprivate(set) var current: Set<Chunk.ID> = []
+    /// Their bytes, as first read from a durable file. Looked up.
+    fileprivate var bytes: [Chunk.ID: [UInt8]] = [:]
+    fileprivate var checkedAt: LogIndex = 0
+}
+
+extension Simulation {
+    /// Answers a query from a state and its packs.
+    public func resolve(_ query: SessionQuery, in state: StateMachine) -> SessionAnswer {
+        let answer = state.answer(query)
+        guard case .archived(let blocks) = answer else { return answer }
+        var loaded: LoadedBlocks = [:]
+        for block in blocks {
+            loaded[block.id] = LoadedBlock(block) { extent in
+                state.contents.hasPack(extent.pack)
+                    ? durableBytes(of: extent.pack).map { Array($0[extent.range]) } : nil
+            }
+        }
+        return state.answer(query, loaded: loaded)
+    }
+
+    private func durableBytes(of pack: Chunk.ID) -> [UInt8]? {
+        if observedPacks.bytes[pack] == nil, let disk = nodes.lazy.map(\.disk).first(where: { $0.holds(pack) }) {
+            // discarded: the comparison with the model then fails
+            observedPacks.bytes[pack] = try? ChunkFile.read(pack, from: disk)
+        }
+        return observedPacks.bytes[pack]
+    }
+
+    /// - Parameter state: at the model's index, after a change of contents or members.
+    func checkArchive(_ node: SimulatedNode, _ state: StateMachine) throws(Violation) {
+        guard observedPacks.checkedAt < model.contents.lastChange else { return }
+        observedPacks.checkedAt = state.lastApplied
+        let packs = Set(state.contents.packs().map(\.id))
+        try checkCopies(Dictionary(uniqueKeysWithValues: packs.map { ($0, state.configuration.quorum) }))
+        guard packs != observedPacks.current else { return }
+        counters.add(.packAdded, packs.subtracting(observedPacks.current).count)
+        counters.add(.packRemoved, observedPacks.current.subtracting(packs).count)
+        observedPacks.current = packs
+        try compareResources(node, state)
+        guard state.lastApplied.isMultiple(of: 8), Self.counts(of: state) != Self.reloaded(state).map(Self.counts)
+        else { return }
+        throw Violation("at index \(state.lastApplied), \(node.nodeID) counts other archived entries than its snapshot")
+    }
+
+    private static func counts(of state: StateMachine) -> [Int] {
+        [state.residentSessionBytes, state.archivableBytes, state.archivedBytes, state.contents.packCount]
+    }
+
+    private static func reloaded(_ state: StateMachine) -> StateMachine? {
+        var (encoder, decoder) = (SnapshotEncoder(state), SnapshotDecoder())
+        do {
+            while let frame = encoder.next() { try decoder.add(frame[...]) }
+            return try decoder.finish().0
+        } catch {
+            return nil
+        }
+    }
+}
