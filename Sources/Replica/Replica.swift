@@ -19,6 +19,8 @@ public final class Replica {
     public internal(set) var stateMachine: StateMachine
     /// `nil` does all work at once.
     public var budget: (any TurnBudget)?
+    /// The bytes that the disk has left beyond the log's reserve, as the owner last measured them.
+    public var freeDiskBytes: UInt64 = .max
     var unapplied: ApplyQueue = ApplyQueue()
     var disk = DiskQueue()
     var storage: Storage

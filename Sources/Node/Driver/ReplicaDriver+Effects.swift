@@ -134,7 +134,7 @@ extension ReplicaDriver {
 
     /// Logs once that the disk fills up.
     func reportFillingDisk() {
-        let trouble = fillingDisk ?? lowInodes ?? fillingArchive
+        let trouble = fillingDisk ?? lowInodes ?? replica.archiveTrouble
         if let trouble, !hasReportedFillingDisk { note(.warning, "\(trouble)") }
         hasReportedFillingDisk = trouble != nil
     }

@@ -31,8 +31,7 @@ extension ReplicaDriver {
         figures.freeInodes = disk.space.inodeCapacity > 0 ? disk.space.inodes : nil
         figures.troubles =
             replica.troubles
-            + [replica.contentsTrouble(now: now), fillingArchive, fillingDisk, lowInodes, slowDisk, overdueBackup]
-            .compactMap(\.self)
+            + [replica.contentsTrouble(now: now), fillingDisk, lowInodes, slowDisk, overdueBackup].compactMap(\.self)
         if let trouble = turns.trouble(of: replica.identity.nodeID, now: loop.nowNanoseconds) {
             figures.troubles.append(trouble)
         }
@@ -46,16 +45,6 @@ extension ReplicaDriver {
             return nil
         }
         return .diskFills(replica.identity.nodeID, mebibytes: disk.space.bytes >> 20)
-    }
-
-    /// Archiving fills the disk without any upload, so the warning comes early.
-    var fillingArchive: Trouble? {
-        guard replica.stateMachine.contents.packCount > 0 else { return nil }
-        let status = replica.contentsStatus
-        let free = disk.space.bytes - min(disk.space.bytes, disk.logReserve().bytes)
-        let space = min(Double(status.limit), Double(status.size) + Double(free))
-        let percent = Int(100 * Double(status.size - status.garbage) / max(1, space))
-        return percent >= 75 ? .archiveFills(replica.identity.nodeID, percent: percent) : nil
     }
 
     var lowInodes: Trouble? {

@@ -84,7 +84,10 @@ final class ReplicaDriver: ReplicaAccess {
         loop.onTurnEnd = { [unowned self] in turnEnded() }
         loop.onTurnMeasured = { [unowned self] in record($0) }
         disk.onSlowSync = { [unowned self] in reportSlowSync(milliseconds: $0) }
-        disk.onSpaceMeasured = { [unowned self] in reportFillingDisk() }
+        disk.onSpaceMeasured = { [unowned self] in
+            replica.freeDiskBytes = self.disk.space.bytes - min(self.disk.space.bytes, self.disk.logReserve().bytes)
+            reportFillingDisk()
+        }
         disk.logReserve = {
             LogReserve(segmentSize: replica.settings.log.segmentSize, stateBytes: replica.stateMachine.approximateBytes)
         }

@@ -39,6 +39,7 @@ extension Replica {
         switch result {
         case .logs(let names):
             archiver.logs = names[...]
+            if names.isEmpty { archiver.obstacle = nil }
             let duration = now.milliseconds(since: archiver.phaseStart)
             archiver.nextLogScan = now.advanced(byMilliseconds: settings.archive.scanMilliseconds + min(duration, 250))
             archiver.nextIdleScan = max(archiver.nextIdleScan, now.advanced(byMilliseconds: 20 * min(duration, 1_000)))
@@ -71,14 +72,9 @@ extension Replica {
         guard upload.ending == nil, lacking.count <= (isUrgent && isLate ? voterSurplus : 0) else {
             let isHopeless = upload.ending != nil || obstacles.count > (isUrgent ? voterSurplus : 0)
             guard isHopeless || waited >= settings.contents.uploadTimeoutMilliseconds else { return }
-            if archiver.sources.isEmpty { archiver.logs = [] } else { archiver.packs = [] }
-            guard isUrgent || obstacles.count > voterSurplus else {
-                // A majority will do once it is urgent.
-                endBatch(failure: nil, now: now)
-                return archiver.nextBatch = now.advanced(byMilliseconds: settings.contents.uploadTimeoutMilliseconds)
-            }
             let reasons = obstacles.isEmpty ? lacking.map { "\($0.name) is too slow" } : obstacles
-            return endBatch(failure: "no majority has stored the packs (\(reasons.joined(separator: "; ")))", now: now)
+            return abandon(
+                upload, reasons: reasons, lacksMajority: isUrgent || obstacles.count > voterSurplus, now: now)
         }
         let promise = ContentsCommand.Promise(holders: holders, sweep: upload.sweep)
         guard !isFencingUploads, !isAwaitingPromotion(now: now),
@@ -87,6 +83,22 @@ extension Replica {
         archiver.lastEntry = (index, now)
         archiver.rejectedBlocks = nil
         archiver.phase = .committing(command, upload)
+    }
+
+    /// - Parameter lacksMajority: false if the batch would succeed once it is urgent.
+    private func abandon(_ upload: Upload, reasons: [String], lacksMajority: Bool, now: Instant) {
+        let timeout = settings.contents.uploadTimeoutMilliseconds
+        // A lost connection must not turn waiting writes into 507.
+        let isLasting =
+            now.milliseconds(since: archiver.phaseStart) >= timeout
+            || upload.holders.values.contains { if case .noRoom = $0.obstacle { true } else { false } }
+        let isFailure = !archiver.sources.isEmpty || isLasting && lacksMajority
+        if archiver.sources.isEmpty { archiver.logs = [] } else { archiver.packs = [] }
+        archiver.nextBatch = now.advanced(
+            byMilliseconds: isLasting && !lacksMajority ? timeout : settings.stallRetryMilliseconds)
+        endBatch(
+            failure: isFailure ? "no majority has stored the packs (\(reasons.joined(separator: "; ")))" : nil, now: now
+        )
     }
 
     private func obstacle(of voter: Member, in upload: Upload, now: Instant) -> String? {

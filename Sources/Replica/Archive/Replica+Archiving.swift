@@ -72,12 +72,13 @@ extension Replica {
         return true
     }
 
-    /// The reason why no logs can be archived now.
+    /// The disk space that archiving may still take. The last tenth is for rewriting, by which deletions free space.
+    private var archiveSpace: Int {
+        contentsCapacity / 10 * 9 - (contents.ledger.usedBytes - contents.ledger.garbageBytes)
+    }
+
     private var spaceObstacle: String? {
-        let used = contents.ledger.usedBytes - contents.ledger.garbageBytes
-        // The rest is for rewriting, by which deletions free space.
-        return used < settings.contents.maxSize / 10 * 9
-            ? nil : "\(identity.nodeID) uses 90 % of its --max-contents-size"
+        archiveSpace > 0 ? nil : "\(identity.nodeID) uses 90 % of its disk space or --max-contents-size"
     }
 
     /// True if a batch would wait in vain for an unreachable voter.
@@ -141,6 +142,7 @@ extension Replica {
         guard isArchivingUrgent || !lacksVoter(now: now) else { return archiver.logs = [] }
         var limits = settings.archive.limits
         if isArchivingUrgent { limits.batchBytes *= 4 }
+        limits.batchBytes = min(limits.batchBytes, max(limits.packBytes / 4, archiveSpace / 2))
         // A fork's copy in memory may be the last one of a block in a missing pack.
         let reusesBlocks = contents.ledger.missingBytes == 0
         startStep(.archive(stateMachine.sessionArchive, archiver.logs, reusesBlocks: reusesBlocks, limits), now: now)
@@ -150,7 +152,7 @@ extension Replica {
         let archive = stateMachine.sessionArchive
         var (blocks, byteCount): ([ArchivedBlock], Int) = ([], 0)
         archiver.sources = []
-        while byteCount < settings.archive.limits.batchBytes,
+        while byteCount <= min(settings.archive.limits.batchBytes, contentsCapacity / 40),
             blocks.count + archiver.sources.count < ArchiveLimits.maximumBlocks, let pack = archiver.packs.first
         {
             let found = archive.blocks(in: pack)

@@ -17,6 +17,18 @@ extension Replica {
         return status
     }
 
+    /// The most that the files of chunks can take, by the limit and by the disk.
+    var contentsCapacity: Int {
+        Int(min(settings.contents.maxSize, UInt64(contents.ledger.usedBytes) + min(freeDiskBytes, 1 << 62)))
+    }
+
+    /// Archiving fills the disk without any upload, so this warning comes early.
+    public var archiveTrouble: Trouble? {
+        let percent = 100 * (contents.ledger.usedBytes - contents.ledger.garbageBytes) / max(1, contentsCapacity)
+        return percent >= 75 && stateMachine.contents.packCount > 0
+            ? .archiveFills(identity.nodeID, percent: percent) : nil
+    }
+
     /// The worst that can be said of this node's contents; `nil` if all is well.
     public func contentsTrouble(now: Instant) -> Trouble? {
         let (status, name) = (contentsStatus, identity.nodeID)
@@ -35,6 +47,6 @@ extension Replica {
             }
         }
         let percent = Int(100 * Double(status.size - status.garbage) / Double(max(1, status.limit)))
-        return percent >= 90 && stateMachine.contents.packCount == 0 ? .contentsFill(name, percent: percent) : nil
+        return archiveTrouble ?? (percent >= 90 ? .contentsFill(name, percent: percent) : nil)
     }
 }

@@ -6,10 +6,11 @@ import Testing
 struct LargeFileTests {
     @Test("A large file is freed in slices, but not while it has another name")
     func slices() throws {
-        var template = Array("/tmp/raftd-large-XXXXXX".utf8CString)
-        let descriptor = mkstemp(&template)
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        let path = "\(folder.path)/large"
+        let descriptor = creat(path, 0o600)
         defer { close(descriptor) }
-        let path = String(decoding: template.dropLast().map { UInt8($0) }, as: UTF8.self)
         #expect(LargeFile(path) == nil && ftruncate(descriptor, 10 * LargeFile.sliceBytes) == 0)
         let file = try #require(LargeFile(path))
         #expect(link(path, path + ".copy") == 0 && unlink(path) == 0 && !file.freeSlice())

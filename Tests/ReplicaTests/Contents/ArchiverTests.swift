@@ -52,6 +52,21 @@ struct ArchiverTests {
         #expect(try simulation.replica(leader).troubles.contains { $0.message.contains("archived") } == isEnabled)
     }
 
+    @Test("Archiving warns and stops before the disk is full, and resumes even if the state is full by then")
+    func diskSpace() throws {
+        let simulation = try smallCluster()
+        let leader = try simulation.roles().leader
+        let replica = try simulation.replica(leader)
+        try simulation.append("a", size: 85_000, at: leader)
+        try simulation.wait { simulation.packs.count == 1 }
+        replica.freeDiskBytes = 5000
+        try simulation.append("b", size: 99_990 - replica.stateMachine.contentBytes, at: leader)
+        simulation.run(forMilliseconds: 1000)
+        #expect(simulation.packs.count == 1 && replica.archiveTrouble != nil && replica.archiver.obstacle != nil)
+        replica.freeDiskBytes = 1 << 20
+        try simulation.wait { simulation.packs.count == 2 && replica.troubles.isEmpty }
+    }
+
     @Test("While a voter is down, entries are archived only when memory is nearly full")
     func voterDown() throws {
         let simulation = try smallCluster()
