@@ -1,10 +1,13 @@
 import Bytes
 
 extension Trouble {
-    public static func archivingStopped(reason: String) -> Trouble {
+    public static func archivingStopped(reason: String, isFull: Bool = false) -> Trouble {
         Trouble(
-            .degraded, "conversations cannot be archived, so memory will fill: \(reason).",
-            cure: "Fix the reported cause, or delete conversations; archiving resumes automatically")
+            isFull ? .critical : .degraded,
+            "conversations cannot be archived, so memory \(isFull ? "is full" : "will fill"): \(reason).",
+            cure:
+                "Add disk space and raise --max-contents-size, delete conversations, or run raftctl transfer to a member that has space; archiving resumes automatically"
+        )
     }
 
     /// - Parameter percent: of `--max-contents-size`, or of the space that the disk has left for contents if that is less.

@@ -272,7 +272,7 @@ extension Trouble {
     public static func noRoomForContents(_ name: String, missing: UInt64, reason: String) -> Trouble {
         Trouble(
             .degraded,
-            "\(name) has no space for heap contents (\(reason)): \(Printable.size(missing)) are stored only on other members.",
+            "\(name) has no space for heap contents or archived entries (\(reason)): \(Printable.size(missing)) are stored only on other members.",
             cure: roomCure)
     }
 
@@ -282,7 +282,7 @@ extension Trouble {
     }
 
     private static let roomCure =
-        "Delete heaps, add disk space, or raise its --max-contents-size; the node resumes automatically"
+        "Delete heaps or conversations, add disk space, or raise its --max-contents-size; the node resumes automatically"
 
     /// - Parameters:
     ///   - heaps: their names; none for the heap that a client has asked for.

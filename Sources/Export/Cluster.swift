@@ -44,6 +44,9 @@ extension HTTPClientResponse {
     /// True if the cluster rejects this item, but may accept others.
     var rejectsItem: Bool { status == .badRequest || status == .contentTooLarge }
 
+    /// True if no reachable member has the archived entries that were requested.
+    public var lacksContents: Bool { headers.contains("raftd-missing-contents") }
+
     var failure: ExportFailure {
         let message = (object["error"] ?? object["message"])?.string
         return ExportFailure(

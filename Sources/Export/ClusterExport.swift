@@ -71,8 +71,13 @@ public struct ClusterExport {
         var remaining = log.indexes
         var response = firstPage
         while !remaining.isEmpty {
-            let page = try (response.take() ?? cluster.send(.entries(remaining, of: log.record.name))).fields(
-                list: .entries)
+            let next = try response.take() ?? cluster.send(.entries(remaining, of: log.record.name))
+            guard !next.lacksContents else {
+                writer.omit(
+                    "the conversation \(log.record.name.shown), whose archived entries are on no reachable member")
+                return true
+            }
+            let page = try next.fields(list: .entries)
             guard try page.number(.epoch) == log.epoch, try page.items.first?.number(.index) == remaining.lowerBound
             else { return false }
             for (index, entry) in zip(remaining, page.items) { try writer.add(EntryRecord(entry), at: index) }

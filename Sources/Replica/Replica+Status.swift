@@ -30,9 +30,9 @@ extension Replica {
         if spaceRefusal != nil { troubles.append(.noSpace(votersWithoutSpace.map(\.name))) }
         if let trouble = confirmationTrouble { troubles.append(trouble) }
         troubles += releaseTroubles
-        if let reason = archiver.obstacle { troubles.append(.archivingStopped(reason: reason)) }
         let percent = Int(
             100 * Double(admission.contentBytes - reclaimableBytes) / Double(max(1, admission.stateLimit)))
+        if let reason = archiver.obstacle { troubles.append(.archivingStopped(reason: reason, isFull: percent >= 99)) }
         if percent >= 80 { troubles.append(.stateFills(percent: percent)) }
         return troubles
     }

@@ -39,7 +39,7 @@ private struct ArchivedStore {
 
     func rewriting() -> ArchiveBatch {
         let archive = state.sessionArchive
-        let packs = archive.packsToRewrite(isPurging: true, limits)
+        let packs = archive.packsToRewrite(liveBelow: 100, limits)
         return archive.batch(rewriting: packs, from: load(packs.flatMap(archive.blocks)), limits, digest: Self.digest)
     }
 

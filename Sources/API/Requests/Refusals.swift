@@ -22,12 +22,19 @@ extension APIError {
             switch failure {
             case .outcomeUnknown(let reason):
                 APIError(.gatewayTimeout, "outcome_unknown", "the write may or may not have happened: \(reason)")
-            case .unavailable(let reason), .chunkMissing(let reason): .unavailable(reason)
+            case .unavailable(let reason): .unavailable(reason)
+            case .chunkMissing(let reason): .missingContents(reason)
             case .overloaded(let reason): .overloaded(reason)
             case .noSpace(let reason): APIError(.insufficientStorage, "no_space", reason)
             case .quotaExceeded(let reason): APIError(.insufficientStorage, "quota_exceeded", reason)
             case .forbidden(let reason): APIError(.forbidden, "forbidden", reason)
             }
+    }
+
+    private static func missingContents(_ reason: String) -> APIError {
+        var response = unavailable(reason).response
+        response.headers.append(HTTPHeader("Raftd-Missing-Contents", "true"))
+        return APIError(response)
     }
 
     private init(_ outcome: Outcome) {

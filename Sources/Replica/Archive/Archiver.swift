@@ -52,8 +52,8 @@ struct Archiver {
     var nextLogScan: Instant = .zero
     var nextIdleScan: Instant = .zero
     var nextPackScan: Instant = .zero
-    /// The state at the last scan that found no pack to rewrite.
-    var scannedPacks: (count: Int, liveBytes: Int) = (0, 0)
+    /// The figures at the last scan that found no pack to rewrite.
+    var scannedPacks: [Int] = []
 
     /// Until this time, and up to this size of the state, a turn costs two comparisons.
     var deadline: Instant = .never

@@ -26,11 +26,11 @@ extension Replica {
                 archiver.phase = .uploading(command, upload)
                 return archiver.wake()
             }
-            let remaining = command.released.count(where: stateMachine.contents.hasPack)
+            let remaining = command.released.first(where: stateMachine.contents.hasPack)
             endBatch(
                 failure: rejected > 0
                     ? "\(rejected) new blocks differed from their entries, which were kept: test the memory of \(identity.nodeID)"
-                    : remaining > 0 ? "\(remaining) packs are on no reachable member" : nil, now: now)
+                    : remaining.map { "the entries in \(ChunkFile.path(of: $0)) are on no reachable member" }, now: now)
         case .idle, .working, .done, .committing: break
         }
     }
@@ -46,7 +46,7 @@ extension Replica {
         case .packs(let packs):
             archiver.packs = packs[...]
             archiver.isScanningPacks = false
-            if !packs.isEmpty { archiver.scannedPacks = (0, 0) }
+            if !packs.isEmpty { archiver.scannedPacks = [] }
         case .blocks(let loaded):
             startStep(
                 .rewrite(stateMachine.sessionArchive, archiver.sources, loaded, settings.archive.limits), now: now)

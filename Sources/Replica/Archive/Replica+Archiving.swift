@@ -117,18 +117,21 @@ extension Replica {
 
     /// - Returns: true if it has started one.
     private func scanPacks(now: Instant) -> Bool {
-        let figures = (stateMachine.contents.packCount, stateMachine.archivedBytes)
+        let percent = archiver.purgePass != nil ? 100 : archiveTrouble != nil ? 90 : 50
+        let figures = [stateMachine.contents.packCount, stateMachine.archivedBytes, percent]
         if let pass = archiver.purgePass {
             guard !pass.hasBegun else { return false }
             archiver.purgePass?.hasBegun = true
-        } else if !archiver.packs.isEmpty || now < archiver.nextPackScan || figures == archiver.scannedPacks {
+        } else if !archiver.packs.isEmpty || now < archiver.nextPackScan || !mayHavePacks
+            || figures == archiver.scannedPacks
+        {
             return false
         }
         archiver.scannedPacks = figures
         archiver.isScanningPacks = true
         archiver.nextPackScan = now.advanced(byMilliseconds: settings.purge.delayMilliseconds)
         startStep(
-            .choosePacks(stateMachine.sessionArchive, isPurging: archiver.purgePass != nil, settings.archive.limits),
+            .choosePacks(stateMachine.sessionArchive, liveBelow: percent, settings.archive.limits),
             now: now)
         return true
     }

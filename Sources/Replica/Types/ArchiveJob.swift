@@ -6,7 +6,7 @@ public enum ArchiveJob: Sendable {
     /// Reads blocks from `packs`, or else from this node's files.
     case load([ArchivedBlock], packs: [Chunk.ID: [UInt8]])
     case chooseLogs(SessionArchive, freeing: Int, changedBefore: UInt64, ArchiveLimits)
-    case choosePacks(SessionArchive, isPurging: Bool, ArchiveLimits)
+    case choosePacks(SessionArchive, liveBelow: Int, ArchiveLimits)
     case archive(SessionArchive, ArraySlice<[UInt8]>, reusesBlocks: Bool, ArchiveLimits)
     case rewrite(SessionArchive, [Chunk.ID], LoadedBlocks, ArchiveLimits)
     case findLoss(SessionArchive, Set<Chunk.ID>)
@@ -25,8 +25,8 @@ public enum ArchiveJob: Sendable {
         case .load(let blocks, let packs): .blocks(Self.load(blocks, from: packs, or: image))
         case .chooseLogs(let archive, let bytes, let time, let limits):
             .logs(archive.oldestLogs(freeing: bytes, orChangedBefore: time, limits))
-        case .choosePacks(let archive, let isPurging, let limits):
-            .packs(archive.packsToRewrite(isPurging: isPurging, limits))
+        case .choosePacks(let archive, let percent, let limits):
+            .packs(archive.packsToRewrite(liveBelow: percent, limits))
         case .archive(let archive, let names, let reusesBlocks, let limits):
             .batch(archive.batch(archiving: names, reusesBlocks: reusesBlocks, limits, digest: digest))
         case .rewrite(let archive, let packs, let loaded, let limits):

@@ -37,17 +37,17 @@ public struct SessionArchive: Sendable {
         return chosen.map(\.name).sorted(by: KeyOrder.precedes)
     }
 
-    /// The packs that are less than half live, or small; the emptiest first, since they free space for the others.
-    /// - Parameter isPurging: true for exactly those that have any deleted entry.
+    /// The packs that are sparse or small; the emptiest first, since they free space for the others.
+    /// - Parameter percent: a pack with less live data is sparse. 100 gives exactly those that have any deleted entry.
     /// - Complexity: O(packs).
-    public func packsToRewrite(isPurging: Bool, _ limits: ArchiveLimits) -> [Chunk.ID] {
+    public func packsToRewrite(liveBelow percent: Int, _ limits: ArchiveLimits) -> [Chunk.ID] {
         var sparse: [(pack: Chunk.ID, live: Int)] = []
         var small: [Chunk.ID] = []
         for pack in contents.packs() {
             let live = sessions.archive.packs.get(pack.id.bytes)?.liveBytes ?? 0
-            if (isPurging ? live : 2 * live) < pack.size - PackWriter.headerSize {
+            if 100 * live < percent * (pack.size - PackWriter.headerSize) {
                 sparse.append((pack.id, live))
-            } else if !isPurging, pack.size < limits.packBytes / 16 {
+            } else if percent < 100, pack.size < limits.packBytes / 16 {
                 small.append(pack.id)
             }
         }

@@ -23,12 +23,20 @@ struct BackupFile {
         outline = SnapshotOutline(reader.state)
     }
 
+    var folderFailure: ToolFailure {
+        let loss = outline.loss(of: Set(outline.chunks(.packs).map(\.id)))
+        return ToolFailure("\(ShownText.loss(loss)) were saved separately from \(name): give --contents DIR")
+    }
+
     var state: StateMachine { reader.state }
     /// After ``readContents(_:)``, the chunks that a partial backup lacks.
     var missingChunks: Set<Chunk.ID> { reader.missingChunks }
 
     /// False if the file was made without contents and no folder was given.
     var suppliesContents: Bool { reader.hasContents || folder != nil }
+
+    /// True if its packs were saved with `--contents`, and no folder was given.
+    var needsFolder: Bool { outline.packCount > 0 && reader.appendix == nil && folder == nil }
 
     /// Calls `body` for each intact chunk. Can be called once.
     /// - Returns: the other chunks, each with a description of the damage.
@@ -49,7 +57,7 @@ struct BackupFile {
         try reader.readContents(take)
         if folder != nil {
             for chunk in outline.chunks() where !appended.contains(chunk) { try take(chunk, nil) }
-        } else if reader.appendix == nil {
+        } else if needsFolder {
             damaged += outline.chunks(.packs).map { ($0, "pack \($0.id) is not in \(name): give --contents DIR") }
         }
         return damaged

@@ -51,17 +51,20 @@ final class FileDestination: BackupDestination {
         if let file { try file.finish(as: path) } else { try StandardOutputSink.sync() }
 
         let loss = outline.loss(of: missing)
-        let archived = outline.packCount > 0 ? " and the archived entries of conversations" : ""
         let heaps: String = ShownText.count(outline.heapCount - loss.heaps.count, "heap")
+        let stored =
+            outline.packCount == 0
+            ? "the contents of \(heaps)"
+            : "the archived entries" + (outline.heapCount == 0 ? "" : " and the contents of \(heaps)")
         let isComplete: Bool = !omitsContents || outline.heapCount == 0
         var lines: [String] = [
             "\(ShownText.count(outline.keyCount, "key")) at revision \(outline.revision) \(outline.keyCount == 1 ? "is" : "are") in \(path)"
         ]
         if let folder {
             lines.append(
-                "the contents of \(heaps)\(archived) are in \(folder.path); \(Printable.size(copied)) were new")
+                "\(stored) are in \(folder.path); \(Printable.size(copied)) were new")
         } else if !chunks.isEmpty, !omitsContents {
-            lines.append("it includes the contents of \(heaps)\(archived), \(Printable.size(copied))")
+            lines.append("it includes \(stored), \(Printable.size(copied))")
         }
         if !isComplete { Console.complain("the contents of \(heaps) are not in this backup (--without-contents)") }
         var fields = JSONObject()

@@ -129,7 +129,11 @@ struct RestoreCommand: ParsableCommand {
     }
 
     private func openSource() throws -> any RestoreSource {
-        guard paths.count == 1 else { return try BackupFile(paths[0], contents: contents) }
+        guard paths.count == 1 else {
+            let file = try BackupFile(paths[0], contents: contents)
+            guard !file.needsFolder || allowMissingContents else { throw file.folderFailure }
+            return file
+        }
         let repository: Repository = try repository.open()
         return try RepositoryBackup(
             repository.choose(selection.selection), in: repository, salvages: allowMissingContents)

@@ -49,6 +49,7 @@ struct VerifyCommand: ParsableCommand {
     }
 
     private func verify(_ file: BackupFile) throws {
+        if file.needsFolder, output == .table { throw file.folderFailure }
         let damaged: [(chunk: Chunk, damage: String)] = try file.readContents { _, _ in }
         StandardIO.endProgress()
         let outline: SnapshotOutline = file.outline
@@ -81,7 +82,7 @@ struct VerifyCommand: ParsableCommand {
         guard !damaged.isEmpty else { return }
         let loss =
             "the backup is \(isIntact ? "partial" : "damaged") and lacks \(ShownText.loss(lost))"
-        guard isAccepted else { throw ToolFailure("\(loss): take a new one") }
+        guard isAccepted else { throw file.needsFolder ? file.folderFailure : ToolFailure("\(loss): take a new one") }
         Console.complain(loss)
     }
 

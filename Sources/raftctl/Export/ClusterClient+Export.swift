@@ -13,7 +13,7 @@ extension ClusterClient: Cluster {
         var hasFailed = false
         return try requests.enumerated().map { place, request in
             if case .success(let response)? = results?[place] {
-                if ![401, 502, 503, 504].contains(response.status.code) { return response }
+                if ![401, 502, 503, 504].contains(response.status.code) || response.lacksContents { return response }
             } else if !hasFailed {
                 hasFailed = true
                 forgetClientAddresses()

@@ -1,6 +1,7 @@
 import Glibc
 import Testing
 
+@testable import Fixtures
 @testable import Storage
 
 struct LargeFileTests {

@@ -67,6 +67,17 @@ struct ArchiverTests {
         try simulation.wait { simulation.packs.count == 2 && replica.troubles.isEmpty }
     }
 
+    @Test("A pack that is mostly live is rewritten only when disk space is short")
+    func shortSpace() throws {
+        let simulation = try cluster { $0.nodes = 1 }
+        let pack = try simulation.archive("a", "b", "c")
+        _ = try simulation.ask(.write(.session(SessionCommand([0x61], .delete))), at: 0)
+        simulation.run(forMilliseconds: 2000)
+        #expect(simulation.packs == [pack])
+        try simulation.replica(0).freeDiskBytes = 0
+        try simulation.wait { simulation.packs != [pack] }
+    }
+
     @Test("While a voter is down, entries are archived only when memory is nearly full")
     func voterDown() throws {
         let simulation = try smallCluster()
