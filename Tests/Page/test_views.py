@@ -32,6 +32,11 @@ def test_members_show_the_size_of_their_contents(world: World) -> None:
         client.request("DELETE", "/v1/heaps/shown")
     expect(rows.filter(has_text=f"{round(added / 1024)} KiB garbage")).to_have_count(3)
 
+    report = node.get("/v1/cluster").json()
+    report["members"][0] |= {"sessions_resident": 200 << 10, "sessions_archived": 500 << 20}
+    del report["members"][1]["sessions_archived"]
+    expect(world.open(report=report).locator(".portion")).to_have_text(["200 KiB resident", "500 MiB archived"])
+
 
 def test_one_level_of_keys_at_a_time(world: World) -> None:
     page = world.open("keys")
