@@ -298,6 +298,66 @@ tests:
               summary: 'The certificate of the client port of node1 expires in 13d 23h 59m 0s'
               cure: 'Replace the certificate file; it is reloaded automatically'
 
+  # Archiving stops at 30m, which only the leader, node1, knows.
+  - name: a state that archiving can shrink
+    interval: 1m
+    input_series:
+      - {series: 'raftd_state_size_bytes{job="raftd", instance="node1"}', values: '100x60'}
+      - {series: 'raftd_state_limit_bytes{job="raftd", instance="node1"}', values: '100x60'}
+      - {series: 'raftd_sessions_archivable_bytes{job="raftd", instance="node1"}', values: '60x29 0x30'}
+      - {series: 'raftd_state_size_bytes{job="raftd", instance="node2"}', values: '100x60'}
+      - {series: 'raftd_state_limit_bytes{job="raftd", instance="node2"}', values: '100x60'}
+      - {series: 'raftd_sessions_archivable_bytes{job="raftd", instance="node2"}', values: '60x60'}
+    alert_rule_test:
+      - {eval_time: 34m, alertname: RaftdStateFull, exp_alerts: []}
+      - eval_time: 35m
+        alertname: RaftdStateFull
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd}
+            exp_annotations:
+              summary: 'The state of raftd is full: writes that grow it are rejected'
+              cure: 'Delete unneeded data, or raise --max-state-size on every member'
+      - {eval_time: 44m, alertname: RaftdStateNearLimit, exp_alerts: []}
+      - eval_time: 45m
+        alertname: RaftdStateNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations:
+              summary: 'The state of raftd uses 100% of --max-state-size'
+              cure: 'Delete unneeded data, or raise --max-state-size on every member'
+
+  # Both problems begin at 10m. node2 has no packs.
+  - name: archived conversations
+    interval: 1m
+    input_series:
+      - {series: 'raftd_archive_lost_sessions{job="raftd", instance="node1"}', values: '0x9 3x50'}
+      - {series: 'raftd_archive_packs{job="raftd", instance="node1"}', values: '5x60'}
+      - {series: 'raftd_contents_size_bytes{job="raftd", instance="node1"}', values: '840x9 850x19 950x30'}
+      - {series: 'raftd_contents_garbage_bytes{job="raftd", instance="node1"}', values: '100x60'}
+      - {series: 'raftd_contents_limit_bytes{job="raftd", instance="node1"}', values: '1000x60'}
+      - {series: 'raftd_archive_packs{job="raftd", instance="node2"}', values: '0x60'}
+      - {series: 'raftd_contents_size_bytes{job="raftd", instance="node2"}', values: '850x60'}
+      - {series: 'raftd_contents_garbage_bytes{job="raftd", instance="node2"}', values: '100x60'}
+      - {series: 'raftd_contents_limit_bytes{job="raftd", instance="node2"}', values: '1000x60'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: RaftdArchiveLost, exp_alerts: []}
+      - eval_time: 11m
+        alertname: RaftdArchiveLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd}
+            exp_annotations:
+              summary: 'Archived entries of 3 conversations of raftd are on no reachable member'
+              cure: 'Restart the unreachable members; otherwise see docs/operations/archiving.md, "Lost packs"'
+      - {eval_time: 24m, alertname: RaftdArchiveNearLimit, exp_alerts: []}
+      - eval_time: 25m
+        alertname: RaftdArchiveNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: node1}
+            exp_annotations:
+              summary: 'Archived conversations and heaps use 75% of --max-contents-size on node1'
+              cure: 'Delete some, or add disk space and raise --max-contents-size'
+      - {eval_time: 55m, alertname: RaftdContentsNearLimit, exp_alerts: []}
+
   # All begins at 10m. Until then most of the folder is garbage.
   - name: contents of heaps
     interval: 1m
@@ -323,7 +383,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: node1}
             exp_annotations:
-              summary: 'node1 is missing 1GiB of heap contents'
+              summary: 'node1 is missing 1GiB of heap contents or archived entries'
               cure: 'Wait, and do not stop or remove another member; raftctl status reports whether it is out of space'
       - {eval_time: 24m, alertname: RaftdContentsNearLimit, exp_alerts: []}
       - eval_time: 25m

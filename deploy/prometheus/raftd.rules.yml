@@ -43,8 +43,9 @@ groups:
           summary: 'The states of the members of {{ $labels.job }} have diverged, and no majority agrees on one'
           cure: 'Compare backups of each member: docs/operations/runbook.md, "A node whose state differs"'
 
+      # Memory that archiving can free does not count. Nodes before 0.6 lack that metric.
       - alert: RaftdStateFull
-        expr: max by (job) (raftd_state_size_bytes / raftd_state_limit_bytes) > 0.99
+        expr: max by (job) ((raftd_state_size_bytes - raftd_sessions_archivable_bytes or raftd_state_size_bytes) / raftd_state_limit_bytes) > 0.99
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -58,7 +59,7 @@ groups:
           sum by (job) (rate(raftd_http_responses_total{class="5xx"}[5m]))
           / sum by (job) (rate(raftd_http_responses_total[5m])) > 0.05
           and sum by (job) (rate(raftd_http_responses_total{class="5xx"}[5m])) > 1
-          unless on (job) raftd_state_size_bytes / raftd_state_limit_bytes > 0.99
+          unless on (job) (raftd_state_size_bytes - raftd_sessions_archivable_bytes or raftd_state_size_bytes) / raftd_state_limit_bytes > 0.99
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -136,7 +137,7 @@ groups:
           cure: 'Check what else uses that disk, or move the data to another disk; if the node is the leader, run raftctl transfer NODE'
 
       - alert: RaftdStateNearLimit
-        expr: max by (job) (raftd_state_size_bytes / raftd_state_limit_bytes) > 0.8
+        expr: max by (job) ((raftd_state_size_bytes - raftd_sessions_archivable_bytes or raftd_state_size_bytes) / raftd_state_limit_bytes) > 0.8
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -185,16 +186,33 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} is missing {{ $value | humanize1024 }}B of heap contents'
+          summary: '{{ $labels.instance }} is missing {{ $value | humanize1024 }}B of heap contents or archived entries'
           cure: 'Wait, and do not stop or remove another member; raftctl status reports whether it is out of space'
 
       - alert: RaftdContentsNearLimit
-        expr: (raftd_contents_size_bytes - raftd_contents_garbage_bytes) / raftd_contents_limit_bytes > 0.8
+        expr: (raftd_contents_size_bytes - raftd_contents_garbage_bytes) / raftd_contents_limit_bytes > 0.8 unless raftd_archive_packs > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: 'Heap contents use {{ $value | humanizePercentage }} of --max-contents-size on {{ $labels.instance }}'
           cure: 'Delete heaps, add disk space, or raise its --max-contents-size'
+
+      # Earlier than RaftdContentsNearLimit, because archiving stops at 90 %.
+      - alert: RaftdArchiveNearLimit
+        expr: (raftd_contents_size_bytes - raftd_contents_garbage_bytes) / raftd_contents_limit_bytes >= 0.75 and raftd_archive_packs > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Archived conversations and heaps use {{ $value | humanizePercentage }} of --max-contents-size on {{ $labels.instance }}'
+          cure: 'Delete some, or add disk space and raise --max-contents-size'
+
+      - alert: RaftdArchiveLost
+        expr: max by (job) (raftd_archive_lost_sessions) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Archived entries of {{ $value }} conversations of {{ $labels.job }} are on no reachable member'
+          cure: 'Restart the unreachable members; otherwise see docs/operations/archiving.md, "Lost packs"'
 
       - alert: RaftdContentsDamaged
         expr: increase(raftd_contents_damaged_total[1h]) > 0
