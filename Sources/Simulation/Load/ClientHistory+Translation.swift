@@ -80,6 +80,7 @@ extension HistoryResult {
         switch (answer, request) {
         case (.failed(.outcomeUnknown), _) where request.isWrite, (.outcome(.erased), _): self = .unknown
         case (.failed(.unavailable), _), (.failed(.overloaded), _), (.failed(.forbidden), _): self = .refused
+        case (.failed(.chunkMissing), .session) where !request.isWrite: self = .refused
         case (.failed(.noSpace), _) where request.isWrite, (.failed(.quotaExceeded), _) where request.isWrite:
             self = .refused
         case (.outcome(.put(let revision, let created)), .put): self = .put(revision: revision, created: created)
