@@ -120,6 +120,7 @@ public struct Trial {
         // A long fault outlasts the load.
         simulation.run(forMilliseconds: injector.lastEnd.milliseconds(since: simulation.now))
         if let violation = simulation.violation { throw violation }
+        simulation.restoreLostPacks()
         try simulation.converge { load.isIdle && contents.isIdle && etcd.isIdle && !operators.isWaiting }
         try simulation.awaitEqualContents()
         try conversations.awaitExpiry()

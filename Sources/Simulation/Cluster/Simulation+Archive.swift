@@ -9,9 +9,13 @@ public import StateMachine
 /// The packs of the newest state.
 struct ObservedPacks {
     fileprivate(set) var current: Set<Chunk.ID> = []
-    /// Their bytes, as first read from a durable file. Looked up.
+    /// The bytes of every pack that was built. A durable file with its digest has the same. Looked up.
     fileprivate var bytes: [Chunk.ID: [UInt8]] = [:]
     fileprivate var checkedAt: LogIndex = 0
+
+    mutating func note(_ batch: ArchiveBatch) {
+        for (pack, contents) in zip(batch.command.packs, batch.packs) { bytes[pack.id] = contents }
+    }
 }
 
 extension Simulation {
@@ -23,18 +27,22 @@ extension Simulation {
         for block in blocks {
             loaded[block.id] = LoadedBlock(block) { extent in
                 state.contents.hasPack(extent.pack)
-                    ? durableBytes(of: extent.pack).map { Array($0[extent.range]) } : nil
+                    ? observedPacks.bytes[extent.pack].map { Array($0[extent.range]) } : nil
             }
         }
         return state.answer(query, loaded: loaded)
     }
 
-    private func durableBytes(of pack: Chunk.ID) -> [UInt8]? {
-        if observedPacks.bytes[pack] == nil, let disk = nodes.lazy.map(\.disk).first(where: { $0.holds(pack) }) {
-            // discarded: the comparison with the model then fails
-            observedPacks.bytes[pack] = try? ChunkFile.read(pack, from: disk)
+    /// Copies back the packs of which faults have destroyed every copy, as an operator would from a backup.
+    func restoreLostPacks() {
+        let members = nodes.filter { !$0.hasLostDisk && $0.instance.map(model.contents.configuration.isVoter) == true }
+        for pack in observedPacks.current.sorted() where !members.contains(where: { $0.disk.holds(pack) }) {
+            for node in members {
+                if node.isRunning { kill(node.place) }
+                let write = ChunkFile.operations(writing: observedPacks.bytes[pack] ?? [], as: pack, number: 0)
+                node.disk.perform(write + [.syncDirectory(path: ChunkFile.directory)])
+            }
         }
-        return observedPacks.bytes[pack]
     }
 
     /// - Parameter state: at the model's index, after a change of contents or members.

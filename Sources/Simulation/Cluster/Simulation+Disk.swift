@@ -108,6 +108,7 @@ extension Simulation {
         let boot = node.boot
         let finish = Event.action { simulation in
             let result = job.perform(in: node.disk, digest: ContentDigest.simulated)
+            if case .archive(.batch(let batch)) = result { simulation.observedPacks.note(batch) }
             simulation.deliver(.chunkJobDone(id: id, result), to: node.place, boot: boot)
         }
         if case .archive(.load) = job { counters.add(.blocksRead) }

@@ -96,8 +96,9 @@ public final class ClientLoad {
 
     /// A node that runs answers every request, if only with a refusal. One that was paused meanwhile, or
     /// applies an entry on a worker, has its time again.
-    private func expectAnswer(to id: ClientRequest.ID) {
-        let limit = simulation.settings.replica.requestTimeoutMilliseconds + 500
+    private func expectAnswer(to id: ClientRequest.ID, readsBlocks: Bool = false) {
+        let settings = simulation.settings.replica
+        let limit = readsBlocks ? settings.archive.readTimeoutMilliseconds : settings.requestTimeoutMilliseconds + 500
         let since = simulation.now
         simulation.after(milliseconds: limit) { [unowned self] in
             guard let waiting = pending[id] else { return }
@@ -106,6 +107,10 @@ public final class ClientLoad {
                 node.replica?.workerGraceEnd.map { $0.advanced(byMilliseconds: 500) > node.clock.local(simulation.now) }
                 ?? (node.replica != nil)
             if node.wasPaused(since: since) || isExtended { return expectAnswer(to: id) }
+            // Archived entries may wait for a slow disk or another member.
+            if !readsBlocks, case .read(.session, _) = waiting.attempt.body, simulation.counters[.packAdded] > 0 {
+                return expectAnswer(to: id, readsBlocks: true)
+            }
             $0.fail(
                 Violation(
                     "n\(waiting.node + 1) has not answered a request for \(limit) ms: \(waiting.attempt.body)"))
