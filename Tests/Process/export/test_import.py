@@ -92,7 +92,7 @@ def test_a_log_over_a_limit_is_rejected_whole_and_the_rest_is_imported(offline, 
 
 @pytest.mark.extended
 def test_a_full_cluster_stops_the_import_and_keeps_no_stage(offline, started_node):
-    offline.connect(started_node("--max-state-size=3MiB"))
+    offline.connect(started_node("--max-state-size=3MiB", "--archive-after=never"))
     errors = offline.load(log("a", *["x" * 500_000] * 10), status=1).errors
     assert "--max-state-size" in errors and "line 1" in errors
     fitting = log("b", *["x" * 500_000] * 4)

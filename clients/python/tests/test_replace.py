@@ -152,7 +152,7 @@ def test_a_cancellation_discards_the_stage(node: Node, log: Session) -> None:
 def test_limits_of_a_cluster(
     programs: Programs, tmp_path: Path, flag: str, fitting: list[Any], rejected: list[Any], message: str
 ) -> None:
-    with Cluster.on_free_ports(programs, tmp_path, [flag], count=1) as cluster:
+    with Cluster.on_free_ports(programs, tmp_path, [flag, "--archive-after=never"], count=1) as cluster:
         cluster.start()
         with old_log(cluster.nodes[0].url) as log:
             with pytest.raises(RaftdError, match=message):
