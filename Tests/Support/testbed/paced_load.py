@@ -5,6 +5,7 @@ import threading
 import time
 from dataclasses import dataclass
 
+from .client import Answer
 from .loop_client import LoopClient
 
 TIMEOUT_SECONDS = 10.0
@@ -43,6 +44,9 @@ class PacedLoad:
         """The seconds that each put took that was due then (time.monotonic())."""
         return [sample.seconds for sample in list(self.samples) if begin <= sample.due < end]
 
+    async def write(self, client: LoopClient, count: int) -> Answer:
+        return await client.request("PUT", f"/v1/kv/bench/{count % self.keys:08}", self.value)
+
     async def _run(self) -> None:
         began = time.monotonic()
         await asyncio.gather(*(self._drive(number, began) for number in range(self.connections)))
@@ -55,9 +59,7 @@ class PacedLoad:
                     while not self._is_over:
                         due = began + count / self.rate
                         await asyncio.sleep(max(0.0, due - time.monotonic()))
-                        reply = await asyncio.wait_for(
-                            client.request("PUT", f"/v1/kv/bench/{count % self.keys:08}", self.value), TIMEOUT_SECONDS
-                        )
+                        reply = await asyncio.wait_for(self.write(client, count), TIMEOUT_SECONDS)
                         count += self.connections
                         if reply.status in (200, 201):
                             self.samples.append(Sample(due, time.monotonic() - due))
