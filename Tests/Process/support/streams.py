@@ -71,11 +71,12 @@ class Reader:
         assert self.response.status == 200, self.response.read()
         # A quiet stream sends a control event every 10 s, so the socket never times out.
         for _ in range(15):
-            while b"\n\n" not in self._unparsed:
+            pieces = [self._unparsed]
+            while b"\n\n" not in b"".join(pieces[-2:]):
                 piece = self.response.read1()
                 assert piece, f"the stream ended before the event {kind}"
-                self._unparsed += piece
-            block, _, self._unparsed = self._unparsed.partition(b"\n\n")
+                pieces.append(piece)
+            block, _, self._unparsed = b"".join(pieces).partition(b"\n\n")
             lines = (line.partition(":") for line in block.decode().split("\n"))
             fields = {name: value.strip() for name, _, value in lines}
             if fields.get("event") == kind:

@@ -72,7 +72,7 @@ EXTENDED = [
 ]
 
 NIGHTLY_TESTS = "scripts/prove/processes --tier nightly"
-OF_OTHER_JOBS = "--ignore backups --ignore streams --ignore erasure"
+OF_OTHER_JOBS = "--ignore backups --ignore streams --ignore erasure --ignore archive"
 FUZZ = "scripts/prove/fuzz --all --seconds"
 FLEET = "scripts/prove/conversation-fleet"
 # Above the mutants' builds, so that those still fill the cores while the upgrade waits for its nodes.
@@ -93,6 +93,7 @@ NIGHTLY = [
     Part("backups", f"{NIGHTLY_TESTS} backups"),
     Part("streams", f"{NIGHTLY_TESTS} streams && scripts/prove/page --tier nightly live"),
     Part("erasure", f"{NIGHTLY_TESTS} erasure"),
+    Part("archive", f"{NIGHTLY_TESTS} archive -s"),
     Part("kubernetes", f"{NIGHTLY_TESTS} {OF_OTHER_JOBS}", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
     Part("release-upgrade", f"{UPGRADE} && {ROLLBACK}", f"{UPGRADE} --rounds 1 --untimed && {ROLLBACK} --untimed"),
