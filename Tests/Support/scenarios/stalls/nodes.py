@@ -44,7 +44,10 @@ class Nodes:
         """For the case in which a node joins."""
         self.sse = Cluster.on_free_ports(programs, folder / "sse", flags, 2, sites=[capped] * 2, transport="sse")
         """For the case of MCP's older transport, which excludes the newer one."""
-        self.all = self.cluster.nodes + self.sse.nodes
+        eager = [*flags, "--archive-after=0"]
+        self.archiving = Cluster.on_free_ports(programs, folder / "archiving", eager, 1, sites=[capped])
+        """For the cases of archived entries."""
+        self.all = self.cluster.nodes + self.sse.nodes + self.archiving.nodes
         self.leader = self.members[0]
         self.term = 0
         self.logs = [TurnLog(node) for node in self.all]
@@ -98,7 +101,7 @@ class Nodes:
 
     def kill(self) -> None:
         self._release_watches()
-        for node in self.cluster.running + self.sse.running:
+        for node in self.cluster.running + self.sse.running + self.archiving.running:
             node.kill()
 
 

@@ -4,6 +4,7 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
+from testbed.archive import ARCHIVED, gauge
 from testbed.cluster import Cluster
 from testbed.node import NodeFailure
 from testbed.programs import Programs
@@ -34,6 +35,7 @@ FLAGS = [
     "--segment-size=128KiB",
     "--max-value-size=4KiB",
     "--snapshot-entries=500",
+    "--archive-after=0",
 ]
 # Twice the history of the events, and what is made ahead.
 DISK_MEBIBYTES = 320
@@ -65,6 +67,8 @@ class Torture:
                 try:
                     self.go_through()
                     self.agreement = agreement(self.cluster, self.roster.nodes(IN))
+                    if not all(gauge(node, ARCHIVED) for node in self.roster.nodes(IN)):
+                        raise NodeFailure("a member has no archived entries")
                 except NodeFailure:
                     self.machines.keep_files()
                     raise

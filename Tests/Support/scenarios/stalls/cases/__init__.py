@@ -2,6 +2,7 @@
 
 from ..case import CASES
 from . import (
+    archive,
     bodies,
     cluster,
     connections,
@@ -38,6 +39,7 @@ MODULES = (
     tokens,
     cluster,
     storage,
+    archive,
     heaps,
 )
 """In the order in which they run. The last case of `heaps` deletes the heaps of the state."""
