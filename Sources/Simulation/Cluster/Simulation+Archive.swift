@@ -11,6 +11,8 @@ struct ObservedPacks {
     fileprivate(set) var current: Set<Chunk.ID> = []
     /// The bytes of every pack that was built. A durable file with its digest has the same. Looked up.
     fileprivate var bytes: [Chunk.ID: [UInt8]] = [:]
+    /// Those whose last copy a fault has destroyed. A promotion does not wait for them.
+    fileprivate(set) var lost: Set<Chunk.ID> = []
     fileprivate var checkedAt: LogIndex = 0
 
     mutating func note(_ batch: ArchiveBatch) {
@@ -50,7 +52,13 @@ extension Simulation {
         guard observedPacks.checkedAt < model.contents.lastChange else { return }
         observedPacks.checkedAt = state.lastApplied
         let packs = Set(state.contents.packs().map(\.id))
-        try checkCopies(Dictionary(uniqueKeysWithValues: packs.map { ($0, state.configuration.quorum) }))
+        let members = nodes.filter { $0.instance.map(state.configuration.isMember) == true }
+        for pack in packs where !members.contains(where: { $0.disk.holds(pack) }) {
+            if members.contains(where: { $0.observedChunks.spoilt.contains(pack) }) { observedPacks.lost.insert(pack) }
+        }
+        try checkCopies(
+            Dictionary(
+                uniqueKeysWithValues: packs.subtracting(observedPacks.lost).map { ($0, state.configuration.quorum) }))
         guard packs != observedPacks.current else { return }
         counters.add(.packAdded, packs.subtracting(observedPacks.current).count)
         counters.add(.packRemoved, observedPacks.current.subtracting(packs).count)

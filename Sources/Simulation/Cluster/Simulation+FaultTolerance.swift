@@ -72,7 +72,7 @@ extension Simulation {
             node.map { max($0.durableLog.end, $0.forgottenLog?.end ?? 0) >= acknowledgedIndex } ?? true
         }
         if logs <= losses { return "only \(logs) voters have all acknowledged entries" }
-        for id in observedPacks.current.union(model.contents.owed.keys).sorted() {
+        for id in observedPacks.current.subtracting(observedPacks.lost).union(model.contents.owed.keys).sorted() {
             let copies: Int = disks.count { node in
                 node.map { $0.disk.holds(id) || $0.observedChunks.spoilt.contains(id) } ?? true
             }

@@ -111,7 +111,10 @@ final class PurgeLoad {
                 .append(step(marker), expecting: .anything, at: end), .append(step(name), expecting: .anything),
                 .trim(before: end + 1),
             ]
-            return actions.map { .write(.session(SessionCommand(name, $0))) }
+            // The last entry with the marker dates its deletion.
+            return actions.map { .write(.session(SessionCommand(name, $0))) } + [
+                .write(.delete(key: marker, condition: .none))
+            ]
         default:
             return [
                 .contents(.store(marker, .contents(.put(heap: marker, Manifest(), .none)), key: nil)),

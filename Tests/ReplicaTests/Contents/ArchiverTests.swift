@@ -222,10 +222,7 @@ extension Simulation {
     }
 
     fileprivate func lose(_ pack: Chunk.ID) {
-        for node in nodes {
-            if node.isRunning { spoil([pack], at: node.place, byRot: false) }
-            node.observedChunks.spoilt.insert(pack)
-        }
+        for node in nodes where node.isRunning { spoil([pack], at: node.place, byRot: false) }
         run(forMilliseconds: 100)
     }
 
