@@ -38,13 +38,13 @@ class Access:
             if bundle := os.environ.get("SSL_CERT_FILE"):
                 with suppress(OSError, ValueError):
                     self.certificates.load_verify_locations(cadata=_certificates_in(Path(located(bundle)).read_bytes()))
+        self.certificates.set_alpn_protocols(["http/1.1"])
 
     @property
     def headers(self) -> dict[str, str]:
         if self._token is None:
             return {}
         token = self._read(self._token).strip().strip(PADDING)
-        # An HTTP library would quote it in its complaint.
         if defect := _defect_of(token):
             where = f" in {os.fspath(self._token)!r}" if isinstance(self._token, os.PathLike) else ""
             raise ValueError(f"the token{where} {defect}: use it exactly as `raftctl token create` printed it")

@@ -63,7 +63,7 @@ def write(heap: str, source: Source, content_type: str | None, expected_revision
 
     headers = {"Repr-Digest": f"sha-256=:{b64encode(source.digest).decode()}:", **if_revision(expected_revision)}
     if content_type is not None:
-        headers["Content-Type"] = content_type
+        headers["Content-Type"] = content_type if isinstance(content_type, str) else content_type.decode("latin-1")
     lane = upload_lane(len(source))
     request = Request(f"write heap {heap}", "PUT", _path(heap), headers, source, is_transfer=True, lane=lane)
     return Call(request, read, wait=min(len(source) >> 20, LONGEST_STORING_SECONDS))

@@ -1,44 +1,25 @@
-"""The end of the attempt under way. Without it an answer that drips in would make each wait for the next bytes anew."""
+"""The end of an attempt. With a timeout for each read instead, a response that trickles in could take forever."""
 
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
-from contextvars import ContextVar
-from math import inf
-
-import httpcore
-
-_deadline: ContextVar[float] = ContextVar("deadline", default=inf)
 
 
-@contextmanager
-def within(seconds: float) -> Iterator[None]:
-    """Ends all waits of this thread or task for the network after so many seconds."""
-    before = _deadline.set(time.monotonic() + seconds)
-    try:
-        yield
-    finally:
-        _deadline.reset(before)
-
-
-class Progress:
-    """Keeps the attempt under way alive while its bytes move."""
-
-    def __init__(self, silence: float):
-        self._silence = silence
+class Deadline:
+    def __init__(self, seconds: float):
+        self._seconds = seconds
         self._start = time.monotonic()
-        self.seconds = 0.0
-        """From the start until bytes last moved."""
+        self.moving_seconds = 0.0
+        """From the start until the bytes of a transfer last moved."""
 
-    def note(self) -> None:
-        now = time.monotonic()
-        self.seconds = now - self._start
-        _deadline.set(now + self._silence)
+    def extend(self) -> None:
+        """Restarts the timer, because a transfer has made progress."""
+        self.moving_seconds = time.monotonic() - self._start
 
+    def remaining(self) -> float:
+        """In seconds. Negative once it has passed."""
+        return self._start + self.moving_seconds + self._seconds - time.monotonic()
 
-def time_left(timeout: float | None, error: type[httpcore.TimeoutException]) -> float | None:
-    """The seconds that a wait may take which could take `timeout`. Raises `error` if there are none."""
-    left = _deadline.get() - time.monotonic()
-    if left <= 0.0:
-        raise error
-    return timeout if left == inf else left if timeout is None else min(timeout, left)
+    def timeout(self) -> float:
+        """The seconds that the next wait may take. Raises TimeoutError if there are none."""
+        if (seconds := self.remaining()) <= 0.0:
+            raise TimeoutError
+        return seconds

@@ -4,7 +4,7 @@ import gzip
 import zlib
 from collections.abc import Mapping
 
-import httpcore
+from ._network import NetworkError
 
 
 def encoding_of(headers: Mapping[str, str]) -> str | None:
@@ -12,14 +12,14 @@ def encoding_of(headers: Mapping[str, str]) -> str | None:
     return None if encoding in ("", "identity") else encoding
 
 
-def unreadable(encoding: str) -> httpcore.RemoteProtocolError:
-    return httpcore.RemoteProtocolError(
+def unreadable(encoding: str) -> NetworkError:
+    return NetworkError(
         f"cannot decode a response with Content-Encoding {encoding}: make the proxy honor Accept-Encoding: identity"
     )
 
 
 def decoded(headers: Mapping[str, str], body: bytes) -> bytes:
-    """Raises RemoteProtocolError for an unknown encoding or a damaged body."""
+    """Raises NetworkError for an unknown encoding or a damaged body."""
     encoding = encoding_of(headers)
     if encoding is None or not body:
         return body

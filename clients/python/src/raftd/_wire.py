@@ -1,82 +1,46 @@
-"""Between httpcore and the data that `attempts` deals in. All that both clients share of HTTP is here."""
+"""Serializes HTTP/1.1 requests."""
 
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import Mapping
 from functools import lru_cache
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-import httpcore
-
-from ._attempts import Failure, Send
-from ._encodings import decoded
-from ._files import Source
-from ._messages import Answer
+from ._messages import Request
+from ._network import Origin
 from ._version import __version__
 
-NOT_SENT = (httpcore.ConnectError, httpcore.ConnectTimeout, httpcore.PoolTimeout, httpcore.LocalProtocolError)
-FAILURES = (
-    httpcore.NetworkError,
-    httpcore.TimeoutException,
-    httpcore.ProtocolError,
-    # The pool, or the event loop, was closed meanwhile.
-    RuntimeError,
-)
 
-HINTS = {
-    "WRONG_VERSION_NUMBER": "this port does not use TLS: use http://",
-    "CERTIFICATE_VERIFY_FAILED": "if the cluster has its own CA, pass the CA certificate as authority=",
-}
-SILENCES: dict[type[Exception], str] = {
-    httpcore.ConnectTimeout: "timed out connecting",
-    httpcore.ReadTimeout: "timed out waiting for a response",
-    httpcore.WriteTimeout: "timed out sending the request",
-}
+class Endpoint(NamedTuple):
+    """What all requests to one address have in common."""
 
-
-class _Place(NamedTuple):
-    scheme: bytes
-    host: bytes
-    port: int | None
-    authority: str
+    origin: Origin
     path: str
+    header_lines: str
+
+    def head(self, request: Request, access_headers: Mapping[str, str]) -> bytes:
+        """The request line and headers. Raises ValueError for text that could break out of its place."""
+        target = self.path + request.path
+        if " " in target or not (target.isascii() and target.isprintable()):
+            raise ValueError(f"the path {target!r} must be percent-encoded")
+        lines = _lines({**request.headers, **access_headers})
+        length = f"Content-Length: {len(request.body)}\r\n" if request.is_write else ""
+        return f"{request.method} {target} HTTP/1.1\r\n{self.header_lines}{length}{lines}\r\n".encode()
 
 
 @lru_cache(maxsize=1024)
-def _place(url: str) -> _Place:
+def endpoint_of(url: str) -> Endpoint:
     parts = urlsplit(url)
-    return _Place(parts.scheme.encode(), (parts.hostname or "").encode("idna"), parts.port, parts.netloc, parts.path)
+    uses_tls = parts.scheme == "https"
+    origin = Origin(parts.hostname or "", parts.port or (443 if uses_tls else 80), uses_tls)
+    headers = {"Host": parts.netloc, "User-Agent": f"raftd-python/{__version__}", "Accept-Encoding": "identity"}
+    return Endpoint(origin, parts.path, _lines(headers))
 
 
-def request_of(
-    step: Send,
-    access_headers: Mapping[str, str],
-    silence: float | None = None,
-    pieces: Iterator[bytes] | AsyncIterator[bytes] | None = None,
-) -> httpcore.Request:
-    """`silence` is how long the answer may pause, if that is not the time of the step. `pieces` are those of a
-    body that is a Source."""
-    place = _place(step.node.url)
-    request = step.request
-    headers = {"Host": place.authority, "User-Agent": f"raftd-python/{__version__}", "Accept-Encoding": "identity"}
-    if request.is_write:
-        headers["Content-Length"] = str(len(request.body))
-    return httpcore.Request(
-        request.method,
-        httpcore.URL(scheme=place.scheme, host=place.host, port=place.port, target=place.path + request.path),
-        headers=list((headers | {**request.headers, **access_headers}).items()),
-        content=pieces if isinstance(request.body, Source) else request.body,
-        extensions={
-            "timeout": dict.fromkeys(("connect", "write", "pool"), step.timeout) | {"read": silence or step.timeout}
-        },
-    )
-
-
-def answer_of(response: httpcore.Response, body: bytes, moving_seconds: float = 0.0) -> Answer:
-    headers = {name.decode("latin-1").lower(): value.decode("latin-1") for name, value in response.headers}
-    return Answer(response.status, headers, decoded(headers, body), moving_seconds)
-
-
-def failure_of(error: Exception, moving_seconds: float = 0.0) -> Failure:
-    reason = SILENCES.get(type(error)) or str(error) or type(error).__name__
-    hint = next((f"; {hint}" for mark, hint in HINTS.items() if mark in reason), "")
-    return Failure(reason + hint, was_sent=not isinstance(error, NOT_SENT), moving_seconds=moving_seconds)
+def _lines(headers: Mapping[str, str]) -> str:
+    """The names are constants. An error never shows a value, which may be a secret."""
+    lines = ""
+    for name, value in headers.items():
+        if not (value.isascii() and value.replace("\t", " ").isprintable()):
+            raise ValueError(f"the value for the header {name} must be printable ASCII")
+        lines += f"{name}: {value}\r\n"
+    return lines

@@ -1,56 +1,114 @@
-"""Connections whose waits end with the attempt that they are for."""
+"""An HTTP/1.1 connection, which carries one request at a time."""
 
 import ssl
-from collections.abc import Iterable
-from typing import Any
 
-import httpcore
+from .._deadlines import Deadline
+from .._encodings import decoded
+from .._files import Source
+from .._messages import Answer, Request
+from .._network import NetworkError, Origin, network_error
+from .._responses import ResponseParser
+from .blocking import run_blocking
+from .sockets import Socket
 
-from .._deadlines import time_left
-
-PIECE_SIZE = 64 * 1024
-"""The bytes written between two looks at the time. A blocking socket begins its time-out anew whenever it gets on."""
-
-
-class TimedStream(httpcore.AsyncNetworkStream):
-    """A connection."""
-
-    def __init__(self, stream: httpcore.AsyncNetworkStream):
-        self._stream = stream
-
-    async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
-        return await self._stream.read(max_bytes, time_left(timeout, httpcore.ReadTimeout))
-
-    async def write(self, buffer: bytes, timeout: float | None = None) -> None:
-        for start in range(0, len(buffer), PIECE_SIZE):
-            await self._stream.write(buffer[start : start + PIECE_SIZE], time_left(timeout, httpcore.WriteTimeout))
-
-    async def aclose(self) -> None:
-        await self._stream.aclose()
-
-    async def start_tls(
-        self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
-    ) -> httpcore.AsyncNetworkStream:
-        time = time_left(timeout, httpcore.ConnectTimeout)
-        return TimedStream(await self._stream.start_tls(ssl_context, server_hostname, time))
-
-    def get_extra_info(self, info: str) -> Any:
-        return self._stream.get_extra_info(info)
+WRITE_SIZE = 64 * 1024
+"""The bytes of a body that are written between two checks of the deadline."""
 
 
-class TimedBackend(httpcore.AsyncNetworkBackend):
-    """Makes such connections."""
+class Connection:
+    """It connects with its first request. Its methods raise NetworkError."""
 
-    def __init__(self, backend: httpcore.AsyncNetworkBackend):
-        self._backend = backend
+    def __init__(self, certificates: ssl.SSLContext, origin: Origin):
+        self.origin = origin
+        self.response = ResponseParser()
+        self._certificates = certificates
+        self._socket: Socket | None = None
+        self._is_closed = False
+        self._is_request_sent = False
 
-    async def connect_tcp(
-        self,
-        host: str,
-        port: int,
-        timeout: float | None = None,
-        local_address: str | None = None,
-        socket_options: Iterable[httpcore.SOCKET_OPTION] | None = None,
-    ) -> httpcore.AsyncNetworkStream:
-        time = time_left(timeout, httpcore.ConnectTimeout)
-        return TimedStream(await self._backend.connect_tcp(host, port, time, local_address, socket_options))
+    def is_reusable(self) -> bool:
+        """True only after a complete request and response, so no call ever reads the response to another."""
+        return self._is_request_sent and self.response.allows_reuse and not self._is_closed
+
+    def is_stale(self) -> bool:
+        """Whether the server has closed this idle connection, or sent something unrequested."""
+        return self._socket is None or self._socket.has_input()
+
+    def close(self) -> None:
+        """It never waits, so a cancellation cannot interrupt it."""
+        self._is_closed = True
+        if self._socket is not None:
+            self._socket.close()
+
+    async def send(self, head: bytes, request: Request, deadline: Deadline) -> None:
+        """Sends the request, and waits for the head of the response."""
+        self._is_request_sent = False
+        self.response.expect(request.method)
+        if self._socket is None:
+            await self._connect(deadline)
+        body = request.body
+        if isinstance(body, bytes) and len(body) <= WRITE_SIZE:
+            self._is_request_sent = await self._write(head + body, deadline)
+        else:
+            self._is_request_sent = await self._write(head, deadline) and await self._write_body(body, deadline)
+        while not self.response.status:
+            await self._receive(deadline)
+
+    async def read_all(self, deadline: Deadline, is_transfer: bool = False) -> Answer:
+        """A successful transfer may take any time while its bytes move."""
+        response = self.response
+        count = 0
+        while True:
+            if is_transfer and response.status < 300 and len(response.parts) > count:
+                count = len(response.parts)
+                deadline.extend()
+            if response.is_complete:
+                body = decoded(response.headers, response.take_body())
+                return Answer(response.status, response.headers, body, deadline.moving_seconds)
+            await self._receive(deadline)
+
+    async def read_part(self, timeout: float) -> bytes:
+        """The next bytes of the body. Empty at its end."""
+        while not (self.response.parts or self.response.is_complete):
+            await self._receive(Deadline(timeout))
+        return self.response.take_body()
+
+    async def _connect(self, deadline: Deadline) -> None:
+        try:
+            self._socket = await Socket.connect(self.origin, self._certificates, deadline)
+        # RuntimeError: no thread can start for the DNS lookup, because the program is exiting.
+        except (OSError, RuntimeError) as error:
+            raise network_error(error, "connecting", was_sent=False) from error
+        if self._is_closed:
+            raise NetworkError("the client is closed", was_sent=False)
+
+    async def _write_body(self, body: bytes | Source, deadline: Deadline) -> bool:
+        offset = 0
+        while offset < len(body):
+            piece = await run_blocking(body.piece, offset) if isinstance(body, Source) else body
+            offset += len(piece)
+            for start in range(0, len(piece), WRITE_SIZE):
+                if isinstance(body, Source):
+                    deadline.extend()
+                if not await self._write(piece[start : start + WRITE_SIZE], deadline):
+                    return False
+        return True
+
+    async def _write(self, data: bytes, deadline: Deadline) -> bool:
+        """False if the server has disconnected. It may have responded first, to reject the request."""
+        assert self._socket is not None
+        try:
+            await self._socket.write(data, deadline.timeout())
+        except TimeoutError as error:
+            raise network_error(error, "sending the request") from error
+        except OSError:
+            return False
+        return True
+
+    async def _receive(self, deadline: Deadline) -> None:
+        assert self._socket is not None
+        try:
+            data = await self._socket.read(deadline.timeout())
+        except OSError as error:
+            raise network_error(error, "waiting for a response") from error
+        self.response.feed(data)

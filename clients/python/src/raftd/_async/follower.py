@@ -42,7 +42,7 @@ class AsyncFollower:
 
     async def close(self) -> None:
         """Closes the connection, not the log. Leaving a `with` block or reaching the end also does."""
-        await self._stream.close()
+        self._stream.close()
 
     def __aiter__(self) -> Self:
         return self

@@ -2,14 +2,13 @@
 
 import asyncio
 import ssl
+from functools import partial
 from os import getpid
 
-import httpcore
+from .._pool import Pool
+from .cancellation import shielded
+from .connections import Connection
 
-from .._pool import IDLE_SECONDS, Pool
-from .connections import TimedBackend
-
-Connection = httpcore.AsyncHTTPConnection
 Ticket = asyncio.Event
 
 
@@ -17,7 +16,7 @@ class Pools:
     """A pool for each event loop of each process: connections work in no other."""
 
     def __init__(self, certificates: ssl.SSLContext):
-        self._certificates = certificates
+        self._connection = partial(Connection, certificates)
         self._pools: dict[asyncio.AbstractEventLoop, Pool[Connection]] = {}
         self._process = getpid()
         self.is_closed = False
@@ -42,9 +41,7 @@ class Pools:
         pool = self._pools.pop(asyncio.get_running_loop(), None)
         self._pools.clear()
         if pool is not None and self._process == getpid():
-            for connection in pool.close():
-                await connection.aclose()
-
-    def _connection(self, origin: httpcore.Origin) -> Connection:
-        backend = TimedBackend(httpcore.AnyIOBackend())
-        return Connection(origin, self._certificates, keepalive_expiry=IDLE_SECONDS, network_backend=backend)
+            pool.close()
+            # The loop closes the sockets in its next iteration.
+            with shielded():
+                await asyncio.sleep(0)

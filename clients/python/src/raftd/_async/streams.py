@@ -1,19 +1,18 @@
 """The connection of a watch or a follower, which is outside the limits on calls."""
 
-from collections.abc import AsyncIterator
 from dataclasses import dataclass
 
-import httpcore
-
-from .._attempts import Reply, Send
+from .._attempts import Failure, Reply, Send
 from .._changes import SILENCE_SECONDS
+from .._deadlines import Deadline
 from .._encodings import encoding_of, unreadable
+from .._messages import Answer
+from .._network import NetworkError
 from .._nodes import Node
 from .._pool import Pool
-from .._wire import FAILURES, answer_of, failure_of, request_of
-from .cancellation import shielded
-from .pools import Connection
-from .transport import AsyncTransport, give_back
+from .._wire import endpoint_of
+from .connections import Connection
+from .transport import AsyncTransport
 
 
 @dataclass
@@ -21,12 +20,6 @@ class _Open:
     node: Node
     pool: Pool[Connection]
     connection: Connection
-    response: httpcore.Response
-    parts: AsyncIterator[bytes]
-
-
-_elsewhere: list[_Open] = []
-"""Responses of another process or event loop: to collect them would close them there."""
 
 
 class Stream:
@@ -43,45 +36,45 @@ class Stream:
     async def open(self, step: Send) -> Reply:
         """Returns only the head of a response with status 200."""
         pool = self._transport.pools.get()
-        request = request_of(step, self._transport.cluster.access.headers, SILENCE_SECONDS)
-        connection = pool.take(request.url.origin)
+        deadline = Deadline(min(step.timeout, SILENCE_SECONDS))
+        endpoint = endpoint_of(step.node.url)
+        head = endpoint.head(step.request, self._transport.cluster.access.headers)
+        connection = pool.take(endpoint.origin)
         try:
-            response = await connection.handle_async_request(request)
+            await connection.send(head, step.request, deadline)
+            response = connection.response
             if response.status != 200:
-                return answer_of(response, await response.aread())
-            head = answer_of(response, b"")
-            if encoding := encoding_of(head.headers):
+                return await connection.read_all(deadline)
+            if encoding := encoding_of(response.headers):
                 raise unreadable(encoding)
-            self._open = _Open(step.node, pool, connection, response, response.aiter_stream())
-            return head
-        except FAILURES as error:
-            return failure_of(error)
+            self._open = _Open(step.node, pool, connection)
+            return Answer(response.status, response.headers)
+        except NetworkError as error:
+            return Failure(str(error), error.was_sent)
         finally:
             if self._open is None:
-                await give_back(pool, connection)
+                pool.give_back(connection)
 
     async def receive(self) -> bytes:
         """Empty if the response has ended, broken or fallen silent. Other nodes are then preferred."""
         if (current := self._own()) is None:
             return b""
         try:
-            received = await anext(current.parts, b"")
-        except FAILURES:
+            received = await current.connection.read_part(SILENCE_SECONDS)
+        except NetworkError:
             received = b""
         if not received:
-            await self.close()
+            self.close()
             self._transport.cluster.failed(current.node)
         return received
 
-    async def close(self) -> None:
+    def close(self) -> None:
         if (current := self._own()) is not None:
             self._open = None
-            with shielded():
-                await current.response.aclose()
-                await give_back(current.pool, current.connection)
+            current.pool.give_back(current.connection)
 
     def _own(self) -> _Open | None:
+        """Drops a response of another process or event loop."""
         if self._open is not None and self._open.pool is not self._transport.pools.get():
-            _elsewhere.append(self._open)
             self._open = None
         return self._open

@@ -6,20 +6,17 @@ from contextlib import asynccontextmanager
 from typing import TypeVar
 
 from .._arguments import check
-from .._attempts import Attempts, Reply, Send, Wait
+from .._attempts import Attempts, Failure, Reply, Send, Wait
 from .._cluster import Cluster
-from .._deadlines import Progress, within
+from .._deadlines import Deadline
 from .._errors import RaftdError
-from .._files import Source
 from .._lease import Claim, Lease, claim_of
 from .._messages import Call, Page, named
-from .._pool import Pool
+from .._network import NetworkError
 from .._queues import Lane
 from .._waits import Asking
-from .._wire import FAILURES, answer_of, failure_of, request_of
-from .blocking import run_blocking
-from .connections import PIECE_SIZE
-from .pools import Connection, Pools, Ticket
+from .._wire import endpoint_of
+from .pools import Pools, Ticket
 
 T = TypeVar("T")
 
@@ -106,42 +103,18 @@ class AsyncTransport:
                 await asyncio.sleep(step.seconds)
                 reply = None
             else:
-                with within(step.timeout):
-                    reply = await send(step)
+                reply = await send(step)
 
     async def send(self, step: Send) -> Reply:
         pool = self.pools.get()
-        progress = Progress(step.timeout)
-        pieces = _pieces(step.request.body, progress) if isinstance(step.request.body, Source) else None
-        request = request_of(step, self.cluster.access.headers, pieces=pieces)
-        connection = pool.take(request.url.origin)
+        deadline = Deadline(step.timeout)
+        endpoint = endpoint_of(step.node.url)
+        head = endpoint.head(step.request, self.cluster.access.headers)
+        connection = pool.take(endpoint.origin)
         try:
-            response = await connection.handle_async_request(request)
-            try:
-                parts = []
-                async for part in response.aiter_stream():
-                    parts.append(part)
-                    if step.request.is_transfer and response.status < 300:
-                        progress.note()
-                return answer_of(response, b"".join(parts), progress.seconds)
-            finally:
-                await response.aclose()
-        except FAILURES as error:
-            return failure_of(error, progress.seconds)
+            await connection.send(head, step.request, deadline)
+            return await connection.read_all(deadline, step.request.is_transfer)
+        except NetworkError as error:
+            return Failure(str(error), error.was_sent, deadline.moving_seconds)
         finally:
-            await give_back(pool, connection)
-
-
-async def give_back(pool: Pool[Connection], connection: Connection) -> None:
-    for discarded in pool.give_back(connection):
-        await discarded.aclose()
-
-
-async def _pieces(source: Source, progress: Progress) -> AsyncIterator[bytes]:
-    offset = 0
-    while offset < len(source):
-        piece = await run_blocking(source.piece, offset)
-        offset += len(piece)
-        for start in range(0, len(piece), PIECE_SIZE):
-            progress.note()
-            yield piece[start : start + PIECE_SIZE]
+            pool.give_back(connection)

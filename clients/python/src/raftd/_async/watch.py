@@ -5,6 +5,7 @@ from typing import Generic, Self
 
 from .._attempts import Reply, Send
 from .._changes import READINESS, Changes
+from .._deadlines import Deadline
 from .._events import E
 from .._messages import Answer
 from .._queues import Lane
@@ -34,7 +35,7 @@ class AsyncWatch(Generic[E]):
 
     async def close(self) -> None:
         """Closes the watch. Leaving a `with` block also does."""
-        await self._stream.close()
+        self._stream.close()
 
     def __aiter__(self) -> Self:
         return self
@@ -53,8 +54,9 @@ class AsyncWatch(Generic[E]):
     async def _open(self, step: Send) -> Reply:
         if step.request.lane is not Lane.WATCH:
             return await self._transport.send(step)
+        deadline = Deadline(step.timeout)
         # A silent node would take too long, and one without a majority would have nothing to tell.
         readiness = await self._transport.send(replace(step, request=READINESS))
         if not isinstance(readiness, Answer) or readiness.status != 200:
             return readiness
-        return await self._stream.open(step)
+        return await self._stream.open(replace(step, timeout=deadline.remaining()))

@@ -8,20 +8,17 @@ from contextlib import contextmanager
 from typing import TypeVar
 
 from .._arguments import check
-from .._attempts import Attempts, Reply, Send, Wait
+from .._attempts import Attempts, Failure, Reply, Send, Wait
 from .._cluster import Cluster
-from .._deadlines import Progress, within
+from .._deadlines import Deadline
 from .._errors import RaftdError
-from .._files import Source
 from .._lease import Claim, Lease, claim_of
 from .._messages import Call, Page, named
-from .._pool import Pool
+from .._network import NetworkError
 from .._queues import Lane
 from .._waits import Asking
-from .._wire import FAILURES, answer_of, failure_of, request_of
-from .blocking import run_blocking
-from .connections import PIECE_SIZE
-from .pools import Connection, Pools, Ticket
+from .._wire import endpoint_of
+from .pools import Pools, Ticket
 
 T = TypeVar("T")
 
@@ -103,42 +100,18 @@ class Transport:
                 time.sleep(step.seconds)
                 reply = None
             else:
-                with within(step.timeout):
-                    reply = send(step)
+                reply = send(step)
 
     def send(self, step: Send) -> Reply:
         pool = self.pools.get()
-        progress = Progress(step.timeout)
-        pieces = _pieces(step.request.body, progress) if isinstance(step.request.body, Source) else None
-        request = request_of(step, self.cluster.access.headers, pieces=pieces)
-        connection = pool.take(request.url.origin)
+        deadline = Deadline(step.timeout)
+        endpoint = endpoint_of(step.node.url)
+        head = endpoint.head(step.request, self.cluster.access.headers)
+        connection = pool.take(endpoint.origin)
         try:
-            response = connection.handle_request(request)
-            try:
-                parts = []
-                for part in response.iter_stream():
-                    parts.append(part)
-                    if step.request.is_transfer and response.status < 300:
-                        progress.note()
-                return answer_of(response, b"".join(parts), progress.seconds)
-            finally:
-                response.close()
-        except FAILURES as error:
-            return failure_of(error, progress.seconds)
+            connection.send(head, step.request, deadline)
+            return connection.read_all(deadline, step.request.is_transfer)
+        except NetworkError as error:
+            return Failure(str(error), error.was_sent, deadline.moving_seconds)
         finally:
-            give_back(pool, connection)
-
-
-def give_back(pool: Pool[Connection], connection: Connection) -> None:
-    for discarded in pool.give_back(connection):
-        discarded.close()
-
-
-def _pieces(source: Source, progress: Progress) -> Iterator[bytes]:
-    offset = 0
-    while offset < len(source):
-        piece = run_blocking(source.piece, offset)
-        offset += len(piece)
-        for start in range(0, len(piece), PIECE_SIZE):
-            progress.note()
-            yield piece[start : start + PIECE_SIZE]
+            pool.give_back(connection)

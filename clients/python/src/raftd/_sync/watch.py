@@ -7,6 +7,7 @@ from typing import Generic, Self
 
 from .._attempts import Reply, Send
 from .._changes import READINESS, Changes
+from .._deadlines import Deadline
 from .._events import E
 from .._messages import Answer
 from .._queues import Lane
@@ -55,8 +56,9 @@ class Watch(Generic[E]):
     def _open(self, step: Send) -> Reply:
         if step.request.lane is not Lane.WATCH:
             return self._transport.send(step)
+        deadline = Deadline(step.timeout)
         # A silent node would take too long, and one without a majority would have nothing to tell.
         readiness = self._transport.send(replace(step, request=READINESS))
         if not isinstance(readiness, Answer) or readiness.status != 200:
             return readiness
-        return self._stream.open(step)
+        return self._stream.open(replace(step, timeout=deadline.remaining()))

@@ -1,0 +1,147 @@
+"""A TCP or TLS socket on asyncio. Its methods raise OSError, which includes TimeoutError."""
+
+import asyncio
+import ssl
+from contextlib import suppress
+from os import getpid
+from typing import Any, Self, cast
+
+from .._deadlines import Deadline
+from .._network import Origin, input_check
+
+MAX_BUFFERED_BYTES = 256 * 1024
+"""Beyond this, a slow consumer makes the server wait."""
+HAPPY_EYEBALLS_SECONDS = 0.25
+
+
+class Socket:
+    """The event loop refers only to the protocol, so an abandoned socket is collected, and closes its connection."""
+
+    def __init__(self, protocol: "_Protocol"):
+        self._protocol = protocol
+        self._process = getpid()
+
+    def __del__(self) -> None:
+        # A forked process shares the selector with its parent. RuntimeError: the loop is closed.
+        if not self._protocol.has_ended and self._process == getpid():
+            with suppress(RuntimeError):
+                self._protocol.loop.call_soon_threadsafe(self._protocol.abort)
+
+    @classmethod
+    async def connect(cls, origin: Origin, certificates: ssl.SSLContext, deadline: Deadline) -> Self:
+        loop = asyncio.get_running_loop()
+        options: dict[str, Any] = {"ssl": certificates if origin.uses_tls else None}
+        # uvloop lacks this option.
+        if isinstance(loop, asyncio.BaseEventLoop):
+            options["happy_eyeballs_delay"] = HAPPY_EYEBALLS_SECONDS
+        async with asyncio.timeout(deadline.timeout()):
+            _, protocol = await loop.create_connection(_Protocol, origin.host, origin.port, **options)
+        return cls(protocol)
+
+    def has_input(self) -> bool:
+        """It also asks the kernel, since the loop may not have run for a while."""
+        protocol = self._protocol
+        return bool(protocol.received or protocol.has_ended or protocol.transport.is_closing() or protocol.poll())
+
+    async def write(self, data: bytes, timeout: float) -> None:
+        protocol = self._protocol
+        if protocol.has_ended or protocol.transport.is_closing():
+            raise BrokenPipeError
+        protocol.transport.write(data)
+        if protocol.is_congested:
+            end = protocol.loop.time() + timeout
+            while protocol.is_congested and not protocol.has_ended:
+                await protocol.change(end)
+
+    async def read(self, timeout: float) -> bytes:
+        """Empty at the EOF."""
+        protocol = self._protocol
+        end = protocol.loop.time() + timeout
+        while not protocol.received:
+            if protocol.error is not None:
+                raise protocol.error
+            if protocol.has_ended:
+                return b""
+            await protocol.change(end)
+        data = protocol.received
+        protocol.received = b""
+        if len(data) > MAX_BUFFERED_BYTES and not protocol.has_ended:
+            protocol.transport.resume_reading()
+        return data
+
+    def close(self) -> None:
+        self._protocol.abort()
+
+
+class _Protocol(asyncio.Protocol):
+    def __init__(self) -> None:
+        self.loop = asyncio.get_running_loop()
+        self.received = b""
+        self.is_congested = False
+        self.has_ended = False
+        self.error: Exception | None = None
+        self._waiter: asyncio.Future[None] = self.loop.create_future()
+        self._waiter.set_result(None)
+        self._timer: asyncio.TimerHandle | None = None
+        self._timer_end = 0.0
+
+    def change(self, end: float) -> asyncio.Future[None]:
+        """Completes with the next event, or at the loop time `end`. Raises TimeoutError if that has passed.
+
+        It may complete early: the timer of an earlier wait is kept, which is cheaper than one for each request."""
+        if not self._waiter.done():
+            raise RuntimeError("another task is already reading from this stream")
+        if self._timer is None or end < self._timer_end:
+            if end <= self.loop.time():
+                raise TimeoutError
+            self._cancel_timer()
+            self._timer = self.loop.call_at(end, self._on_timer)
+            self._timer_end = end
+        self._waiter = self.loop.create_future()
+        return self._waiter
+
+    def abort(self) -> None:
+        if not self.has_ended:
+            self.connection_lost(ConnectionAbortedError("the connection was closed"))
+            self.transport.abort()
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self.transport = cast(asyncio.Transport, transport)
+        self.poll = input_check(transport.get_extra_info("socket").fileno())
+
+    def data_received(self, data: bytes) -> None:
+        self.received += data
+        if len(self.received) > MAX_BUFFERED_BYTES:
+            self.transport.pause_reading()
+        self._wake()
+
+    def eof_received(self) -> None:
+        # A graceful close would wait until the server has read all that is buffered.
+        self.connection_lost(None)
+        self.loop.call_soon(self.transport.abort)
+
+    def connection_lost(self, error: Exception | None) -> None:
+        if not self.has_ended:
+            self.has_ended = True
+            self.error = error
+            self._cancel_timer()
+            self._wake()
+
+    def pause_writing(self) -> None:
+        self.is_congested = True
+
+    def resume_writing(self) -> None:
+        self.is_congested = False
+        self._wake()
+
+    def _on_timer(self) -> None:
+        self._timer = None
+        self._wake()
+
+    def _cancel_timer(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+
+    def _wake(self) -> None:
+        if not self._waiter.done():
+            self._waiter.set_result(None)
