@@ -25,7 +25,7 @@ class _Rule(NamedTuple):
 
     @property
     def or_none(self) -> "_Rule":
-        return self._replace(description=f"{self.description}, or None", accepted=(*self.accepted, NoneType))
+        return self._replace(description=f"{self.description}, or None", accepted=(NoneType, *self.accepted))
 
     def tolerates(self, value: object) -> bool:
         return isinstance(value, self.tolerated) or (isinstance(value, float) and self.tolerated_floats(value))
@@ -66,7 +66,7 @@ _RULES = {
     ),
     "meta": _MAPPING.or_none,
     "tags": _MAPPING.or_none,
-    "lease": _Rule("a Lease, its `ending`, its `claim` as a str, or None", (Claim, str, NoneType)),
+    "lease": _Rule("a Lease, its `ending`, its `claim` as a str, or None", (NoneType, str, Claim)),
     "ends_with": _Rule("a Lease, its `claim` as a str, or None", (Lease, str, NoneType)),
     "on_lost": _Rule("a function", (Callable,)).or_none,
     "path": _Rule("a Path or a str", (str, os.PathLike)),

@@ -7,11 +7,10 @@ import logging
 from collections.abc import Callable, Generator
 from dataclasses import dataclass, replace
 from typing import TypeVar
-from uuid import uuid4
 
 from . import _addresses as addresses
 from ._errors import Unavailable, WrongAddress
-from ._messages import Answer, Call, Request
+from ._messages import Answer, Call, Request, new_key
 from ._nodes import Identity, Node, Nodes
 from ._refusals import refusal
 
@@ -27,7 +26,7 @@ LOOKUP_SECONDS = 2.0
 """The longest wait for a cluster port to name its client port."""
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Send:
     """Send the request to this node, and come back with an Answer or a Failure."""
 
@@ -72,8 +71,8 @@ def attempts(
 
     Every attempt of a write has the same Idempotency-Key, the caller's or a new one, so it happens only once."""
     request = call.request
-    if request.is_write and call.needs_key:
-        request = replace(request, headers={"Idempotency-Key": str(uuid4()), **request.headers})
+    if call.needs_key and request.is_write and "Idempotency-Key" not in request.headers:
+        request = request.with_headers({"Idempotency-Key": new_key(), **request.headers})
     deadline = clock() + timeout + call.wait - spent
     is_unknown = False
     broken_transfers = 0
@@ -133,6 +132,8 @@ def _exchange(step: Send, call: Call[T], deadline: float, clock: Callable[[], fl
             return setback
         step = replace(step, timeout=min(step.timeout, deadline - clock()))
     reply = yield step
+    if node.identity is Identity.RAFTD and isinstance(reply, Answer) and reply.status < 300:
+        return reply
     if not isinstance(reply, Answer) or not _is_final(call, reply):
         return reply
     if not is_probed_first and addresses.needs_probe_after(node, request, reply):

@@ -18,7 +18,9 @@ _PUNCTUATION = re.compile(r"[\s,:]*")
 
 def is_record(value: object) -> bool:
     """True for a Pydantic model or an instance of a dataclass."""
-    return not isinstance(value, type) and (hasattr(value, "model_dump") or is_dataclass(value))
+    if type(value) is dict or isinstance(value, type):
+        return False
+    return (hasattr(value, "model_dump") or is_dataclass(value))
 
 
 def members(record: Any) -> Any:

@@ -1,10 +1,14 @@
-"""Requests and answers as data. Nothing here sends anything."""
+"""Requests and answers as data. Nothing here sends anything.
+
+They are never modified. They are not frozen only because a frozen dataclass is slow to create."""
 
 import json
+import re
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from math import inf
+from os import urandom
 from typing import Any, Generic, TypeVar
 from urllib.parse import quote, unquote_to_bytes, urlencode
 
@@ -16,9 +20,10 @@ T = TypeVar("T")
 
 LONGEST_KEY = 255
 """Of an idempotency key."""
+_UNRESERVED = re.compile(r"[A-Za-z0-9_-]+")
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Request:
     """A request that any node can serve."""
 
@@ -39,8 +44,11 @@ class Request:
     def is_write(self) -> bool:
         return self.method not in ("GET", "HEAD")
 
+    def with_headers(self, headers: Mapping[str, str]) -> "Request":
+        return Request(self.subject, self.method, self.path, headers, self.body, self.is_transfer, self.lane, self.reads)
 
-@dataclass(frozen=True)
+
+@dataclass(slots=True)
 class Answer:
     status: int
     headers: Mapping[str, str] = field(default_factory=dict)
@@ -55,7 +63,7 @@ class Answer:
         return int(self.headers["etag"].removeprefix("W/").strip('"').partition("-")[0])
 
     def json(self) -> Any:
-        return loads(self.body)
+        return loads(self.body.decode())
 
     @property
     def error(self) -> dict[str, Any]:
@@ -72,7 +80,7 @@ class Answer:
         return {"error": line if is_text and line else f"HTTP status {self.status}", "code": ""}
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Call(Generic[T]):
     """A request, and how to read its answer."""
 
@@ -92,7 +100,7 @@ class Call(Generic[T]):
     """False for a write whose own condition makes a retry safe without an Idempotency-Key."""
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Page(Generic[T]):
     """A part of a list, and the call for the next part."""
 
@@ -100,13 +108,18 @@ class Page(Generic[T]):
     next: "Call[Page[T]] | None"
 
 
+def new_key() -> str:
+    """A random idempotency key."""
+    return urandom(16).hex()
+
+
 def named(call: Call[T], key: str | None) -> Call[T]:
     """The write under the caller's own idempotency key, if there is one. Raises ValueError if it is none."""
     if key is None:
         return call
-    if not (0 < len(key) <= LONGEST_KEY and key.isascii() and key.isprintable()) or set(key) & {" ", '"'}:
+    if not (0 < len(key) <= LONGEST_KEY and key.isascii() and key.isprintable()) or " " in key or '"' in key:
         raise ValueError(f"idempotency_key must be 1 to {LONGEST_KEY} visible ASCII characters, without quotes")
-    return replace(call, request=replace(call.request, headers={**call.request.headers, "Idempotency-Key": key}))
+    return replace(call, request=call.request.with_headers({**call.request.headers, "Idempotency-Key": key}))
 
 
 def json_request(subject: str, method: str, path: str, document: object) -> Request:
@@ -120,6 +133,8 @@ def thing(kind: str, name: str) -> tuple[str, bytes]:
 
 def segment(name: str) -> str:
     """A key or a name as one part of a path. Nobody on the way may take it for a relative path."""
+    if isinstance(name, str) and _UNRESERVED.fullmatch(name):
+        return name
     return quote(name, safe="").replace(".", "%2E") if name in (".", "..") else quote(name, safe="")
 
 

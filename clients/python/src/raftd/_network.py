@@ -2,7 +2,6 @@
 
 import select
 from collections.abc import Callable
-from functools import partial
 from typing import NamedTuple
 
 HINTS = {
@@ -31,11 +30,11 @@ def network_error(error: Exception, activity: str, was_sent: bool = True) -> Net
     return NetworkError(reason + hint, was_sent)
 
 
-def input_check(descriptor: int) -> Callable[[], object]:
-    """A function whose result is true if the socket has data or an EOF to read. It does not wait."""
+def input_check(descriptor: int) -> Callable[[float], object]:
+    """A function that waits up to so many milliseconds for data or an EOF. Its result is true if there is any."""
     # Only a fallback, since select() rejects descriptors from 1024 on.
     if not hasattr(select, "poll"):
-        return lambda: select.select([descriptor], [], [], 0)[0]
+        return lambda milliseconds: select.select([descriptor], [], [], milliseconds / 1000)[0]
     poller = select.poll()
     poller.register(descriptor, select.POLLIN)
-    return partial(poller.poll, 0)
+    return poller.poll

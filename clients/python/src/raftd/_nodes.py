@@ -2,10 +2,12 @@
 
 from dataclasses import dataclass
 from enum import Enum, auto
+from operator import attrgetter
 from random import Random
 
 FIRST_PAUSE_SECONDS = 0.05
 LONGEST_PAUSE_SECONDS = 1.0
+_READY_AT = attrgetter("ready_at")
 
 
 class Identity(Enum):
@@ -43,7 +45,7 @@ class Nodes:
         return len(self._nodes)
 
     def next(self) -> Node:
-        return min(self._nodes, key=lambda node: node.ready_at)
+        return min(self._nodes, key=_READY_AT)
 
     def succeeded(self, node: Node) -> None:
         node.ready_at = 0.0

@@ -1,9 +1,9 @@
 """Limits the calls in flight. Each kind of call has its own queue, so a slow kind cannot hold up another."""
 
 from collections import OrderedDict
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from enum import Enum, auto
+from collections.abc import Callable
+from enum import IntEnum, auto
+from functools import partial
 from math import inf
 from threading import RLock
 from typing import Protocol
@@ -11,7 +11,7 @@ from typing import Protocol
 from ._errors import RaftdError, Unavailable
 
 
-class Lane(Enum):
+class Lane(IntEnum):
     """A kind of call."""
 
     CALL = auto()
@@ -50,7 +50,7 @@ class Queue:
 
     def __init__(self, limit: float, clock: Callable[[], float]):
         self._limit = limit
-        self._clock = clock
+        self.clock = clock
         # Reentrant, since finalizers and signal handlers may use the client.
         self._lock = RLock()
         self._admitted: set[Ticket] = set()
@@ -58,41 +58,53 @@ class Queue:
         self._last_response = -inf
         self._is_failing = False
 
-    @contextmanager
-    def joined(self, ticket: Ticket) -> Iterator[Callable[[], float]]:
-        """Holds a place during the body, which waits for the ticket and then makes its call.
+    def joined(self, ticket: Ticket) -> "Place":
+        return Place(self, ticket)
 
-        Yields a function that returns, on admission, the seconds of the timeout that are used up."""
-        arrival = self._clock()
-        try:
-            with self._lock:
+    def enter(self, ticket: Ticket) -> bool:
+        """True if the call is admitted without queueing."""
+        with self._lock:
+            if self._waiting or len(self._admitted) >= self._limit:
                 self._waiting[ticket] = None
-                self._admit()
-                has_queued = ticket in self._waiting
-            yield lambda: self._stalled_since(arrival) if has_queued else 0.0
-        except Unavailable:
-            self._is_failing = True
-            raise
-        except RaftdError:
-            self._note_response()
-            raise
-        else:
-            self._note_response()
-        finally:
-            with self._lock:
-                self._admitted.discard(ticket)
-                self._waiting.pop(ticket, None)
-                self._admit()
-
-    def _admit(self) -> None:
-        while self._waiting and len(self._admitted) < self._limit:
-            ticket, _ = self._waiting.popitem(last=False)
+                return False
             self._admitted.add(ticket)
-            ticket.set()
+        ticket.set()
+        return True
 
-    def _note_response(self) -> None:
-        self._last_response = self._clock()
-        self._is_failing = False
+    def leave(self, ticket: Ticket, error: BaseException | None) -> None:
+        with self._lock:
+            self._admitted.discard(ticket)
+            if isinstance(error, Unavailable):
+                self._is_failing = True
+            elif error is None or isinstance(error, RaftdError):
+                self._last_response = self.clock()
+                self._is_failing = False
+            self._waiting.pop(ticket, None)
+            while self._waiting and len(self._admitted) < self._limit:
+                following, _ = self._waiting.popitem(last=False)
+                self._admitted.add(following)
+                following.set()
 
-    def _stalled_since(self, arrival: float) -> float:
-        return self._clock() - max(arrival, self._last_response) if self._is_failing else 0.0
+    def stalled_since(self, arrival: float) -> float:
+        return self.clock() - max(arrival, self._last_response) if self._is_failing else 0.0
+
+
+class Place:
+    """Holds a place during a `with` block, which waits for the ticket and then makes its call."""
+
+    def __init__(self, queue: Queue, ticket: Ticket):
+        self._queue = queue
+        self._ticket = ticket
+
+    def __enter__(self) -> Callable[[], float]:
+        """Returns a function that returns, on admission, the seconds of the timeout that are used up."""
+        try:
+            if self._queue.enter(self._ticket):
+                return lambda: 0.0
+            return partial(self._queue.stalled_since, self._queue.clock())
+        except BaseException as error:
+            self._queue.leave(self._ticket, error)
+            raise
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        self._queue.leave(self._ticket, error)

@@ -1,10 +1,9 @@
 """The atomic write to a session log: `POST /v1/sessions/NAME`."""
 
 import json
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import datetime
-from functools import cached_property
 from typing import Any, TypeVar
 
 from . import _json
@@ -38,7 +37,8 @@ class Message:
     """1 to 512 bytes. Only `append_new` keeps ids unique."""
 
     def __post_init__(self) -> None:
-        check(id=self.id)
+        if self.id is not None:
+            check(id=self.id)
 
 
 @dataclass(frozen=True)
@@ -53,7 +53,7 @@ class WriteResult:
     changed_at: datetime | None
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Write:
     """What one write does, in this order."""
 
@@ -68,14 +68,24 @@ class Write:
     close: Closure | None = None
     as_writer: bool = False
     """Binds the log to the lease of the request."""
+    _body: bytes = field(default=b"", init=False, repr=False, compare=False)
 
-    @cached_property
+    @property
     def body(self) -> bytes:
-        members = {"set": dict(self.set), "unset": list(self.unset), "keys": [each._document() for each in self.keys]}
-        document: dict[str, Any] = {name: value for name, value in members.items() if value}
+        self._body = self._body or self._encode()
+        return self._body
+
+    def _encode(self) -> bytes:
+        document: dict[str, Any] = {}
+        if self.set:
+            document["set"] = dict(self.set)
+        if self.unset:
+            document["unset"] = list(self.unset)
+        if self.keys:
+            document["keys"] = [each._document() for each in self.keys]
         if self.truncate is not None:
             document["truncate"] = int(self.truncate)
-        if not isinstance(self.ttl, Unset):
+        if self.ttl is not UNSET:
             document["ttl"] = None if self.ttl is None else float(self.ttl)
         if self.stage is not None:
             document["staged"] = {"id": self.stage, "count": len(self.append)}
@@ -102,29 +112,35 @@ def message_of(data: Any) -> Message:
 
 def messages_of(name: str, entries: Iterable[Any]) -> list[Message]:
     """Raises TypeError for a single entry, which would otherwise be taken apart."""
-    # Pydantic models and named tuples iterate over their fields.
-    is_model = str(getattr(getattr(entries, "__iter__", None), "__module__", "")).startswith("pydantic.")
-    if isinstance(entries, Mapping | str) or is_model or hasattr(entries, "_fields"):
-        raise TypeError(f"{name} must be a list of messages, not {type(entries).__name__}: put one message in a list")
-    return [each if isinstance(each, Message) else Message(each) for each in list_of(name, entries, object, "messages")]
+    if type(entries) is not list:
+        # Pydantic models and named tuples iterate over their fields.
+        is_model = str(getattr(getattr(entries, "__iter__", None), "__module__", "")).startswith("pydantic.")
+        if isinstance(entries, Mapping | str) or is_model or hasattr(entries, "_fields"):
+            kind = type(entries).__name__
+            raise TypeError(f"{name} must be a list of messages, not {kind}: put one message in a list")
+        entries = list_of(name, entries, object, "messages")
+    return [each if isinstance(each, Message) else Message(each) for each in entries]
 
 
 def write(session: str, body: bytes, revision: int | None = None, must_exist: bool = False) -> Call[WriteResult]:
     """`revision` is the one that the log must have; 0: it must not exist."""
+    headers = {"Content-Type": "application/json"}
+    if revision is not None:
+        headers |= if_revision(revision)
+    elif must_exist:
+        headers["If-Match"] = "*"
+    return conditional(Request(f"write to session {session}", "POST", path_of(session), headers, body), _result_of)
 
-    def read(answer: Answer) -> WriteResult:
-        document = answer.json()
-        head = document["revision"], document["epoch"], document["next_index"]
-        return WriteResult(*head, document["created"], time_of(document["changed_at"]))
 
-    condition = {"If-Match": "*"} if must_exist and revision is None else if_revision(revision)
-    headers = {"Content-Type": "application/json", **condition}
-    return conditional(Call(Request(f"write to session {session}", "POST", path_of(session), headers, body), read))
+def _result_of(answer: Answer) -> WriteResult:
+    document = answer.json()
+    changed_at = time_of(document["changed_at"])
+    return WriteResult(document["revision"], document["epoch"], document["next_index"], document["created"], changed_at)
 
 
 def delete(session: str, revision: int | None) -> Call[bool]:
     request = Request(f"delete session {session}", "DELETE", path_of(session), if_revision(revision))
-    return conditional(Call(request, lambda answer: bool(answer.json()["deleted"])))
+    return conditional(request, lambda answer: bool(answer.json()["deleted"]))
 
 
 def changed(subject: str, revision: int | None) -> SessionChanged:
@@ -133,21 +149,24 @@ def changed(subject: str, revision: int | None) -> SessionChanged:
     return SessionChanged(f"{subject}: the log {problem}. Nothing was changed: read it again.", revision=revision)
 
 
-def conditional(call: Call[T]) -> Call[T]:
-    """Makes a failed condition raise SessionChanged or StaleStage."""
+def conditional(
+    request: Request, read: Callable[[Answer], T], accepts: Callable[[Answer], bool] = lambda _: False
+) -> Call[T]:
+    """A call whose failed condition raises SessionChanged or StaleStage."""
 
-    def is_mismatch(answer: Answer) -> bool:
-        codes = ("revision_mismatch", "index_mismatch", "stage_mismatch")
-        return answer.status in (409, 412) and answer.error["code"] in codes
-
-    def read(answer: Answer) -> T:
-        if not is_mismatch(answer):
-            return call.read(answer)
+    def read_checked(answer: Answer) -> T:
+        if not _is_mismatch(answer):
+            return read(answer)
         if answer.error["code"] == "revision_mismatch":
-            raise changed(call.request.subject, answer.error["revision"])
-        raise StaleStage(f"{call.request.subject}: {answer.error['error']}")
+            raise changed(request.subject, answer.error["revision"])
+        raise StaleStage(f"{request.subject}: {answer.error['error']}")
 
-    return replace(call, read=read, accepts=lambda answer: is_mismatch(answer) or call.accepts(answer))
+    return Call(request, read_checked, accepts=lambda answer: _is_mismatch(answer) or accepts(answer))
+
+
+def _is_mismatch(answer: Answer) -> bool:
+    codes = ("revision_mismatch", "index_mismatch", "stage_mismatch")
+    return answer.status in (409, 412) and answer.error["code"] in codes
 
 
 def encoded(messages: Iterable[Message]) -> Iterable[bytes]:

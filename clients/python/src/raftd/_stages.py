@@ -39,7 +39,7 @@ class Stage:
         members = self.id.encode(), self.first_index, offset, b",".join(entries)
         body = b'{"id":"%b","first_index":%d,"offset":%d,"append":[%b]}' % members
         request = Request(subject, "POST", f"{path_of(self.session)}/stage", {"Content-Type": "application/json"}, body)
-        return conditional(Call(request, read, accepts=_is_unsupported))
+        return conditional(request, read, _is_unsupported)
 
     def discard(self) -> Call[None]:
         path = f"{path_of(self.session)}/stage{query(id=self.id)}"

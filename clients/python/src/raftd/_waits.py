@@ -2,7 +2,6 @@
 silent costs no more than that."""
 
 from dataclasses import replace
-from uuid import uuid4
 
 from . import _leases as leases
 from ._attempts import Attempts
@@ -10,7 +9,7 @@ from ._cluster import Cluster
 from ._errors import LeaseHeld, RaftdError
 from ._lease import Lease
 from ._leases import Holder, Terms
-from ._messages import Call, named
+from ._messages import Call, named, new_key
 
 
 class Asking:
@@ -63,7 +62,7 @@ class Asking:
     def _acquire(self, wait: float, spent: float = 0.0) -> Attempts[Lease]:
         cluster, terms = self._cluster, self._terms
         asked_at = cluster.clock()
-        self._open = named(leases.acquire(terms, wait), str(uuid4()))
+        self._open = named(leases.acquire(terms, wait), new_key())
         try:
             token = yield from cluster.attempts(self._open, spent)
         except RaftdError as error:

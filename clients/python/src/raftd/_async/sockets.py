@@ -41,28 +41,25 @@ class Socket:
     def has_input(self) -> bool:
         """It also asks the kernel, since the loop may not have run for a while."""
         protocol = self._protocol
-        return bool(protocol.received or protocol.has_ended or protocol.transport.is_closing() or protocol.poll())
+        return bool(protocol.received or protocol.has_ended or protocol.transport.is_closing() or protocol.poll(0))
 
-    async def write(self, data: bytes, timeout: float) -> None:
+    async def write(self, data: bytes, deadline: Deadline) -> None:
         protocol = self._protocol
         if protocol.has_ended or protocol.transport.is_closing():
             raise BrokenPipeError
         protocol.transport.write(data)
-        if protocol.is_congested:
-            end = protocol.loop.time() + timeout
-            while protocol.is_congested and not protocol.has_ended:
-                await protocol.change(end)
+        while protocol.is_congested and not protocol.has_ended:
+            await protocol.change(deadline.timeout())
 
-    async def read(self, timeout: float) -> bytes:
+    async def read(self, deadline: Deadline) -> bytes:
         """Empty at the EOF."""
         protocol = self._protocol
-        end = protocol.loop.time() + timeout
         while not protocol.received:
             if protocol.error is not None:
                 raise protocol.error
             if protocol.has_ended:
                 return b""
-            await protocol.change(end)
+            await protocol.change(deadline.timeout())
         data = protocol.received
         protocol.received = b""
         if len(data) > MAX_BUFFERED_BYTES and not protocol.has_ended:
@@ -85,15 +82,14 @@ class _Protocol(asyncio.Protocol):
         self._timer: asyncio.TimerHandle | None = None
         self._timer_end = 0.0
 
-    def change(self, end: float) -> asyncio.Future[None]:
-        """Completes with the next event, or at the loop time `end`. Raises TimeoutError if that has passed.
+    def change(self, timeout: float) -> asyncio.Future[None]:
+        """Completes with the next event, or after the timeout.
 
         It may complete early: the timer of an earlier wait is kept, which is cheaper than one for each request."""
         if not self._waiter.done():
             raise RuntimeError("another task is already reading from this stream")
+        end = self.loop.time() + timeout
         if self._timer is None or end < self._timer_end:
-            if end <= self.loop.time():
-                raise TimeoutError
             self._cancel_timer()
             self._timer = self.loop.call_at(end, self._on_timer)
             self._timer_end = end

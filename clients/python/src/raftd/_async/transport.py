@@ -41,15 +41,19 @@ class AsyncTransport:
 
     async def call(self, call: Call[T], lease: Claim | str | None = None, key: str | None = None) -> T:
         """Raises LeaseLost if there is a lease that is lost, and then changes nothing."""
-        async with self.admitted(call.request.lane) as spent:
-            return await self.call_admitted(call, spent, lease, key)
+        # The same as `admitted`, without the cost of a generator.
+        ticket = Ticket()
+        with self.pools.get().queues[call.request.lane].joined(ticket) as spent:
+            await ticket.wait()
+            return await self.call_admitted(call, spent(), lease, key)
 
     async def call_admitted(
         self, call: Call[T], spent: float, lease: Claim | str | None = None, key: str | None = None
     ) -> T:
         """The same for a caller that holds a place already."""
-        check(lease=lease, idempotency_key=key)
-        call = named(call, key)
+        if lease is not None or key is not None:
+            check(lease=lease, idempotency_key=key)
+            call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
             return await self.carry_out(self.cluster.attempts(call, spent))

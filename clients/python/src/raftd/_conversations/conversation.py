@@ -3,14 +3,13 @@
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
-from uuid import uuid4
 
 from .. import _session_writes as writes
 from .._async import logs, staging
 from .._async.transport import AsyncTransport
 from .._errors import InvalidRequest, RaftdError, SessionChanged, Unavailable
 from .._lease import Claim
-from .._messages import Call, named
+from .._messages import Call, named, new_key
 from .._session_views import KnownIds, View
 from .._session_writes import Message, StaleStage, Write, WriteResult, messages_of
 from .._sessions import UNSET, Entry, Unset
@@ -178,7 +177,7 @@ class Conversation:
             while True:
                 call = writes.write(self.name, body, expected, self.exists)
                 try:
-                    return await self._send(write, named(call, str(uuid4())))
+                    return await self._send(write, named(call, new_key()))
                 except SessionChanged:
                     if head is None or (expected := await self._revision_at(*head[1:])) is None:
                         raise

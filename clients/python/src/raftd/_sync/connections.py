@@ -100,7 +100,10 @@ class Connection:
         """False if the server has disconnected. It may have responded first, to reject the request."""
         assert self._socket is not None
         try:
-            self._socket.write(data, deadline.timeout())
+            # A late retry could outlive its idempotency key.
+            if deadline.remaining() <= 0.0:
+                raise TimeoutError
+            self._socket.write(data, deadline)
         except TimeoutError as error:
             raise network_error(error, "sending the request") from error
         except OSError:
@@ -110,7 +113,7 @@ class Connection:
     def _receive(self, deadline: Deadline) -> None:
         assert self._socket is not None
         try:
-            data = self._socket.read(deadline.timeout())
+            data = self._socket.read(deadline)
         except OSError as error:
             raise network_error(error, "waiting for a response") from error
         self.response.feed(data)

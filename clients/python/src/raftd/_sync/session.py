@@ -158,12 +158,16 @@ class Session:
         The log expires `ttl` seconds after its last write, even one that changes nothing; None removes the TTL. Raises
         SessionChanged unless the log is at `if_revision` (0: it must not exist), or with `if_exists` if it does not
         exist."""
-        check(truncate=truncate, set=set, close=close, session_ttl=None if ttl is UNSET else ttl)
-        _check_condition(if_revision, if_exists)
-        keys = list_of("keys", keys, Put | Delete, "Put or Delete")
-        messages = messages_of("append", append)
+        # A plain append skips the checks of the defaults.
+        if truncate is not None or set is not None or ttl is not UNSET or close is not False:
+            check(truncate=truncate, set=set, close=close, session_ttl=None if ttl is UNSET else ttl)
+        if if_revision is not None or if_exists is not False:
+            _check_condition(if_revision, if_exists)
+        if type(keys) is not tuple or keys:
+            keys = list_of("keys", keys, Put | Delete, "Put or Delete")
+        names = names_of("unset", unset) if type(unset) is not tuple or unset else ()
         ending = closure(None) if close else None
-        write = Write(truncate, messages, set or {}, names_of("unset", unset), ttl, keys, close=ending)
+        write = Write(truncate, messages_of("append", append), set or {}, names, ttl, keys, close=ending)
         call = writes.write(self.name, write.body, if_revision, if_exists)
         return self._transport.call(call, lease, idempotency_key)
 

@@ -10,11 +10,15 @@ from .._deadlines import Deadline
 from .._network import Origin, input_check
 
 READ_SIZE = 64 * 1024
-"""More than a TLS record, so no decrypted bytes stay hidden from `has_input`."""
+"""More than a TLS record, so no decrypted bytes stay hidden from `poll`."""
+WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 
 
 class Socket:
+    """The descriptor is non-blocking: setting a timeout for each operation would take more system calls."""
+
     def __init__(self, connected: socket.socket):
+        connected.setblocking(False)
         self._socket = connected
         self._poll = input_check(connected.fileno())
 
@@ -32,16 +36,28 @@ class Socket:
             raise
 
     def has_input(self) -> bool:
-        return bool(self._poll())
+        return bool(self._poll(0))
 
-    def write(self, data: bytes, timeout: float) -> None:
-        self._socket.settimeout(timeout)
-        self._socket.sendall(data)
+    def write(self, data: bytes, deadline: Deadline) -> None:
+        try:
+            sent = self._socket.send(data)
+        except WOULD_BLOCK:
+            sent = 0
+        if sent < len(data):
+            self._socket.settimeout(deadline.timeout())
+            self._socket.sendall(data[sent:])
+            self._socket.setblocking(False)
 
-    def read(self, timeout: float) -> bytes:
+    def read(self, deadline: Deadline) -> bytes:
         """Empty at the EOF."""
-        self._socket.settimeout(timeout)
-        return self._socket.recv(READ_SIZE)
+        # Another thread may close the socket, and its descriptor may then be reused.
+        while self._socket.fileno() >= 0:
+            if self._poll(1000 * deadline.timeout()):
+                try:
+                    return self._socket.recv(READ_SIZE)
+                except WOULD_BLOCK:
+                    continue
+        raise ConnectionAbortedError("the connection was closed")
 
     def close(self) -> None:
         self._socket.close()

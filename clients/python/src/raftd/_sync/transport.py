@@ -43,13 +43,17 @@ class Transport:
 
     def call(self, call: Call[T], lease: Claim | str | None = None, key: str | None = None) -> T:
         """Raises LeaseLost if there is a lease that is lost, and then changes nothing."""
-        with self.admitted(call.request.lane) as spent:
-            return self.call_admitted(call, spent, lease, key)
+        # The same as `admitted`, without the cost of a generator.
+        ticket = Ticket()
+        with self.pools.get().queues[call.request.lane].joined(ticket) as spent:
+            ticket.wait()
+            return self.call_admitted(call, spent(), lease, key)
 
     def call_admitted(self, call: Call[T], spent: float, lease: Claim | str | None = None, key: str | None = None) -> T:
         """The same for a caller that holds a place already."""
-        check(lease=lease, idempotency_key=key)
-        call = named(call, key)
+        if lease is not None or key is not None:
+            check(lease=lease, idempotency_key=key)
+            call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
             return self.carry_out(self.cluster.attempts(call, spent))
