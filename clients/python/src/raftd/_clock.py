@@ -2,19 +2,16 @@
 
 import sys
 import time
+from collections.abc import Callable
+from functools import partial
+
+now: Callable[[], float]
+"""Seconds since an arbitrary moment."""
 
 if sys.platform == "linux":
-
-    def now() -> float:
-        """Seconds since an arbitrary moment."""
-        return time.clock_gettime(time.CLOCK_BOOTTIME)
-
+    now = partial(time.clock_gettime, time.CLOCK_BOOTTIME)
 elif sys.platform == "darwin":
-
-    def now() -> float:
-        """Seconds since an arbitrary moment."""
-        # time.monotonic() stands still there while the machine sleeps.
-        return time.clock_gettime(time.CLOCK_MONOTONIC)
-
+    # time.monotonic() stands still there while the machine sleeps.
+    now = partial(time.clock_gettime, time.CLOCK_MONOTONIC)
 else:
     now = time.monotonic

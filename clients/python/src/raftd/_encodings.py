@@ -8,7 +8,7 @@ from ._network import NetworkError
 
 
 def encoding_of(headers: Mapping[str, str]) -> str | None:
-    encoding = headers.get("content-encoding", "").strip().lower()
+    encoding = headers["content-encoding"].strip().lower() if "content-encoding" in headers else ""
     return None if encoding in ("", "identity") else encoding
 
 

@@ -20,7 +20,7 @@ def is_record(value: object) -> bool:
     """True for a Pydantic model or an instance of a dataclass."""
     if type(value) is dict or isinstance(value, type):
         return False
-    return (hasattr(value, "model_dump") or is_dataclass(value))
+    return hasattr(value, "model_dump") or is_dataclass(value)
 
 
 def members(record: Any) -> Any:
@@ -45,10 +45,15 @@ def strict(data: Any, max_values: int) -> tuple[bytes, int] | None:
     level = [data]
     count = 1
     for _ in range(MAX_DEPTH + 1):
-        containers = [value for value in level if isinstance(value, _CONTAINERS)]
-        if not containers:
+        children: list[Any] = []
+        has_containers = False
+        for value in level:
+            if type(value) is not str and isinstance(value, _CONTAINERS):
+                has_containers = True
+                children += value.values() if isinstance(value, dict) else value
+        if not has_containers:
             return (encoded, count) if count <= max_values else None
-        level = [child for value in containers for child in (value.values() if isinstance(value, dict) else value)]
+        level = children
         count += len(level)
     return None
 

@@ -155,7 +155,7 @@ def conditional(
     """A call whose failed condition raises SessionChanged or StaleStage."""
 
     def read_checked(answer: Answer) -> T:
-        if not _is_mismatch(answer):
+        if answer.status < 300 or not _is_mismatch(answer):
             return read(answer)
         if answer.error["code"] == "revision_mismatch":
             raise changed(request.subject, answer.error["revision"])

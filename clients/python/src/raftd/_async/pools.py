@@ -9,7 +9,19 @@ from .._pool import Pool
 from .cancellation import shielded
 from .connections import Connection
 
-Ticket = asyncio.Event
+
+class Ticket:
+    """An event that is set and awaited once. It is cheaper than `asyncio.Event`."""
+
+    def __init__(self) -> None:
+        self._admission: asyncio.Future[None] = asyncio.Future()
+
+    def set(self) -> None:
+        if not self._admission.done():
+            self._admission.set_result(None)
+
+    def wait(self) -> asyncio.Future[None]:
+        return self._admission
 
 
 class Pools:

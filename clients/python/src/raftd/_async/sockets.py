@@ -11,6 +11,7 @@ from .._network import Origin, input_check
 
 MAX_BUFFERED_BYTES = 256 * 1024
 """Beyond this, a slow consumer makes the server wait."""
+LARGE_WRITE_BYTES = 32 * 1024
 HAPPY_EYEBALLS_SECONDS = 0.25
 
 
@@ -45,6 +46,11 @@ class Socket:
 
     async def write(self, data: bytes, deadline: Deadline) -> None:
         protocol = self._protocol
+        if len(data) >= LARGE_WRITE_BYTES:
+            # Lets the loop read an early response, which asyncio would discard after a failed write.
+            await asyncio.sleep(0)
+            if self.has_input():
+                await asyncio.sleep(0)
         if protocol.has_ended or protocol.transport.is_closing():
             raise BrokenPipeError
         protocol.transport.write(data)
@@ -67,7 +73,9 @@ class Socket:
         return data
 
     def close(self) -> None:
-        self._protocol.abort()
+        # The garbage collector may end a suspended call in a forked process, or after its loop.
+        if self._process == getpid() and not self._protocol.loop.is_closed():
+            self._protocol.abort()
 
 
 class _Protocol(asyncio.Protocol):

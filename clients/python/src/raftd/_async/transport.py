@@ -45,15 +45,16 @@ class AsyncTransport:
         ticket = Ticket()
         with self.pools.get().queues[call.request.lane].joined(ticket) as spent:
             await ticket.wait()
+            if lease is None and key is None:
+                return await self.carry_out(self.cluster.attempts(call, spent()))
             return await self.call_admitted(call, spent(), lease, key)
 
     async def call_admitted(
         self, call: Call[T], spent: float, lease: Claim | str | None = None, key: str | None = None
     ) -> T:
         """The same for a caller that holds a place already."""
-        if lease is not None or key is not None:
-            check(lease=lease, idempotency_key=key)
-            call = named(call, key)
+        check(lease=lease, idempotency_key=key)
+        call = named(call, key)
         claim = claim_of(lease)
         if claim is None:
             return await self.carry_out(self.cluster.attempts(call, spent))
