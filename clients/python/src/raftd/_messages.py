@@ -45,7 +45,9 @@ class Request:
         return self.method not in ("GET", "HEAD")
 
     def with_headers(self, headers: Mapping[str, str]) -> "Request":
-        return Request(self.subject, self.method, self.path, headers, self.body, self.is_transfer, self.lane, self.reads)
+        return Request(
+            self.subject, self.method, self.path, headers, self.body, self.is_transfer, self.lane, self.reads
+        )
 
 
 @dataclass(slots=True)

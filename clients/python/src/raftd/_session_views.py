@@ -49,7 +49,17 @@ class View:
 
 def page(session: str, fields: str | None, limit: int, before: int | None) -> Call[tuple[View | None, bool]]:
     """The newest entries before an index, newest first, and whether there are more. The first page has the state."""
+    state = "true" if before is None else None
+    return _page(session, query(order="desc", start_after=before, limit=limit, fields=fields, state=state))
 
+
+def page_from(session: str, fields: str, limit: int, start: int, with_state: bool) -> Call[tuple[View | None, bool]]:
+    """The entries from an index on, oldest first, and whether there are more."""
+    state = "true" if with_state else None
+    return _page(session, query(start_after=start - 1 if start else None, limit=limit, fields=fields, state=state))
+
+
+def _page(session: str, parameters: str) -> Call[tuple[View | None, bool]]:
     def read(answer: Answer) -> tuple[View | None, bool]:
         document = answer.json()
         if document["revision"] is None:
@@ -58,8 +68,6 @@ def page(session: str, fields: str | None, limit: int, before: int | None) -> Ca
         head = document["revision"], document["epoch"], document["next_index"], store_revision
         return View(document["entries"], document.get("state") or {}, *head), document["next"] is not None
 
-    state = "true" if before is None else None
-    parameters = query(order="desc", start_after=before, limit=limit, fields=fields, state=state)
     return Call(Request(f"read session {session}", "GET", f"{path_of(session)}/entries{parameters}"), read)
 
 

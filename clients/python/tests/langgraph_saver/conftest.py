@@ -1,4 +1,4 @@
-"""Time as the tests of the checkpointer and the store have it."""
+"""The fixtures of the tests of the checkpointer and the store."""
 
 import time
 from types import SimpleNamespace
@@ -16,6 +16,12 @@ def large_values(request):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(MemoryClient, "heap_refusal", None if request.param == "heaps" else Answer(403))
         yield
+
+
+@pytest.fixture(autouse=True)
+def no_value_cache(monkeypatch):
+    """The cache would hide a value that is missing from the store."""
+    monkeypatch.setattr("raftd.langgraph._reading.ValueCache.get", lambda *_: None)
 
 
 @pytest.fixture

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from random import Random
 from statistics import median
 from typing import Any
+from unittest.mock import patch
 from uuid import uuid4
 
 from testbed.cluster import Cluster
@@ -48,7 +49,8 @@ async def compare(
         print(f"Medians of {rounds} rounds: calls a second (latency; the client's CPU time for a call).\n")
         print(f"| | {' | '.join(backend.name for backend in backends)} |\n|{' --- |' * (1 + len(backends))}")
         is_met = True
-        for title, measure in [("Append a turn", _append), (f"Load {len(HISTORY)} items", _load)]:
+        load = f"Load {len(HISTORY)} items"
+        for title, measure in [("Append a turn", _append), (load, _load), (f"{load}, uncached", _load_uncached)]:
             for count in (1, workers):
                 row = await _interleaved(backends, measure, count, rounds, seconds)
                 cells = " | ".join(map(_cell, row))
@@ -101,6 +103,12 @@ async def _load(backend: Backend, workers: int, seconds: float) -> Sample:
         await _verify(backend, session, HISTORY)
     await backend.settle()
     return await _timed(sessions, lambda session: session.get_items(), seconds)
+
+
+async def _load_uncached(backend: Backend, workers: int, seconds: float) -> Sample:
+    """As for a worker that has not seen the conversation before. Only raftd's client has a cache."""
+    with patch("raftd._cache.MAX_BYTES", 0):
+        return await _load(backend, workers, seconds)
 
 
 async def _timed(sessions: Sequence[Any], call: Callable[[Any], Awaitable[object]], seconds: float) -> Sample:

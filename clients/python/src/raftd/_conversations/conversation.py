@@ -14,6 +14,7 @@ from .._session_views import KnownIds, View
 from .._session_writes import Message, StaleStage, Write, WriteResult, messages_of
 from .._sessions import UNSET, Entry, Unset
 from .._transactions import Delete, Put
+from .history import History
 
 IMPOSSIBLE_REVISION = 2**62
 
@@ -37,6 +38,7 @@ class Conversation:
     ):
         self.name = name
         self._transport = transport
+        self._history = History(transport, name)
         self._ttl: float | Unset = UNSET if ttl is None else ttl
         self._lease = lease
         self._is_held = is_held
@@ -54,7 +56,10 @@ class Conversation:
     async def load(self, last: int | None = None, *, cache_ids: bool = False) -> View | None:
         """`cache_ids` saves `append_new` two requests, and needs all entries. While the conversation is held, a log
         that has vanished raises SessionChanged."""
-        view = await logs.read(self._transport, self.name, "index,id,data", last)
+        if last is None:
+            view = await self._history.load()
+        else:
+            view = await logs.read(self._transport, self.name, "index,id,data", last)
         if view is None and self.exists and self._is_held:
             raise writes.changed(f"read session {self.name}", None)
         has_vanished = view is None and (self.exists or self._has_vanished)
@@ -133,6 +138,7 @@ class Conversation:
                     raise writes.changed(self._subject, present.revision or None) from None
                 known = present
             else:
+                self._history.note_write(known.revision, result.revision)
                 self._known = known.after_write(write, result)
                 self._saw(result)
                 return
@@ -154,6 +160,7 @@ class Conversation:
     async def delete(self) -> bool:
         """Returns whether the log existed. The next write starts a new one."""
         existed = await self._transport.call(writes.delete(self.name, None), self._lease())
+        self._history.forget()
         self.forget()
         return existed
 
@@ -177,7 +184,9 @@ class Conversation:
             while True:
                 call = writes.write(self.name, body, expected, self.exists)
                 try:
-                    return await self._send(write, named(call, new_key()))
+                    result = await self._send(write, named(call, new_key()))
+                    self._history.note_write(expected, result.revision)
+                    return result
                 except SessionChanged:
                     if head is None or (expected := await self._revision_at(*head[1:])) is None:
                         raise

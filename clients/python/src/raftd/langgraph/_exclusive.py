@@ -37,13 +37,14 @@ class Run(NamedTuple):
         run = cls(*json.loads(note)) if note else None
         return run if run and run.thread == Address.of_config(config).thread else None
 
-    def apply(self, change: Change) -> Steps[int]:
+    def apply(self, change: Change, is_first: bool) -> Steps[int]:
         """Returns the revision. Raises Conflict if another run has written, and Overtaken if a condition of the change
-        is not met."""
+        is not met. `is_first` is a guess whether the run has yet to write."""
         key = keys.writer_key(self.thread)
         own = ValueIs(key, self.name)
-        guard: Condition = own
-        # The run's first write needs the second attempt, and the third if a parallel task was faster.
+        unwritten = RevisionIs(key, self.seen) if self.seen else Missing(key)
+        guard: Condition = unwritten if is_first else own
+        # A wrong guess needs the second attempt, and the third if a parallel task was faster.
         for _ in range(3):
             result = yield from attempt(change + Change(conditions=[guard]), [Get(key)])
             if result.succeeded:
@@ -52,7 +53,7 @@ class Run(NamedTuple):
             if isinstance(writer, KeyValue) and writer.value == self.name.encode():
                 guard = own
             elif (writer.revision if isinstance(writer, KeyValue) else 0) == self.seen:
-                guard = RevisionIs(key, self.seen) if self.seen else Missing(key)
+                guard = unwritten
             else:
                 raise conflict(self.thread)
             if guard == tried:

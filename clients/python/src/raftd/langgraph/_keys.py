@@ -31,6 +31,7 @@ HEAD = "\U0010ffff"
 """What a head has in the place of a checkpoint's id: greater than any."""
 
 EXPIRIES_PREFIX = "langgraph/expiries/"
+_INVERTED = bytes(reversed(range(256)))
 
 
 @dataclass(frozen=True)
@@ -210,8 +211,8 @@ def _decoded(segment: str) -> str:
 def _greatest_first(checkpoint: str) -> str:
     """raftd lists keys in rising order, so each byte is turned round. The tilde sorts after every digit, for ids of
     different lengths."""
-    return bytes(255 - byte for byte in checkpoint.encode()).hex() + "~"
+    return checkpoint.encode().translate(_INVERTED).hex() + "~"
 
 
 def _decoded_greatest_first(segment: str) -> str:
-    return bytes(255 - byte for byte in bytes.fromhex(segment.rstrip("~"))).decode()
+    return bytes.fromhex(segment.rstrip("~")).translate(_INVERTED).decode()

@@ -8,6 +8,7 @@ from langgraph.checkpoint.base import CheckpointTuple, PendingWrite
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from .. import KeyValue, NotFound
+from .._cache import Cache
 from . import _heaps as heaps
 from . import _keys as keys
 from ._keys import Address
@@ -101,11 +102,28 @@ def unpacked(serde: SerializerProtocol, entry: KeyValue, attachments: Mapping[st
     return serde.loads_typed((record.format, b"".join(attachments[key].value for key in parts)))
 
 
+class ValueCache:
+    """The shared value that a saver last wrote or read in each channel. A value's name is unique, and its bytes never
+    change, so they are valid for any summary that has this name."""
+
+    def __init__(self) -> None:
+        self._cache: Cache[tuple[SharedValue, bytes]] = Cache()
+
+    def get(self, place: Address, channel: str, value: SharedValue) -> bytes | None:
+        cached = self._cache.get((place.thread, place.namespace, channel))
+        return cached[1] if cached and cached[0] == value else None
+
+    def put(self, place: Address, channel: str, value: SharedValue, content: bytes) -> None:
+        # The serializer passes a bytearray on as it is, and its owner may modify it.
+        self._cache.put((place.thread, place.namespace, channel), (value, bytes(content)), len(content))
+
+
 class Reader:
     """Reads the checkpoints of one call. A value that neighbours share travels once."""
 
-    def __init__(self, serde: SerializerProtocol):
+    def __init__(self, serde: SerializerProtocol, cache: ValueCache | None = None):
         self._serde = serde
+        self._cache = cache or ValueCache()
         self._last: dict[str, tuple[SharedValue, bytes]] = {}
         """What was read last of each channel."""
 
@@ -145,10 +163,13 @@ class Reader:
     def _value(self, summary: Summary, channel: str) -> Steps[Any]:
         value = summary.values[channel]
         if channel not in self._last or self._last[channel][0] != value:
-            parts = []
-            for key in value.keys(summary.address.thread):
-                parts.append((yield from read_part(key)))
-            self._last[channel] = value, b"".join(parts)
+            if (content := self._cache.get(summary.address, channel, value)) is None:
+                parts = []
+                for key in value.keys(summary.address.thread):
+                    parts.append((yield from read_part(key)))
+                content = b"".join(parts)
+            self._cache.put(summary.address, channel, value, content)
+            self._last[channel] = value, content
         return self._serde.loads_typed((value.format, self._last[channel][1]))
 
     def _history(self, place: Address, channels: Sequence[str]) -> Steps[dict[str, "DeltaChannelHistory"]]:

@@ -23,7 +23,7 @@ from ._deleting import checkpoints_of_run, delete_run, delete_thread, prune
 from ._exclusive import COMPLETED, Run, begin
 from ._expiry import renew, sweep
 from ._keys import Address
-from ._reading import Reader
+from ._reading import Reader, ValueCache
 from ._records import Summary
 from ._resuming import reject_resume
 from ._runner import Runner
@@ -75,6 +75,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         self._sweeper = Sweeper(self._runner, ttl, partial(sweep, part_size))
         self._part_size = part_size
         self._recent: dict[Address, Summary] = {}
+        self._values = ValueCache()
 
     def get_next_version(self, current: str | None, channel: None = None) -> str:
         return next_version(current)
@@ -214,7 +215,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
             yield from begin(config)
         if self._reads_renew and (expiry := self._expiry):
             yield from renew(address.thread, expiry)
-        return (yield from Reader(self.serde).checkpoint(address))
+        return (yield from Reader(self.serde, self._values).checkpoint(address))
 
     def _writer(self, config: RunnableConfig) -> tuple[Writer, Lease | str | None]:
         self._sweeper.start()
@@ -222,7 +223,15 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         run = Run.of(config) if self._is_exclusive else None
         is_graph = config.keys() >= COMPLETED
         writer = Writer(
-            place, self.serde, self._part_size, self._is_exclusive, is_graph, run, self._expiry, self._recent
+            place,
+            self.serde,
+            self._part_size,
+            self._is_exclusive,
+            is_graph,
+            run,
+            self._expiry,
+            self._recent,
+            self._values,
         )
         return writer, self._lease_of(place.thread)
 

@@ -14,7 +14,7 @@ from ._exclusive import Run, conflict
 from ._expiry import written
 from ._keys import Address
 from ._pruning import rebuilt_channels
-from ._reading import newest_address, unpacked
+from ._reading import ValueCache, newest_address, unpacked
 from ._records import Head, SavedCheckpoint, Summary
 from ._steps import Change, Overtaken, Steps, apply, read, read_all, repeated
 from ._uploads import Upload
@@ -42,6 +42,7 @@ class Writer:
     expiry: float | None
     recent: dict[Address, Summary]
     """What the saver has stored last, which spares the next step a read. Transactions check that it still holds."""
+    values: ValueCache
 
     def put(
         self, checkpoint: Checkpoint, metadata: CheckpointMetadata, changed: ChannelVersions
@@ -94,7 +95,7 @@ class Writer:
         branch = Change([Delete(keys.turn_key(address.thread))])
         change += yield from upload.send(change + in_line + branch)
         try:
-            revision = yield from self._apply(change + in_line)
+            revision = yield from self._apply(change + in_line, saved["metadata"].get("source") == "input")
         except Overtaken:
             branch += yield from self._permit_branch(saved)
             revision = yield from self._apply(change + branch)
@@ -140,6 +141,7 @@ class Writer:
                 shared[channel] = known
             elif len((typed := self.serde.dumps_typed(value))[1]) >= SMALLEST_SHARED:
                 shared[channel] = yield from upload.share(version, *typed)
+                self.values.put(self.place, channel, shared[channel], typed[1])
             else:
                 small[channel] = value
         state: SavedCheckpoint = {**saved, "checkpoint": {**checkpoint, "channel_values": small}}
@@ -160,8 +162,10 @@ class Writer:
             raise conflict(self.place.thread)
         return Change(conditions=[RevisionIs(key, head.revision) if head else Missing(key)])
 
-    def _apply(self, change: Change) -> Steps[int]:
-        return self.run.apply(change) if self.run else apply(change)
+    def _apply(self, change: Change, is_input: bool = False) -> Steps[int]:
+        if self.run is None:
+            return apply(change)
+        return self.run.apply(change, is_first=is_input and self.place.namespace == self.run.namespace)
 
     @property
     def _written(self) -> Change:
