@@ -44,7 +44,7 @@ export class ClaudeTranscript {
 
   load() {
     return this.#inOrder(async () => {
-      const { entries, epoch } = await this.#log.read();
+      const { entries, epoch } = await this.#log._load();
       this.#epoch = epoch;
       return epoch === 0 ? null : dataOf(entries);
     });

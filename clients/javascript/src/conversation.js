@@ -20,7 +20,7 @@ import { sleep } from "./time.js";
  */
 /** @typedef {import("./entries.js").Changes & { ifRevision: Integer }} GuardedChanges */
 
-const PAGE_ENTRIES = 1000;
+export const PAGE_ENTRIES = 1000;
 const MAX_ATTEMPTS = 100;
 const MAX_BACKOFF_SECONDS = 0.2;
 

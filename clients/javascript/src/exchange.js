@@ -1,8 +1,9 @@
 // One attempt of a call at one node.
 
 import { Misdirected, verify } from "./addresses.js";
+import { nodeFetch, prefersNodeHttp } from "./node-http.js";
 import { describe, originOf } from "./responses.js";
-import { hasNodeModules, nodeFetch } from "./runtime.js";
+import { hasNodeModules } from "./runtime.js";
 import { tokenOf } from "./settings.js";
 import { NoAnswer, Watchdog } from "./time.js";
 import { Answer } from "./wire.js";
@@ -135,10 +136,8 @@ export class Exchange {
     const [watchdog, slot] = [this.#watchdog, this.#slot];
     const url = this.#node.url + path;
     const response = await this.#fetch(url, { method, headers, signal: watchdog.signal }, upload ?? body);
-    if (!isStream || !response.ok || !response.body) {
-      return new Answer(response, new Uint8Array(await response.arrayBuffer()));
-    }
-    const reader = response.body.getReader();
+    const reader = isStream && response.status < 300 && response.body?.getReader();
+    if (!reader) return new Answer(response, new Uint8Array(await response.arrayBuffer()));
     return new Answer(response, new Uint8Array(), {
       read: async (seconds) => {
         slot.resume();
@@ -164,7 +163,7 @@ export class Exchange {
     const { authority: ca } = this.#credentials;
     const upload = content && "pieces" in content ? content : undefined;
     const bytes = content && !("pieces" in content) ? content : undefined;
-    if (hasNodeModules && (ca || upload)) {
+    if (prefersNodeHttp || hasNodeModules && (ca || upload)) {
       return nodeFetch(url, { ...options, ca }, upload?.pieces(this.#observer) ?? bytes);
     }
     const body = /** @type {BodyInit | undefined} */ (upload?.whole ?? bytes);

@@ -255,7 +255,7 @@ function rangeOf({ status, headers }) {
 
 /**
  * SHA-256 in hex.
- * @param {Headers} headers
+ * @param {Pick<Headers, "get">} headers
  */
 function digestOf(headers) {
   const base64 = headers.get("Repr-Digest")?.match(/sha-256=:([^:]+):/)?.[1];

@@ -175,6 +175,14 @@ export class Session {
     return { ...head, entries: entries.map(entryOf), storeRevision };
   }
 
+  /** For adapters: like `read`, but the client caches the entries. */
+  async _load() {
+    const load = () => this.#transport.histories.load(this.name, (query) => this.#page(query));
+    const { head, entries } = await retryOnMismatch(load);
+    this.#deduplicator.remember(head, entries);
+    return { ...head, entries: entries.map(entryOf) };
+  }
+
   /**
    * The stored entries, and then new ones as they are written. A loop ends only when the log is complete. Otherwise it
    * throws Stopped or WriterLost after the last entry, or LogReset, LogTrimmed or NotFound.
@@ -335,7 +343,9 @@ export class Session {
     const body = writeBody(entries, options, more);
     const headers = { ...ifRevision(options.ifRevision), "Content-Type": "application/json" };
     const request = { ...this.#request("write to", "POST", ["next_index", "revision", "epoch"]), headers };
-    return writtenOf((await this.#transport.write({ ...request, body }, options)).json);
+    const written = writtenOf((await this.#transport.write({ ...request, body }, options)).json);
+    this.#transport.histories.noteWrite(this.name, options.ifRevision, written.revision);
+    return written;
   }
 
   /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] */

@@ -4,6 +4,7 @@ import { Misdirected } from "./addresses.js";
 import { check, SECONDS, typeName } from "./arguments.js";
 import { AbortError, SourceChanged, Unavailable, WrongAddress } from "./errors.js";
 import { Exchange, RETRIED } from "./exchange.js";
+import { Histories } from "./history.js";
 import { stringify } from "./json.js";
 import { nodesOf } from "./nodes.js";
 import { Pool, Slot } from "./pool.js";
@@ -64,6 +65,7 @@ export class Transport {
   #nodes;
   #credentials;
   pool = new Pool();
+  histories = new Histories();
 
   /** @param {unknown[]} addresses @param {ClientOptions} options */
   constructor(addresses, { token, authority, timeout = 10 }) {

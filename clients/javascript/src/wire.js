@@ -5,6 +5,7 @@ import { parse } from "./json.js";
 
 /** @typedef {number | bigint} Integer A revision or a token: a bigint only beyond 2^53. */
 /** @typedef {{ key: string, value: Uint8Array, readonly text: string, revision: Integer }} KeyValue */
+/** @typedef {{ status: number, headers: Pick<Headers, "get"> }} ResponseHead */
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -117,7 +118,7 @@ export class Answer {
   /** @type {any} */
   #json;
 
-  /** @param {Response} response @param {Uint8Array} bytes @param {import("./transport.js").Stream} [stream] */
+  /** @param {ResponseHead} response @param {Uint8Array} bytes @param {import("./transport.js").Stream} [stream] */
   constructor(response, bytes, stream) {
     this.status = response.status;
     this.headers = response.headers;

@@ -165,3 +165,47 @@ test("releaseOn aborts a run and lets the next one begin", async () => {
   assert.ok(run.abortController.signal.aborted);
   await (await store.exclusive(CHAT, { wait: 50 })).release();
 });
+
+test("a turn takes three requests, and loads only what is new", async () => {
+  const sizes = [];
+  const url = await proxy(urls[0], (request, response, answer) => {
+    sizes.push(Number(answer.headers["content-length"]));
+    pass(request, response, answer);
+  });
+  const prefix = newPrefix();
+  const counted = new Client(url, { timeout: 50 });
+  const written = [{ type: "user", text: "x".repeat(100_000) }, { type: "assistant" }];
+  await storeAt(prefix).append(CHAT, written);
+  for (const turn of [1, 2]) {
+    sizes.length = 0;
+    const store = storeAt(prefix, {}, counted);
+    const loaded = await store.load(CHAT);
+    assert.deepEqual(loaded, written);
+    loaded[0].text = "modified by the caller";
+    for (const type of ["user", "assistant"]) {
+      written.push({ type, turn });
+      await store.append(CHAT, written.slice(-1));
+    }
+  }
+  assert.equal(sizes.length, 3);
+  assert.ok(sizes.reduce((sum, size) => sum + size) < 2000);
+});
+
+test("a load sees what others have done since the last one", async () => {
+  const entries = [{ type: "user", text: "x".repeat(20_000) }, { type: "assistant" }];
+  const changes = [
+    (log) => log.write({ append: [{ type: "new" }] }),
+    (log) => log.trim(1),
+    (log) => log.replace([{ type: "other" }, entries[1]]),
+    (log) => log.delete(),
+  ];
+  for (const change of changes) {
+    const prefix = newPrefix();
+    const store = storeAt(prefix);
+    await store.append(CHAT, entries);
+    await store.load(CHAT);
+    const log = client.session((await take(client.sessions(prefix)))[0]);
+    await change(log);
+    assert.deepEqual(await store.load(CHAT) ?? [], (await log.read()).entries.map(({ data }) => data));
+  }
+});

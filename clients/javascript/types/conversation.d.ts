@@ -16,6 +16,21 @@ export function readTail(name: string, readPage: ReadPage, countOf: (head: Head)
     entries: any[];
     storeRevision: Integer | null;
 }>;
+/** @typedef {import("./entries.js").NewEntry} NewEntry */
+/** @typedef {import("./entries.js").StateChange} StateChange */
+/** @typedef {import("./entries.js").Written} Written */
+/** @typedef {import("./wire.js").Integer} Integer */
+/**
+ * @typedef {{ revision: Integer, epoch: Integer, nextIndex: number, state: Record<string, any> }} Head
+ *   `revision` and `epoch` are 0 if the log does not exist.
+ */
+/** @typedef {(query: Record<string, unknown>) => Promise<any>} ReadPage */
+/**
+ * @typedef {(fresh: NewEntry[], head: Readonly<Head>) => StateChange | Promise<StateChange>} Update Computes the change
+ *   of state from the entries that will be appended. It is called again after a conflict.
+ */
+/** @typedef {import("./entries.js").Changes & { ifRevision: Integer }} GuardedChanges */
+export const PAGE_ENTRIES: 1000;
 export function isMismatch(error: unknown): boolean;
 /** Appends each id once. It caches the log's ids, and writes only at the revision that the cache describes. */
 export class Deduplicator {

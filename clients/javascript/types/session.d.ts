@@ -58,6 +58,14 @@ export class Session {
     read(options?: CallOptions & {
         last?: number;
     }): Promise<Transcript>;
+    /** For adapters: like `read`, but the client caches the entries. */
+    _load(): Promise<{
+        entries: import("./entries.js").Entry[];
+        revision: import("./wire.js").Integer;
+        epoch: import("./wire.js").Integer;
+        nextIndex: number;
+        state: Record<string, any>;
+    }>;
     /**
      * The stored entries, and then new ones as they are written. A loop ends only when the log is complete. Otherwise it
      * throws Stopped or WriterLost after the last entry, or LogReset, LogTrimmed or NotFound.

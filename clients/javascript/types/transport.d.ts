@@ -4,6 +4,7 @@ export class Transport {
     /** @param {unknown[]} addresses @param {ClientOptions} options */
     constructor(addresses: unknown[], { token, authority, timeout }: ClientOptions);
     pool: Pool;
+    histories: Histories;
     timeout: number;
     /**
      * Null if raftd reports that there is no such thing.
@@ -129,5 +130,6 @@ export type Failure = {
     refusal?: Error;
 };
 import { Pool } from "./pool.js";
+import { Histories } from "./history.js";
 import { Answer } from "./wire.js";
 import { refusal } from "./refusals.js";

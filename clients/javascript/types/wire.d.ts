@@ -67,10 +67,10 @@ export function fromBase64(text: string): Uint8Array;
 export const keyOf: (members: any) => string;
 /** What a node has answered. */
 export class Answer {
-    /** @param {Response} response @param {Uint8Array} bytes @param {import("./transport.js").Stream} [stream] */
-    constructor(response: Response, bytes: Uint8Array, stream?: import("./transport.js").Stream | undefined);
+    /** @param {ResponseHead} response @param {Uint8Array} bytes @param {import("./transport.js").Stream} [stream] */
+    constructor(response: ResponseHead, bytes: Uint8Array, stream?: import("./transport.js").Stream | undefined);
     status: number;
-    headers: Headers;
+    headers: Pick<Headers, "get">;
     bytes: Uint8Array;
     stream: import("./transport.js").Stream | undefined;
     get json(): any;
@@ -93,4 +93,8 @@ export type KeyValue = {
     value: Uint8Array;
     readonly text: string;
     revision: Integer;
+};
+export type ResponseHead = {
+    status: number;
+    headers: Pick<Headers, "get">;
 };

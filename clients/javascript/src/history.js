@@ -1,0 +1,72 @@
+// Loads a whole log, but transfers only the entries that the client has not loaded before:
+// docs/decisions/0048-client-transports.md.
+
+import { PAGE_ENTRIES, readTail } from "./conversation.js";
+import { encode } from "./json.js";
+
+/** @typedef {import("./wire.js").Integer} Integer */
+/** @typedef {import("./conversation.js").ReadPage} ReadPage */
+/** @typedef {{ head: import("./conversation.js").Head, entries: any[] }} Loaded */
+/** @typedef {{ entries: any[], size: number, epoch: Integer, revision: Integer }} Cached */
+
+/** Sizes are characters of JSON. A smaller log costs less to read again than a second request. */
+const MIN_SIZE = 16 * 1024;
+const MAX_TOTAL_SIZE = 32 * 1024 * 1024;
+
+export class Histories {
+  /** @type {Map<string, Cached>} The most recently loaded one is last. */
+  #cached = new Map();
+  #size = 0;
+
+  /** @param {string} name @param {ReadPage} readPage @returns {Promise<Loaded>} */
+  async load(name, readPage) {
+    const cached = this.#cached.get(name);
+    const refreshed = cached && await refresh(cached, readPage);
+    const { head, entries } = refreshed ?? await readTail(name, readPage, () => Infinity);
+    const size = refreshed ? cached.size + sizeOf(entries.slice(cached.entries.length)) : sizeOf(entries);
+    this.#forget(name);
+    if (size >= MIN_SIZE && size <= MAX_TOTAL_SIZE) {
+      this.#cached.set(name, { entries, size, epoch: head.epoch, revision: head.revision });
+      this.#size += size;
+    }
+    for (const oldest of this.#cached.keys()) {
+      if (this.#size <= MAX_TOTAL_SIZE) break;
+      this.#forget(oldest);
+    }
+    return { head, entries: structuredClone(entries) };
+  }
+
+  /**
+   * No trim lies between the revision that a successful write expected and its own.
+   * @param {string} name @param {Integer | "*" | undefined} expectedRevision @param {Integer} revision
+   */
+  noteWrite(name, expectedRevision, revision) {
+    const cached = this.#cached.get(name);
+    if (cached && cached.revision === expectedRevision) cached.revision = revision;
+  }
+
+  /** @param {string} name */
+  #forget(name) {
+    this.#size -= this.#cached.get(name)?.size ?? 0;
+    this.#cached.delete(name);
+  }
+}
+
+/** @param {any[]} entries */
+const sizeOf = (entries) => entries.reduce((size, entry) => size + encode(entry).text.length, 0);
+
+/**
+ * Undefined if the log was truncated, restored from a backup or trimmed, or if more than a page is new.
+ * @param {Cached} cached @param {ReadPage} readPage @returns {Promise<Loaded | undefined>}
+ */
+async function refresh({ entries, epoch, revision }, readPage) {
+  const last = entries.at(-1);
+  const tail = await readPage({ start_after: last.index ? last.index - 1 : null, limit: PAGE_ENTRIES, state: true });
+  if (tail.epoch !== epoch || tail.next !== null || tail.entries[0]?.timestamp !== last.timestamp) return undefined;
+  if (tail.revision !== revision) {
+    const front = await readPage({ limit: 1, fields: "index" });
+    if (front.epoch !== epoch || front.entries[0]?.index !== entries[0].index) return undefined;
+  }
+  const head = { revision: tail.revision, epoch, nextIndex: tail.next_index, state: tail.state ?? {} };
+  return { head, entries: entries.concat(tail.entries.slice(1)) };
+}

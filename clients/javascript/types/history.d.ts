@@ -1,0 +1,22 @@
+export class Histories {
+    /** @param {string} name @param {ReadPage} readPage @returns {Promise<Loaded>} */
+    load(name: string, readPage: ReadPage): Promise<Loaded>;
+    /**
+     * No trim lies between the revision that a successful write expected and its own.
+     * @param {string} name @param {Integer | "*" | undefined} expectedRevision @param {Integer} revision
+     */
+    noteWrite(name: string, expectedRevision: Integer | "*" | undefined, revision: Integer): void;
+    #private;
+}
+export type Integer = import("./wire.js").Integer;
+export type ReadPage = import("./conversation.js").ReadPage;
+export type Loaded = {
+    head: import("./conversation.js").Head;
+    entries: any[];
+};
+export type Cached = {
+    entries: any[];
+    size: number;
+    epoch: Integer;
+    revision: Integer;
+};

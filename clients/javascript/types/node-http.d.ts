@@ -1,0 +1,23 @@
+/**
+ * Like `fetch`, but it can trust an authority, and reads a body only as fast as the network takes it.
+ * @param {string} url
+ * @param {{ method: string, headers: Record<string, string>, signal: AbortSignal, ca?: string }} options
+ * @param {Uint8Array | AsyncIterable<Uint8Array>} [body]
+ * @returns {Promise<HttpResponse>}
+ */
+export function nodeFetch(url: string, { signal, ...options }: {
+    method: string;
+    headers: Record<string, string>;
+    signal: AbortSignal;
+    ca?: string;
+}, body?: Uint8Array | AsyncIterable<Uint8Array> | undefined): Promise<HttpResponse>;
+/**
+ * In Node.js, `fetch` takes several times the CPU time of `node:http`, which keeps connections alive from version 19 on.
+ * Other runtimes have a native `fetch`.
+ */
+export const prefersNodeHttp: boolean;
+export type HttpResponse = import("./wire.js").ResponseHead & ResponseBody;
+export type ResponseBody = {
+    body: ReadableStream<Uint8Array> | null;
+    arrayBuffer(): Promise<ArrayBuffer>;
+};
