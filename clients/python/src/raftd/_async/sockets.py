@@ -4,6 +4,7 @@ import asyncio
 import ssl
 from contextlib import suppress
 from os import getpid
+from threading import local
 from typing import Any, Self, cast
 
 from .._deadlines import Deadline
@@ -78,7 +79,17 @@ class Socket:
             self._protocol.abort()
 
 
-class _Protocol(asyncio.Protocol):
+class _ReadBuffer(local):
+    """Shared by the sockets of a thread. Otherwise asyncio allocates 256 KiB for each read, which can take an mmap."""
+
+    def __init__(self) -> None:
+        self.view = memoryview(bytearray(MAX_BUFFERED_BYTES))
+
+
+_read_buffer = _ReadBuffer()
+
+
+class _Protocol(asyncio.BufferedProtocol):
     def __init__(self) -> None:
         self.loop = asyncio.get_running_loop()
         self.received = b""
@@ -113,8 +124,11 @@ class _Protocol(asyncio.Protocol):
         self.transport = cast(asyncio.Transport, transport)
         self.poll = input_check(transport.get_extra_info("socket").fileno())
 
-    def data_received(self, data: bytes) -> None:
-        self.received += data
+    def get_buffer(self, size_hint: int) -> memoryview:
+        return _read_buffer.view
+
+    def buffer_updated(self, size: int) -> None:
+        self.received += _read_buffer.view[:size]
         if len(self.received) > MAX_BUFFERED_BYTES:
             self.transport.pause_reading()
         self._wake()
