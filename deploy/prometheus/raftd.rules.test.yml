@@ -392,7 +392,7 @@ tests:
           - exp_labels: {severity: warning, job: raftd, instance: node1}
             exp_annotations:
               summary: 'Heap contents use 90% of --max-contents-size on node1'
-              cure: 'Delete heaps, add disk space, or raise its --max-contents-size'
+              cure: 'Delete heaps or conversations, add disk space, or raise its --max-contents-size'
       - {eval_time: 9m, alertname: RaftdContentsDamaged, exp_alerts: []}
       - eval_time: 10m
         alertname: RaftdContentsDamaged

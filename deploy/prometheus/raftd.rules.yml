@@ -195,7 +195,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Heap contents use {{ $value | humanizePercentage }} of --max-contents-size on {{ $labels.instance }}'
-          cure: 'Delete heaps, add disk space, or raise its --max-contents-size'
+          cure: 'Delete heaps or conversations, add disk space, or raise its --max-contents-size'
 
       # Earlier than RaftdContentsNearLimit, because archiving stops at 90 %.
       - alert: RaftdArchiveNearLimit
