@@ -112,6 +112,7 @@ def test_a_lost_pack_is_an_error_that_names_its_conversation(programs, raftctl, 
     conversations.verify(source, intact)
     eventually("the metric", lambda: metric(source, "archive_lost_sessions") == 1)
     assert eventually("the status", lambda: named(raftctl("status", status=None).text)) == [lost]
+    assert named(raftctl("export", status=1).errors) == [lost]
 
     assert named(raftctl("backup", "file", status=1).text) == [lost]
     assert not (tmp_path / "file").exists()
