@@ -22,6 +22,8 @@ struct LogReader {
 
     /// Slows down clients that do not know `Stream-Closed` and poll in a loop.
     private static let finalPollDelay: UInt64 = 1000
+    /// From a `failed` event to the incomplete end. Chromium discards events that arrive with a network error.
+    private static let failureDelay: UInt64 = 2000
 
     let request: StreamRequest
     private let limits: LogStreams.Limits
@@ -35,6 +37,7 @@ struct LogReader {
     private var begunAt: UInt64?
     /// The time since which all entries are sent and the writer is lost.
     private var lostAt: UInt64?
+    private var failedAt: UInt64?
     private var lastControl: (at: UInt64, isWriterLost: Bool) = (0, false)
 
     init(_ request: StreamRequest, limits: LogStreams.Limits) {
@@ -51,26 +54,30 @@ struct LogReader {
         func hasPassed(_ duration: UInt64, since start: UInt64?) -> Bool {
             start.map { hasClientLeft || now - $0 >= duration } ?? false
         }
+        guard failedAt == nil else {
+            return hasPassed(Self.failureDelay, since: failedAt)
+                ? .write(head: nil, [], then: .end(.incomplete)) : .wait
+        }
         guard let log = state.sessionView(request.name, loaded: loaded) else {
             wasAbsent = true
             let mayAppear = position == nil && (request.start == .first || request.start == .now)
             if mayAppear, !hasPassed(request.wait, since: begunAt) { return .wait }
-            return fail(APIError(Absence(.session, request.name).response(SessionOutcome.absence)))
+            return fail(APIError(Absence(.session, request.name).response(SessionOutcome.absence)), now: now)
         }
         let end = StreamOffset(
             epoch: log.epoch, next: log.indexes.upperBound, cluster: state.configuration.clusterID.low)
         let position = position ?? start(in: log, end: end)
         self.position = position
         guard (position.epoch, position.cluster) == (end.epoch, end.cluster), position.next <= end.next else {
-            return fail(.logReset)
+            return fail(.logReset, now: now)
         }
         guard batch?.current ?? position.next >= log.indexes.lowerBound else {
-            return fail(.logTrimmed(first: log.indexes.lowerBound))
+            return fail(.logTrimmed(first: log.indexes.lowerBound), now: now)
         }
         if batch != nil || position != end || request.mode == .page { return send(log, from: position, now: now) }
 
         lostAt = log.isWriterLost ? lostAt ?? now : nil
-        if hasPassed(request.wait, since: lostAt) { return fail(.writerLost) }
+        if hasPassed(request.wait, since: lostAt) { return fail(.writerLost, now: now) }
         guard request.mode == .events else {
             let finalDelay = request.repeatsFinalPoll ? Self.finalPollDelay : 0
             let duration = log.closure == nil ? StreamRequest.maximumSeconds * 1000 : finalDelay
@@ -93,11 +100,20 @@ struct LogReader {
     /// Ends the response with an error. After a 503, the client resumes at another node.
     func fail(_ error: APIError) -> Step {
         guard hasHead else { return .respond(request.response(to: error)) }
+        guard failedAt == nil else { return .write(head: nil, [], then: .end(.incomplete)) }
         guard batch == nil else { return .write(head: nil, [], then: .end(.aborted)) }
         guard error.response.status != .serviceUnavailable else {
             return .write(head: nil, ServerSentEvents.retry(afterMilliseconds: 1000), then: .end(.complete))
         }
         return .write(head: nil, ServerSentEvents.event("failed", data: error.response.body), then: .end(.incomplete))
+    }
+
+    /// The same, with ``failureDelay`` after a `failed` event.
+    private mutating func fail(_ error: APIError, now: UInt64) -> Step {
+        let step = fail(error)
+        guard case .write(_, let event, .end(.incomplete)) = step else { return step }
+        failedAt = now
+        return .write(head: nil, event, then: .wait)
     }
 
     private func start(in log: SessionView, end: StreamOffset) -> StreamOffset {
