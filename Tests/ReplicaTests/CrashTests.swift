@@ -31,7 +31,8 @@ import Testing
         for seed in 1...10 as ClosedRange<UInt64> {
             var trial = Trial(seed: seed, faults: .crashes(milliseconds: 40_000))
             trial.settings.ignoresSync = true
-            // With snapshots much else is lost, too.
+            // With snapshots and packs much else is lost, too.
+            trial.settings.replica.archive.isEnabled = false
             trial.settings.replica.snapshotEntries = .max
             trial.settings.replica.snapshotLogBytes = .max
             trial.settings.tearsWrites = false

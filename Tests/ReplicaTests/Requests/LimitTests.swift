@@ -44,6 +44,7 @@ import Testing
 
     @Test(arguments: 0..<3) func aFullStateAcceptsWritesThatOnlyShrinkALog(node: Int) throws {
         var settings = SimulationSettings()
+        settings.replica.archive.isEnabled = false
         settings.replica.maxStateSize = 10_000
         settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
