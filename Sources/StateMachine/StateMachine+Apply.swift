@@ -77,7 +77,7 @@ extension StateMachine {
         lastTimestamp = time.following(lastTimestamp)
         clock.advance(to: time.milliseconds)
         retries.expire(at: clock.now)
-        idempotencyTable.expire(at: clock.now)
+        idempotencyTable.expire(at: clock.now, mayExceedLimits: logContents >= .format8)
     }
 
     /// Carries a command out unless it is a copy of one that was (thesis 6.3).
@@ -121,6 +121,7 @@ extension StateMachine {
     private mutating func hasRoom(for key: IdempotencyKey, of operation: Operation, at now: UInt64) -> Bool {
         let extraBytes = extraOutcomeBytes(of: operation)
         if idempotencyTable.hasRoom(for: key, extraBytes: extraBytes) { return true }
+        if logContents >= .format8, idempotencyTable.bytes + extraBytes < members.smallestStateLimit / 2 { return true }
         guard !configuration.members.contains(where: { mayRun($0, before: .withLeases) }) else { return false }
         return idempotencyTable.makeRoom(for: key, extraBytes: extraBytes, at: now)
     }

@@ -80,6 +80,33 @@ struct IdempotencyTableTests {
         #expect(log.machine.idempotencyTable.count == 3)
     }
 
+    @Test("from format 8 on, the keys of the last minute may take half of the smallest state limit")
+    func beyondItsLimits() {
+        var log = Applied(StateMachine(idempotencyTable: .init(count: 3, bytes: .max)))
+        let members = [1, 2].map { (number: UInt32) in
+            let instance = InstanceID(high: 1, low: UInt64(number))
+            return Member(number: number, nodeID: "n\(number)", address: "h:\(number)", instance: instance)
+        }
+        log.apply(.configuration, ConfigurationCodec.encode(Configuration(clusterID: .none, members: members)))
+        for number in 1...2 as ClosedRange<UInt64> {
+            let attributes = MemberAttributes(
+                instance: InstanceID(high: 1, low: number), nodeID: "n\(number)", clientAddress: nil, version: "0.6.0",
+                maxStateSize: 20_000 * number, maxValueSize: 1)
+            log.apply(.announce(attributes), at: 0)
+        }
+        func outcomes(at time: UInt64) -> [Outcome?] {
+            (100..<200).map { log.apply(put(1), key: named("\($0)"), at: time) }.filter { $0 != .retryTableFull }
+        }
+        #expect(outcomes(at: 0).count == 3)
+        log.apply(.upgrade(to: .format8), at: 0)
+        let accepted = outcomes(at: 0)
+        #expect(accepted.count == 48)
+        #expect(outcomes(at: minute - 1) == accepted)
+        log.apply(put(2), at: minute)
+        #expect(log.machine.idempotencyTable.count == 3)
+        #expect(log.apply(put(1), key: named("147"), at: minute) == accepted.last)
+    }
+
     /// It would keep them, and its state would be another.
     @Test("while a member of an earlier release is there, nothing is forgotten early")
     func fullBesideAnOldMember() {

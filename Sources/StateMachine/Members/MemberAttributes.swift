@@ -81,6 +81,9 @@ extension MemberAttributes: ByteEncodable {
 struct MemberDirectory: Sendable {
     private(set) var attributes: [MemberAttributes] = []
 
+    /// The smallest `--max-state-size`, in bytes; 0 until one is announced.
+    var smallestStateLimit: Int { Int(clamping: attributes.lazy.map(\.maxStateSize).min() ?? 0) }
+
     /// About how many bytes they take.
     var bytes: Int { attributes.reduce(0) { $0 + $1.byteCount } }
 

@@ -3,9 +3,9 @@ import Bytes
 /// The outcomes of the requests that clients gave a key, refusals included: a retry gets the first answer, usually for ten minutes.
 ///
 /// Time is that of the entries (``LogClock``), so every node forgets at the same entry. A full table forgets what is older than a minute, for
-/// which no client waits any more, and takes no new key if there is nothing as old. A copy takes O(1).
+/// which no client waits any more, and may exceed its limits for younger keys: docs/decisions/0049-conversation-path.md. A copy takes O(1).
 struct IdempotencyTable: Sendable {
-    /// The most that is kept.
+    /// Beyond these, only the last minute is kept.
     struct Limits: Sendable, Equatable {
         let count: Int
         /// Of scopes and outcomes.
@@ -70,11 +70,13 @@ struct IdempotencyTable: Sendable {
     /// About how many bytes it takes.
     var bytes: Int { contentBytes + count * IdempotencyTable.overhead }
 
-    /// Forgets what is ten minutes old, as far as one command should.
+    /// Removes some entries that are ten minutes old, or one minute if the table exceeds its limits.
     /// - Parameter now: the time of the entry being applied, in milliseconds; never falls.
-    mutating func expire(at now: UInt64) {
+    mutating func expire(at now: UInt64, mayExceedLimits: Bool) {
         for _ in 0..<IdempotencyTable.maximumForgotten {
-            guard let oldest = expiries.first, isOver(oldest.time, at: now) else { return }
+            let isOversized = mayExceedLimits && (count > limits.count || contentBytes > limits.bytes)
+            let retention = isOversized ? Self.guaranteedMilliseconds : Self.lifetimeMilliseconds
+            guard let oldest = expiries.first, now - oldest.time >= retention else { return }
             forgetOldest()
         }
     }

@@ -4,7 +4,7 @@
 //
 //   grpc   put, get, stale-get, update   etcd's API
 //   nats   put, append                   NATS JetStream
-//   rest   put, append                   raftd's REST API
+//   rest   put, append, keyed-append     raftd's REST API
 //
 // Each line of standard input, `seconds S` or `requests N`, runs one phase. A phase sends requests up to that limit,
 // waits for all responses, and prints one line of JSON. Connections and clients last until standard input ends, so a

@@ -22,6 +22,7 @@ static Operation parse_operation(const char *name, const Protocol *protocol) {
         [OPERATION_STALE_GET] = "stale-get",
         [OPERATION_UPDATE] = "update",
         [OPERATION_APPEND] = "append",
+        [OPERATION_KEYED_APPEND] = "keyed-append",
     };
     for (size_t operation = 0; operation < sizeof names / sizeof *names; operation++) {
         if (strcmp(name, names[operation]) == 0 && protocol->operations & 1 << operation) return operation;

@@ -5,7 +5,7 @@
 #define HEAD_END LITERAL("\r\n\r\n")
 
 static void rest_send(Session *session, const Client *client) {
-    bool is_append = session->operation == OPERATION_APPEND;
+    bool is_append = session->operation != OPERATION_PUT;
     Slice before_value = is_append ? LITERAL("{\"append\":[{\"data\":\"") : LITERAL("");
     Slice after_value = is_append ? LITERAL("\"}]}") : LITERAL("");
     Buffer *output = &session->output;
@@ -13,6 +13,13 @@ static void rest_send(Session *session, const Client *client) {
     buffer_add(output, client_key(client));
     buffer_add(output, LITERAL(" HTTP/1.1\r\nHost: 127.0.0.1\r\n"));
     if (is_append) buffer_add(output, LITERAL("Content-Type: application/json\r\n"));
+    if (session->operation == OPERATION_KEYED_APPEND) {
+        buffer_add(output, LITERAL("Idempotency-Key: "));
+        // The product spreads the keys like random ones.
+        buffer_add_decimal(output, (client->position << 16 | client->number) * 0x9e3779b97f4a7c15);
+        buffer_add(output, client_key(client));
+        buffer_add(output, LITERAL("\r\n"));
+    }
     buffer_add(output, LITERAL("Content-Length: "));
     buffer_add_decimal(output, before_value.size + client->value.size + after_value.size);
     buffer_add(output, HEAD_END);
@@ -47,7 +54,7 @@ static size_t rest_receive(Session *session, Slice input, Tally *tally) {
 
 const Protocol rest_protocol = {
     .name = "rest",
-    .operations = 1 << OPERATION_PUT | 1 << OPERATION_APPEND,
+    .operations = 1 << OPERATION_PUT | 1 << OPERATION_APPEND | 1 << OPERATION_KEYED_APPEND,
     .send = rest_send,
     .receive = rest_receive,
 };

@@ -21,7 +21,8 @@ void workload_prepare(Workload *workload) {
 }
 
 static uint32_t next_key_number(Workload *workload, const Client *client) {
-    if (workload->operation == OPERATION_UPDATE || workload->operation == OPERATION_APPEND) return client->number;
+    unsigned on_own_key = 1 << OPERATION_UPDATE | 1 << OPERATION_APPEND | 1 << OPERATION_KEYED_APPEND;
+    if (on_own_key & 1 << workload->operation) return client->number;
     uint32_t number = workload->next_key;
     workload->next_key = (number + 1) % workload->key_count;
     return number;

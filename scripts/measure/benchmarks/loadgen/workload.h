@@ -10,6 +10,8 @@ typedef enum {
     // Kubernetes' update: put if the key is still at the revision of the client's last write, else read it.
     OPERATION_UPDATE,
     OPERATION_APPEND,
+    // An append with an Idempotency-Key.
+    OPERATION_KEYED_APPEND,
 } Operation;
 
 // The largest value leaves room for the rest of a request in one HTTP/2 frame of the default size.

@@ -37,5 +37,6 @@ ROWS = {
     "stale-get-1000": Row(Load("grpc", "stale-get", 20, 50, keys=2000), ETCD_API_SYSTEMS),
     "rest-put-64": Row(Load("rest", "put", 64, 1, keys=100_000), ALL_SYSTEMS),
     "append-64": Row(Load("rest", "append", 64, 1), ("raftd", "nats")),
+    "keyed-append-64": Row(Load("rest", "keyed-append", 64, 1), ("raftd",)),
     "put-1000-long": Row(Load("grpc", "put", 20, 50, keys=100_000), ALL_SYSTEMS, crosses_snapshots=True),
 }
