@@ -52,9 +52,9 @@ public struct OriginValidator: Sendable {
         HTTPHeader(
             "Access-Control-Expose-Headers",
             """
-            Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Raftd-Absent, Raftd-Revision, \
-            Repr-Digest, Retry-After, Stream-Close-Reason, Stream-Closed, Stream-Cursor, Stream-Next-Offset, \
-            Stream-Stopped, Stream-Up-To-Date, Stream-Writer
+            Allow, Content-Disposition, Content-Range, Date, ETag, Mcp-Session-Id, Raftd-Absent, Raftd-First-Index, \
+            Raftd-Revision, Repr-Digest, Retry-After, Stream-Close-Reason, Stream-Closed, Stream-Cursor, \
+            Stream-Next-Offset, Stream-Stopped, Stream-Up-To-Date, Stream-Writer
             """
         ),
     ]

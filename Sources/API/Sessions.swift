@@ -78,7 +78,7 @@ enum Sessions {
             guard case .session(.summarized(.entries(let entries, let next), let summary)) = answer else {
                 return answer.refusal
             }
-            return .object(reserving: 128 + answer.byteCount) { json in
+            var response: HTTPResponse = .object(reserving: 128 + answer.byteCount) { json in
                 json.list("entries", entries: entries, showing: fields)
                 // Text, since 0 is false in many languages, and whoever goes on while it is true would stop there.
                 json.pair("next", optional: next.map(String.init))
@@ -88,6 +88,8 @@ enum Sessions {
                 json.pair("next_index", summary?.indexes.upperBound ?? 0)
                 if withState { json.pair(state: summary?.state) }
             }
+            response.headers.append(HTTPHeader("Raftd-First-Index", String(summary?.indexes.lowerBound ?? 0)))
+            return response
         }
     }
 
@@ -116,7 +118,7 @@ enum Sessions {
         return APICall(reading: question, try request.consistency()) { answer in
             guard case .session(.summarized(.latest(let entry), let summary)) = answer else { return answer.refusal }
             guard let entry else { return Absence(.session, name).response("the session has no entries") }
-            return .object(reserving: entry.entry.byteCount + 224) { json in
+            return .object(reserving: entry.byteCount + 224) { json in
                 fields.write(entry, to: &json)
                 // With `fields`, released clients get exactly the members that they name.
                 if showsRevision { json.pairs(ofRevision: summary) }

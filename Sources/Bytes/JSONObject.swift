@@ -13,7 +13,7 @@ public struct JSONObject: Equatable, Sendable {
         }
 
         public static func == (left: Member, right: Member) -> Bool {
-            left.key.utf8.elementsEqual(right.key.utf8) && left.value == right.value
+            left.key.hasBytes(of: right.key) && left.value == right.value
         }
     }
 
@@ -28,8 +28,9 @@ public struct JSONObject: Equatable, Sendable {
     /// - Precondition: the keys are distinct.
     public init(_ members: [Member]) {
         var keys = JSONKeySet()
-        for member in members {
-            precondition(keys.insert(member.key), "the key \(member.key) stands twice in one object")
+        for (place, member) in members.enumerated() {
+            precondition(
+                keys.isNew(member.key, after: members[..<place]), "the key \(member.key) stands twice in one object")
         }
         self.members = members
     }
@@ -56,7 +57,7 @@ public struct JSONObject: Equatable, Sendable {
     }
 
     private func index(of key: String) -> Int? {
-        members.firstIndex { $0.key.utf8.elementsEqual(key.utf8) }
+        members.indices.first { members[$0].key.hasBytes(of: key) }
     }
 }
 
@@ -67,7 +68,7 @@ struct JSONKeySet {
         let text: String
 
         static func == (left: Key, right: Key) -> Bool {
-            left.text.utf8.elementsEqual(right.text.utf8)
+            left.text.hasBytes(of: right.text)
         }
 
         func hash(into hasher: inout Hasher) {
@@ -78,19 +79,26 @@ struct JSONKeySet {
 
     private static let scanLimit = 16
 
-    private var few: [Key] = []
     private var many: Set<Key> = []
 
-    /// Adds a key.
-    /// - Returns: false if it was there already.
-    mutating func insert(_ text: String) -> Bool {
-        let key = Key(text: text)
-        if many.isEmpty && few.count < Self.scanLimit {
-            if few.contains(key) { return false }
-            few.append(key)
-            return true
-        }
-        if many.isEmpty { many = Set(few) }
-        return many.insert(key).inserted
+    /// True if no earlier member has the key. Call it for each member in order.
+    @inline(__always)
+    mutating func isNew(_ key: String, after earlier: ArraySlice<JSONObject.Member>) -> Bool {
+        if earlier.count < Self.scanLimit { return !earlier.indices.contains { earlier[$0].key.hasBytes(of: key) } }
+        if many.isEmpty { many = Set(earlier.map { Key(text: $0.key) }) }
+        return many.insert(Key(text: key)).inserted
+    }
+}
+
+extension String {
+    /// Unlike `==`, it does not normalize.
+    @inline(__always)
+    fileprivate func hasBytes(of other: String) -> Bool {
+        guard utf8.count == other.utf8.count else { return false }
+        let (left, right) = (utf8, other.utf8)
+        let mine = left.span
+        let theirs = right.span
+        for index in mine.indices where mine[index] != theirs[index] { return false }
+        return true
     }
 }

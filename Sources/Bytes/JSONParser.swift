@@ -118,7 +118,9 @@ public struct JSONParser {
             let keyOffset = position
             guard peek == UInt8(ascii: "\"") else { throw failure("expected a quoted key") }
             let key = try parseString()
-            guard keys.insert(key) else { throw Failure(offset: keyOffset, reason: "duplicate key in an object") }
+            guard keys.isNew(key, after: members[...]) else {
+                throw Failure(offset: keyOffset, reason: "duplicate key in an object")
+            }
             skipWhiteSpace()
             guard consume(UInt8(ascii: ":")) else { throw failure("expected a colon") }
             skipWhiteSpace()
@@ -174,11 +176,7 @@ extension JSONParser {
     }
 
     /// Passes over bytes that stand for themselves.
-    private mutating func skipPlain() {
-        position =
-            bytes[position...].firstIndex { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }
-            ?? bytes.endIndex
-    }
+    private mutating func skipPlain() { position = bytes.span.endOfPlainJSON(from: position) }
 
     private func text(_ content: ArraySlice<UInt8>, from opening: Int) throws(Failure) -> String {
         guard let text = UTF8Text.string(content) else {

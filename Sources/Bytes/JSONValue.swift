@@ -119,9 +119,19 @@ extension JSONValue {
 
     /// The value as JSON text in UTF-8.
     public var encoded: [UInt8] {
-        var writer = JSONWriter()
+        var writer = JSONWriter(reserving: estimatedSize)
         write(to: &writer)
         return writer.bytes
+    }
+
+    /// The size of ``encoded`` without escapes, if numbers have four digits.
+    private var estimatedSize: Int {
+        switch self {
+        case .string(let text): text.utf8.count + 2
+        case .array(let elements): elements.reduce(2) { $0 + $1.estimatedSize + 1 }
+        case .object(let object): object.members.reduce(2) { $0 + $1.key.utf8.count + $1.value.estimatedSize + 4 }
+        default: 4
+        }
     }
 }
 

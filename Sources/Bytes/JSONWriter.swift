@@ -100,6 +100,14 @@ public struct JSONWriter: Sendable {
         appendQuoted(text.span)
     }
 
+    /// Writes a Unix time as ``UTCTime/text(milliseconds:)`` does.
+    public mutating func value(unixMilliseconds: UInt64) {
+        beforeValue()
+        bytes.append(UInt8(ascii: "\""))
+        UTCTime.append(milliseconds: unixMilliseconds, to: &bytes)
+        bytes.append(UInt8(ascii: "\""))
+    }
+
     /// Writes a whole number.
     public mutating func value(_ value: UInt64) {
         beforeValue()
@@ -186,22 +194,19 @@ public struct JSONWriter: Sendable {
 extension [UInt8] {
     /// Appends UTF-8 with the escapes that a JSON string must have and no others (RFC 8259 section 7).
     mutating func appendJSONEscaped(_ text: Span<UInt8>) {
-        reserveCapacity(count + text.count)
-        var runStart = 0
-        for index in text.indices {
-            let byte = text[index]
-            guard byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") else { continue }
-            if runStart < index { append(text, from: runStart, to: index) }
-            appendJSONEscape(of: byte)
-            runStart = index + 1
+        var start = 0
+        while start < text.count {
+            let end = text.endOfPlainJSON(from: start)
+            if start < end { append(text, from: start, to: end) }
+            if end < text.count { appendJSONEscape(of: text[end]) }
+            start = end + 1
         }
-        append(text, from: runStart, to: text.count)
     }
 
     private mutating func append(_ text: Span<UInt8>, from start: Int, to end: Int) {
         // Safe: the pointer does not leave the closure, and the slice checks its bounds.
         unsafe text.withUnsafeBufferPointer { buffer in
-            unsafe append(contentsOf: buffer[start..<end])
+            unsafe append(contentsOf: UnsafeBufferPointer(rebasing: buffer[start..<end]))
         }
     }
 

@@ -1,29 +1,36 @@
 /// Points in time as text, in UTC and the Gregorian calendar.
 public enum UTCTime {
     private static let secondsADay: UInt64 = 86_400
+    private static let template: [UInt8] = Array("YYYY-MM-DDThh:mm:ss.fffZ".utf8)
 
     /// RFC 3339 with milliseconds, such as `2026-01-02T03:04:05.678Z`; years beyond 9999 have more digits.
     /// - Parameter milliseconds: since 1970, without leap seconds.
     public static func text(milliseconds: UInt64) -> String {
-        let (year, month, day) = date(daysSince1970: milliseconds / 1000 / secondsADay)
         var text: [UInt8] = []
-        text.reserveCapacity(24)
-        func append(_ number: UInt64, width: Int) {
-            if number >= 10 || width > 1 { append(number / 10, width: width - 1) }
-            text.append(0x30 + UInt8(number % 10))
-        }
-        func field(_ number: UInt64, width: Int, before separator: Unicode.Scalar) {
-            append(number, width: width)
-            text.append(UInt8(ascii: separator))
-        }
-        field(year, width: 4, before: "-")
-        field(month, width: 2, before: "-")
-        field(day, width: 2, before: "T")
-        field(milliseconds / 3_600_000 % 24, width: 2, before: ":")
-        field(milliseconds / 60_000 % 60, width: 2, before: ":")
-        field(milliseconds / 1000 % 60, width: 2, before: ".")
-        field(milliseconds % 1000, width: 3, before: "Z")
+        append(milliseconds: milliseconds, to: &text)
         return String(decoding: text, as: UTF8.self)
+    }
+
+    /// Appends ``text(milliseconds:)``.
+    static func append(milliseconds: UInt64, to text: inout [UInt8]) {
+        let (year, month, day) = date(daysSince1970: milliseconds / 1000 / secondsADay)
+        if year > 9999 { text += String(year / 10_000).utf8 }
+        let start = text.count
+        text += template
+        @inline(__always) func fill(_ places: Range<Int>, with number: UInt64) {
+            var rest = number
+            for place in places.reversed() {
+                text[start + place] = UInt8(ascii: "0") + UInt8(rest % 10)
+                rest /= 10
+            }
+        }
+        fill(0..<4, with: year)
+        fill(5..<7, with: month)
+        fill(8..<10, with: day)
+        fill(11..<13, with: milliseconds / 3_600_000 % 24)
+        fill(14..<16, with: milliseconds / 60_000 % 60)
+        fill(17..<19, with: milliseconds / 1000 % 60)
+        fill(20..<23, with: milliseconds % 1000)
     }
 
     /// The form of HTTP's `Date` (RFC 9110, section 5.6.7), such as `Fri, 02 Jan 2026 03:04:05 GMT`.

@@ -54,7 +54,7 @@ extension Answer {
         case .session(.summarized(let answer, let summary)):
             Answer.session(answer).byteCount + (summary?.byteCount ?? 0)
         case .session(.entries(let entries, _)), .session(.tail(let entries?)):
-            entries.reduce(0) { $0 + item + $1.entry.byteCount }
+            entries.reduce(0) { $0 + item + $1.byteCount }
         case .session(.latest(let entry?)): entry.entry.byteCount
         case .heap(.heaps(let heaps, _)):
             heaps.reduce(0) { $1.tags.reduce($0 + item + $1.name.count) { $0 + $1.byteCount } }

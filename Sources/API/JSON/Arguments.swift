@@ -69,11 +69,13 @@ public struct Arguments {
         try Arguments.checkedName(try requiredText(name), name)
     }
 
-    public static func checkedName(_ text: [UInt8], _ name: String) throws(ArgumentFailure) -> [UInt8] {
+    public static func checkedName(_ text: [UInt8], _ name: @autoclosure () -> String) throws(ArgumentFailure)
+        -> [UInt8]
+    {
         do {
             try Name.validate(text)
         } catch {
-            throw ArgumentFailure(name, "\(error)")
+            throw ArgumentFailure(name(), "\(error)")
         }
         return text
     }

@@ -38,7 +38,8 @@ extension JSONWriter {
         pair("epoch", written.epoch)
         pair("next_index", written.next)
         pair("created", written.isCreated)
-        pair("changed_at", UTCTime.text(milliseconds: written.changedAt))
+        key("changed_at")
+        value(unixMilliseconds: written.changedAt)
     }
 
     /// Writes `revision` and `epoch`, which are null without a log.

@@ -35,7 +35,7 @@ public struct SessionFields: Sendable {
     public init(list: [UInt8]) throws(ArgumentFailure) {
         var chosen: [Field] = []
         for part in list.split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false) {
-            let name = String(decoding: part, as: UTF8.self).filter { $0 != " " }
+            let name = String(decoding: part.filter { $0 != UInt8(ascii: " ") }, as: UTF8.self)
             guard let field = Field(rawValue: name) else {
                 let known = Field.allCases.map(\.rawValue).joined(separator: ", ")
                 throw ArgumentFailure("fields", "has the unknown field `\(name)`; expected one of \(known)")
@@ -65,26 +65,29 @@ public struct SessionFields: Sendable {
         _ logged: LoggedSessionEntry, omitsUnused: Bool, to json: inout JSONWriter,
         payload: (ArraySlice<UInt8>, _ isText: Bool, inout JSONWriter) -> Void
     ) {
-        let entry = logged.entry
-        let omitsStep = omitsUnused && entry.message != nil
+        let message = logged.message
+        let step = message == nil ? logged.entry : nil
+        let omitsStep = omitsUnused && message != nil
         for field in fields where !(omitsStep && field.isOfStep) {
             switch field {
             case .index: json.pair(field.rawValue, logged.index)
-            case .inputHeap: json.pair(field.rawValue, optional: entry.inputHeap)
-            case .outputHeap: json.pair(field.rawValue, utf8: entry.outputHeap)
-            case .outputFS: json.pair(field.rawValue, optional: entry.outputFS)
+            case .inputHeap: json.pair(field.rawValue, optional: step?.inputHeap)
+            case .outputHeap: json.pair(field.rawValue, utf8: step?.outputHeap ?? [])
+            case .outputFS: json.pair(field.rawValue, optional: step?.outputFS)
             case .code:
                 json.key(field.rawValue)
-                payload(entry.code, true, &json)
-            case .timestamp: json.pair(field.rawValue, UTCTime.text(milliseconds: logged.timestamp))
+                payload(step?.code ?? [], true, &json)
+            case .timestamp:
+                json.key(field.rawValue)
+                json.value(unixMilliseconds: logged.timestamp)
             case .meta:
                 // Most entries have none.
-                guard let meta = entry.meta else { continue }
+                guard let meta = step?.meta else { continue }
                 json.key(field.rawValue)
                 payload(meta, false, &json)
-            case .id: if let id = entry.message?.id { json.pair(field.rawValue, utf8: id) }
+            case .id: if let id = message?.id { json.pair(field.rawValue, utf8: id) }
             case .data:
-                guard let message = entry.message else { continue }
+                guard let message else { continue }
                 json.key(message.isOpaque ? "data_text" : field.rawValue)
                 payload(message.data, message.isOpaque, &json)
             }

@@ -33,6 +33,7 @@ extension SessionWrite {
     }
 
     private static func stateChanges(_ arguments: Arguments) throws(ArgumentFailure) -> [SessionState.Change] {
+        guard arguments.contains("set") || arguments.contains("unset") else { return [] }
         guard let members = (arguments.value("set") ?? [:]).object?.members else {
             throw ArgumentFailure("set", #"must be an object, such as {"title":"Trip"}"#)
         }
@@ -67,24 +68,24 @@ extension SessionMessage {
     /// - Parameters:
     ///   - place: names the value in errors.
     ///   - otherMembers: the number of members that the caller has read.
-    init(_ value: JSONValue, at place: String, otherMembers: Int = 0) throws(ArgumentFailure) {
-        guard let object = value.object, (object["data"] == nil) != (object["data_text"] == nil),
-            object.members.count - otherMembers == (object["id"] == nil ? 1 : 2)
-        else {
+    init(_ value: JSONValue, at place: @autoclosure () -> String, otherMembers: Int = 0) throws(ArgumentFailure) {
+        let object = value.object ?? JSONObject()
+        let (data, dataText, givenID) = (object["data"], object["data_text"], object["id"])
+        guard (data == nil) != (dataText == nil), object.members.count - otherMembers == (givenID == nil ? 1 : 2) else {
             throw ArgumentFailure(
-                place, #"must have "data" or "data_text", and may have "id", such as {"data":{"role":"user"}}"#)
+                place(), #"must have "data" or "data_text", and may have "id", such as {"data":{"role":"user"}}"#)
         }
         var id: [UInt8]?
-        if let given = object["id"], !given.isNull {
-            guard let text = given.string else { throw ArgumentFailure("\(place).id", "must be a string") }
-            id = try Arguments.checkedName(Array(text.utf8), "\(place).id")
+        if let givenID, !givenID.isNull {
+            guard let text = givenID.string else { throw ArgumentFailure("\(place()).id", "must be a string") }
+            id = try Arguments.checkedName(Array(text.utf8), "\(place()).id")
         }
-        if let data = object["data"] {
+        if let data {
             self.init(id: id, data: data.encoded)
-        } else if let text = object["data_text"]?.string {
+        } else if let text = dataText?.string {
             self.init(id: id, data: Array(text.utf8), isOpaque: true)
         } else {
-            throw ArgumentFailure("\(place).data_text", "must be a string that contains JSON text")
+            throw ArgumentFailure("\(place()).data_text", "must be a string that contains JSON text")
         }
     }
 }

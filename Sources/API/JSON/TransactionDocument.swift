@@ -15,6 +15,7 @@ public struct TransactionDocument {
 
     /// Reads a list of operations that stands in another document.
     static func operations(_ values: [JSONValue], named name: String) throws(APIError) -> [TransactionOperation] {
+        guard !values.isEmpty else { return [] }
         let root: TransactionDocument = try TransactionDocument(
             .object(JSONObject([.init(key: name, value: .array(values))])), "the body", members: [name])
         return try root.elements(name) { (element) throws(APIError) in try element.operation() }

@@ -54,6 +54,8 @@ struct OpenAPIHeader: Sendable {
     static let entityTag = OpenAPIHeader("ETag", "string", "The revision of the last change, quoted.")
     static let storeRevision = OpenAPIHeader(
         "Raftd-Revision", "count", "The store's revision at a read of sessions or heaps. Watch from the next one.")
+    static let firstIndex = OpenAPIHeader(
+        "Raftd-First-Index", "count", "The session log's first index, which shows whether cached entries were trimmed.")
     static let ofStream: [OpenAPIHeader] = [
         OpenAPIHeader("Stream-Next-Offset", "string", "The offset for the next request."),
         OpenAPIHeader("Stream-Cursor", "string", "The `cursor` for the next long poll."),

@@ -70,7 +70,7 @@ extension OpenAPITag {
                 .init(
                     request: "GET /v1/sessions/{name}/entries", id: "listEntries",
                     summary: "Lists the entries of a session log, oldest or newest first.", answer: "Entries",
-                    answerHeaders: [.storeRevision]),
+                    answerHeaders: [.storeRevision, .firstIndex]),
                 .init(
                     request: "POST /v1/sessions/{name}/entries", id: "appendEntry",
                     summary: "Appends an entry, and assigns it the next index and a timestamp.", body: "Append",

@@ -22,7 +22,14 @@ extension APIRequest {
         }
         // Neither a method nor a key contains a space, so scopes cannot collide.
         let space = UInt8(ascii: " ")
-        let scope = caller.keyScope + Array(http.methodText.utf8) + [space] + key + [space] + path()
+        let path = path()
+        var scope = caller.keyScope
+        scope.reserveCapacity(scope.count + http.methodText.utf8.count + key.count + path.count + 2)
+        scope += http.methodText.utf8
+        for part in [key, path[...]] {
+            scope.append(space)
+            scope += part
+        }
         guard scope.count <= IdempotencyKey.maximumScopeCount else {
             throw .badRequest(
                 "invalid_idempotency_key",

@@ -132,6 +132,7 @@ extension HTTPRequest {
 
     /// - Throws: 415 unless `Content-Type` is JSON; its parameters are ignored.
     public func requireJSON() throws(APIError) {
+        if headers.first("content-type", isIgnoringCase: "application/json") { return }
         let contentType = headers.first("content-type") ?? ""
         guard contentType[...].mediaType == "application/json" else {
             throw APIError(

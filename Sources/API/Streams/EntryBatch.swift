@@ -39,14 +39,14 @@ struct EntryBatch {
 
     /// Encodes an entry, except for its texts of more than `limit` bytes.
     private mutating func split(_ logged: LoggedSessionEntry, as request: StreamRequest, limit: Int) {
-        var json = JSONWriter(reserving: 96 + min(logged.entry.byteCount, limit))
+        var json = JSONWriter(reserving: 96 + min(logged.byteCount, limit))
         var gaps: [(offset: Int, bytes: ArraySlice<UInt8>, isText: Bool)] = []
         func write(_ bytes: ArraySlice<UInt8>, isText: Bool, to json: inout JSONWriter) {
             guard bytes.count > limit else { return json.value(bytes, isText: isText) }
             json.value([], isText: isText)
             gaps.append((json.bytes.count - (isText ? 1 : 0), bytes, isText))
         }
-        if request.sendsValues, let message = logged.entry.message {
+        if request.sendsValues, let message = logged.message {
             write(message.data, isText: message.isOpaque && !Self.isJSON(message.data), to: &json)
         } else {
             json.object { request.fields.write(logged, omitsUnused: true, to: &$0, payload: write) }

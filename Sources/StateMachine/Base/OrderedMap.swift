@@ -188,6 +188,9 @@ public struct OrderedMap<Value: Sendable>: Sendable {
         return isFound
     }
 
+    /// Unlike ``get(_:)``, it does not copy the value.
+    func contains(_ key: [UInt8]) -> Bool { path(to: key) != nil }
+
     private func path(to key: [UInt8]) -> Path? {
         let branch = separators.upperBound(of: key)
         let leaf = branches[branch].separators.upperBound(of: key)

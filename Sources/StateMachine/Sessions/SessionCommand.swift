@@ -3,7 +3,7 @@ import Raft
 
 /// A change of one session log.
 public struct SessionCommand: Sendable, Equatable {
-    public enum Action: Sendable, Equatable {
+    public indirect enum Action: Sendable, Equatable {
         /// Adds an entry at the end, if the log ends as expected and the entry gets this index; `nil` for any. In the same stroke its output
         /// heap gets these tags beside those that it has.
         case append(SessionEntry, expecting: ExpectedHead, at: UInt64? = nil, tags: [HeapTag] = [])

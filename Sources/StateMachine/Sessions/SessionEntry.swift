@@ -36,27 +36,6 @@ public struct SessionEntry: Sendable, Equatable {
     }
 }
 
-/// An entry at its place in a session log.
-public struct LoggedSessionEntry: Sendable, Equatable {
-    /// Counts the entries of the log from 0 on, without gaps.
-    public let index: UInt64
-    /// Unix time in milliseconds: the leader's, or the one that a staged entry was given.
-    public let timestamp: UInt64
-    public let entry: SessionEntry
-    /// The archived block whose bytes it shares, which counts as in use meanwhile.
-    var block: LoadedBlock?
-
-    public static func == (left: LoggedSessionEntry, right: LoggedSessionEntry) -> Bool {
-        (left.index, left.timestamp, left.entry) == (right.index, right.timestamp, right.entry)
-    }
-
-    public init(index: UInt64, timestamp: UInt64, entry: SessionEntry) {
-        self.index = index
-        self.timestamp = timestamp
-        self.entry = entry
-    }
-}
-
 // The bytes of an entry of a session log. Integers are little-endian; a length is a varint.
 //
 //     input heap     u8 (0: none), then length and bytes if it is 1
@@ -93,9 +72,10 @@ extension SessionEntry {
 
     /// The entry as a log keeps it.
     func encode(timestamp: UInt64) -> [UInt8] {
+        if let message { return message.encode(timestamp: timestamp) }
         var writer = ByteWriter(reserving: 32 + byteCount)
         writer.append(timestamp)
-        if let message { message.encode(into: &writer) } else { encode(into: &writer) }
+        encode(into: &writer)
         if let meta { writer.appendLengthPrefixed(meta) }
         return writer.bytes
     }
@@ -116,20 +96,5 @@ extension SessionSummary.Latest {
         } catch {
             preconditionFailure("an entry of a session log was kept and is none: \(error)")
         }
-    }
-}
-
-extension LoggedSessionEntry {
-    /// Reads what ``SessionEntry/encode(timestamp:)`` wrote, and nothing behind it. Its texts share `bytes`.
-    init(index: UInt64, _ bytes: ArraySlice<UInt8>, validates: Bool = true) throws(ByteReader.Failure) {
-        var reader = ByteReader(bytes)
-        let timestamp = try reader.readUInt64()
-        var entry =
-            try reader.isAtMessage
-            ? SessionEntry(SessionMessage(reading: &reader, validates: validates))
-            : SessionEntry(reading: &reader, validates: validates)
-        if entry.message == nil, !reader.isAtEnd { try entry.readMeta(from: &reader, validates: validates) }
-        try reader.expectEnd()
-        self.init(index: index, timestamp: timestamp, entry: entry)
     }
 }

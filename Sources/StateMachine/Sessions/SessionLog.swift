@@ -251,15 +251,7 @@ struct SessionLog: Sendable {
     subscript(index: UInt64) -> ArraySlice<UInt8> { chunks[place(of: index)][index] }
 
     /// - Precondition: likewise.
-    func entry(at index: UInt64) -> LoggedSessionEntry { SessionLog.decoded(index, self[index]) }
-
-    static func decoded(_ index: UInt64, _ encoded: ArraySlice<UInt8>) -> LoggedSessionEntry {
-        do {
-            return try LoggedSessionEntry(index: index, encoded, validates: false)
-        } catch {
-            preconditionFailure("entry \(index) of a session log was kept and is none: \(error)")
-        }
-    }
+    func entry(at index: UInt64) -> LoggedSessionEntry { LoggedSessionEntry(index: index, stored: self[index]) }
 
     /// The chunk that has the entry at `index`.
     func place(of index: UInt64) -> Int {

@@ -65,7 +65,7 @@ extension SessionLogs {
                 log.append(stage: stage, sharing: &chunks)
                 if !stage.isEmpty { details.append(.entries(stage.indexes)) }
             }
-            let entries: [[UInt8]] = write.messages.map { SessionEntry($0).encode(timestamp: moment.timestamp) }
+            let entries: [[UInt8]] = write.messages.map { $0.encode(timestamp: moment.timestamp) }
             let appended = log.append(contentsOf: entries, sharing: &chunks)
             // Tokens would evict every other change from the history within seconds.
             if write.binds != true { details += appended }
@@ -92,7 +92,7 @@ extension SessionLogs {
 
     /// - Returns: false if the log exists.
     private mutating func create(_ name: [UInt8], header: SessionHeader?) -> Bool {
-        guard get(name) == nil else { return false }
+        guard !logs.contains(name) else { return false }
         put(name, SessionLog(header: header))
         return true
     }

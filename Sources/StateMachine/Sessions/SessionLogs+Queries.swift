@@ -102,7 +102,7 @@ extension SessionView {
         var found: [LoggedSessionEntry] = []
         for step in 0..<UInt64(range.count) {
             let entry = self[newestFirst ? range.upperBound - 1 - step : range.lowerBound + step]
-            if pattern.isIn(entry.entry.message?.data ?? entry.entry.code) {
+            if pattern.isIn(entry.message?.data ?? entry.entry.code) {
                 guard fill.admits(entry.entry.byteCount) else { return .entries(found, next: last) }
                 found.append(entry)
             }

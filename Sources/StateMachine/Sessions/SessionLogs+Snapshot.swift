@@ -194,7 +194,7 @@ extension SessionLogs {
 
         private mutating func append(_ logged: LoggedSessionEntry) throws(ByteReader.Failure) {
             guard logged.index < last?.next ?? 0 else { throw .malformed("an entry belongs to no session log") }
-            last?.log.append(logged.entry.encode(timestamp: logged.timestamp))
+            last?.log.append(Array(logged.encoded))
         }
 
         private mutating func finishLast() throws(ByteReader.Failure) {

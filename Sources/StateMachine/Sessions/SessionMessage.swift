@@ -25,6 +25,14 @@ public struct SessionMessage: Sendable, Equatable {
 extension SessionMessage: ByteEncodable {
     func encode(into writer: inout ByteWriter) { writer.append(kind: Self.mark, isOpaque, id, data) }
 
+    /// The message as a log keeps it.
+    func encode(timestamp: UInt64) -> [UInt8] {
+        var writer = ByteWriter(reserving: 32 + byteCount)
+        writer.append(timestamp)
+        encode(into: &writer)
+        return writer.bytes
+    }
+
     /// The data shares the reader's bytes.
     /// - Parameter validates: false for a stored message, so that reading it takes O(1).
     init(reading reader: inout ByteReader, validates: Bool = true) throws(ByteReader.Failure) {

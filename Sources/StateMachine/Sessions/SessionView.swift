@@ -68,7 +68,7 @@ public struct SessionView {
         guard let block = log.spans(overlapping: index..<index + 1).first.flatMap({ loaded[$0.id] }) else {
             preconditionFailure("entry \(index) of a session log is not loaded")
         }
-        return block.entry(at: index)
+        return LoggedSessionEntry(index: index, stored: block[index], in: block)
     }
 
     /// The entry at `index` if it has this hash; `nil` if it was dropped, or another log has the name now.
@@ -77,18 +77,11 @@ public struct SessionView {
         guard indexes.contains(index) else { return nil }
         let found = self[index]
         if epoch > SessionHeader.implied.epoch, epoch <= revision { return found }
-        let encoded = found.entry.encode(timestamp: found.timestamp)
-        return StateHash.sessionEntry(encoded, index: index).low == hash ? found : nil
+        return StateHash.sessionEntry(Array(found.encoded), index: index).low == hash ? found : nil
     }
 }
 
 extension LoadedBlock {
-    fileprivate func entry(at index: UInt64) -> LoggedSessionEntry {
-        var entry = SessionLog.decoded(index, self[index])
-        entry.block = self
-        return entry
-    }
-
     /// Decodes and validates entries; `nil` if one is missing or malformed.
     public func entries(in range: Range<UInt64>) -> [LoggedSessionEntry]? {
         // discarded: the caller reports the block as corrupt

@@ -38,7 +38,7 @@ public struct SessionWrite: Sendable, Equatable {
 
     /// The size of messages, state changes and keys, in bytes.
     public var byteCount: Int {
-        messages.reduce(keyTransaction.byteCount) { $0 + $1.byteCount }
+        messages.reduce(keys.isEmpty ? 0 : keyTransaction.byteCount) { $0 + $1.byteCount }
             + stateChanges.reduce(0) { $0 + $1.name.count + ($1.value?.count ?? 0) }
     }
 
