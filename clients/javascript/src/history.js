@@ -7,9 +7,9 @@ import { encode } from "./json.js";
 /** @typedef {import("./wire.js").Integer} Integer */
 /** @typedef {import("./conversation.js").ReadPage} ReadPage */
 /** @typedef {{ head: import("./conversation.js").Head, entries: any[] }} Loaded */
-/** @typedef {{ entries: any[], size: number, epoch: Integer, revision: Integer }} Cached */
+/** @typedef {{ entries: any[], size: number, epoch: Integer }} Cached */
 
-/** Sizes are characters of JSON. A smaller log costs less to read again than a second request. */
+/** Sizes are characters of JSON. A smaller log costs less to read again than to cache. */
 const MIN_SIZE = 16 * 1024;
 const MAX_TOTAL_SIZE = 32 * 1024 * 1024;
 
@@ -26,7 +26,7 @@ export class Histories {
     const size = refreshed ? cached.size + sizeOf(entries.slice(cached.entries.length)) : sizeOf(entries);
     this.#forget(name);
     if (size >= MIN_SIZE && size <= MAX_TOTAL_SIZE) {
-      this.#cached.set(name, { entries, size, epoch: head.epoch, revision: head.revision });
+      this.#cached.set(name, { entries, size, epoch: head.epoch });
       this.#size += size;
     }
     for (const oldest of this.#cached.keys()) {
@@ -34,15 +34,6 @@ export class Histories {
       this.#forget(oldest);
     }
     return { head, entries: structuredClone(entries) };
-  }
-
-  /**
-   * No trim lies between the revision that a successful write expected and its own.
-   * @param {string} name @param {Integer | "*" | undefined} expectedRevision @param {Integer} revision
-   */
-  noteWrite(name, expectedRevision, revision) {
-    const cached = this.#cached.get(name);
-    if (cached && cached.revision === expectedRevision) cached.revision = revision;
   }
 
   /** @param {string} name */
@@ -59,14 +50,11 @@ const sizeOf = (entries) => entries.reduce((size, entry) => size + encode(entry)
  * Undefined if the log was truncated, restored from a backup or trimmed, or if more than a page is new.
  * @param {Cached} cached @param {ReadPage} readPage @returns {Promise<Loaded | undefined>}
  */
-async function refresh({ entries, epoch, revision }, readPage) {
+async function refresh({ entries, epoch }, readPage) {
   const last = entries.at(-1);
   const tail = await readPage({ start_after: last.index ? last.index - 1 : null, limit: PAGE_ENTRIES, state: true });
   if (tail.epoch !== epoch || tail.next !== null || tail.entries[0]?.timestamp !== last.timestamp) return undefined;
-  if (tail.revision !== revision) {
-    const front = await readPage({ limit: 1, fields: "index" });
-    if (front.epoch !== epoch || front.entries[0]?.index !== entries[0].index) return undefined;
-  }
+  if (tail.firstIndex !== entries[0].index) return undefined;
   const head = { revision: tail.revision, epoch, nextIndex: tail.next_index, state: tail.state ?? {} };
   return { head, entries: entries.concat(tail.entries.slice(1)) };
 }

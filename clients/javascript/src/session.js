@@ -343,16 +343,15 @@ export class Session {
     const body = writeBody(entries, options, more);
     const headers = { ...ifRevision(options.ifRevision), "Content-Type": "application/json" };
     const request = { ...this.#request("write to", "POST", ["next_index", "revision", "epoch"]), headers };
-    const written = writtenOf((await this.#transport.write({ ...request, body }, options)).json);
-    this.#transport.histories.noteWrite(this.name, options.ifRevision, written.revision);
-    return written;
+    return writtenOf((await this.#transport.write({ ...request, body }, options)).json);
   }
 
   /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] */
   async #page(query, signal) {
     const request = this.#request("read", "GET", ["entries", "next", "revision", "epoch"], "/entries");
     const { json, headers } = await this.#transport.call({ ...request, query }, { signal });
-    return { ...json, storeRevision: parse(headers.get("Raftd-Revision") ?? "null") };
+    const firstIndex = parse(headers.get("Raftd-First-Index") ?? "null");
+    return { ...json, firstIndex, storeRevision: parse(headers.get("Raftd-Revision") ?? "null") };
   }
 
   /** @param {string[]} expects @param {string} rest @param {CallOptions} [options] */

@@ -37,6 +37,7 @@ class View:
     epoch: int
     next_index: int
     store_revision: int | None
+    first_index: int | None
 
     def data(self) -> list[Any]:
         """Of the messages. Steps are skipped."""
@@ -53,10 +54,9 @@ def page(session: str, fields: str | None, limit: int, before: int | None) -> Ca
     return _page(session, query(order="desc", start_after=before, limit=limit, fields=fields, state=state))
 
 
-def page_from(session: str, fields: str, limit: int, start: int, with_state: bool) -> Call[tuple[View | None, bool]]:
+def page_from(session: str, fields: str, limit: int, start: int) -> Call[tuple[View | None, bool]]:
     """The entries from an index on, oldest first, and whether there are more."""
-    state = "true" if with_state else None
-    return _page(session, query(start_after=start - 1 if start else None, limit=limit, fields=fields, state=state))
+    return _page(session, query(start_after=start - 1 if start else None, limit=limit, fields=fields, state="true"))
 
 
 def _page(session: str, parameters: str) -> Call[tuple[View | None, bool]]:
@@ -65,7 +65,8 @@ def _page(session: str, parameters: str) -> Call[tuple[View | None, bool]]:
         if document["revision"] is None:
             return None, False
         store_revision = int(text) if (text := answer.headers.get("raftd-revision")) else None
-        head = document["revision"], document["epoch"], document["next_index"], store_revision
+        first_index = int(text) if (text := answer.headers.get("raftd-first-index")) else None
+        head = document["revision"], document["epoch"], document["next_index"], store_revision, first_index
         return View(document["entries"], document.get("state") or {}, *head), document["next"] is not None
 
     return Call(Request(f"read session {session}", "GET", f"{path_of(session)}/entries{parameters}"), read)

@@ -42,7 +42,7 @@ async def adk(client, prefix, is_exclusive, text):
 @pytest.mark.parametrize(
     ("turn", "is_exclusive", "expected_requests", "max_sent", "max_received"),
     [
-        (openai, False, 4, 300, 1100),
+        (openai, False, 3, 300, 1100),
         (openai, True, 6, 400, 1400),
         (claude, False, 3, 1100, 1400),
         (claude, True, 6, 1200, 1900),

@@ -138,7 +138,6 @@ class Conversation:
                     raise writes.changed(self._subject, present.revision or None) from None
                 known = present
             else:
-                self._history.note_write(known.revision, result.revision)
                 self._known = known.after_write(write, result)
                 self._saw(result)
                 return
@@ -184,9 +183,7 @@ class Conversation:
             while True:
                 call = writes.write(self.name, body, expected, self.exists)
                 try:
-                    result = await self._send(write, named(call, new_key()))
-                    self._history.note_write(expected, result.revision)
-                    return result
+                    return await self._send(write, named(call, new_key()))
                 except SessionChanged:
                     if head is None or (expected := await self._revision_at(*head[1:])) is None:
                         raise

@@ -4,7 +4,7 @@ Each load reads the log linearizably from the last cached entry on. The cached e
 
 - not truncated or recreated: it has the same epoch;
 - not restored from an older backup: that entry is the same, including its timestamp;
-- not trimmed: it has the same first index. That takes a second request, unless all changes since are known.
+- not trimmed: it has the same first index. Servers before 0.6 do not report it, so nothing is cached.
 """
 
 import marshal
@@ -20,7 +20,7 @@ from .._session_views import PAGE_ENTRIES, View
 
 FIELDS = "index,id,data,timestamp"
 MIN_CACHED_BYTES = 16 * 1024
-"""A smaller log costs less to read again than a second request."""
+"""A smaller log costs less to read again than to cache."""
 
 
 class _Cached(NamedTuple):
@@ -28,8 +28,6 @@ class _Cached(NamedTuple):
     """Marshaled, since callers may modify what they get, and this is the fastest deep copy."""
     last_index: int
     epoch: int
-    revision: int
-    """At this revision the log began with these rows."""
 
 
 # By client, since programs create an adapter for each request.
@@ -46,39 +44,27 @@ class History:
         if (cached := self._cache.get(self._name)) and (view := await self._refresh(cached)):
             return view
         view = await logs.read(self._transport, self._name, FIELDS)
-        if view is not None and len(rows := marshal.dumps(view.rows)) >= MIN_CACHED_BYTES:
+        if view is not None and view.first_index is not None and len(rows := marshal.dumps(view.rows)) >= MIN_CACHED_BYTES:
             self._store(view, rows)
         else:
             self.forget()
         return view
-
-    def note_write(self, expected_revision: int | None, revision: int) -> None:
-        """A conditional write has succeeded, so no trim lies between these revisions."""
-        if (cached := self._cache.get(self._name)) and cached.revision == expected_revision:
-            self._cache.put(self._name, cached._replace(revision=revision), len(cached.rows))
 
     def forget(self) -> None:
         self._cache.put(self._name, None)
 
     async def _refresh(self, cached: _Cached) -> View | None:
         """None if the cached entries are invalid, or more than a page is new."""
-        call = views.page_from(self._name, FIELDS, PAGE_ENTRIES, cached.last_index, with_state=True)
+        call = views.page_from(self._name, FIELDS, PAGE_ENTRIES, cached.last_index)
         tail, has_more = await self._transport.call(call)
         if tail is None or has_more or tail.epoch != cached.epoch:
             return None
         rows: list[dict[str, Any]] = marshal.loads(cached.rows)
-        if tail.rows[:1] != rows[-1:]:
-            return None
-        if tail.revision != cached.revision and not await self._begins_at(rows[0]["index"], cached.epoch):
+        if tail.rows[:1] != rows[-1:] or tail.first_index != rows[0]["index"]:
             return None
         view = replace(tail, rows=rows + tail.rows[1:])
         self._store(view, marshal.dumps(view.rows) if len(tail.rows) > 1 else cached.rows)
         return view
 
-    async def _begins_at(self, index: int, epoch: int) -> bool:
-        """The first index never decreases within an epoch, so True also holds for any earlier read."""
-        front, _ = await self._transport.call(views.page_from(self._name, "index", 1, 0, with_state=False))
-        return front is not None and front.epoch == epoch and front.rows == [{"index": index}]
-
     def _store(self, view: View, rows: bytes) -> None:
-        self._cache.put(self._name, _Cached(rows, view.rows[-1]["index"], view.epoch, view.revision), len(rows))
+        self._cache.put(self._name, _Cached(rows, view.rows[-1]["index"], view.epoch), len(rows))
