@@ -257,7 +257,7 @@ struct SessionLogTests {
             for (log, first, model) in logs {
                 var found: [SessionEntry] = []
                 log.forEach(from: 0) { index, encoded in
-                    let logged = SessionLog.decoded(index, encoded)
+                    let logged = LoggedSessionEntry(index: index, stored: encoded)
                     #expect(logged.index == first + UInt64(found.count), "seed \(seed)")
                     found.append(logged.entry)
                     return true
