@@ -47,9 +47,10 @@ enum FlagName: String, CaseIterable, Sendable {
     case logFormat = "log-format"
     case config
 
-    /// The alias of `--session-db-path`. It has no variable: earlier releases ignored `RAFTD_DATA_DIR`, so obeying it
-    /// could start an upgraded node on an empty directory.
+    /// The alias of `--session-db-path`.
     static let dataDirectoryAlias: String = "data-dir"
+    /// The variable of the alias. `Settings.dataPath` decides whether it applies.
+    static let dataDirectoryVariable: String = "RAFTD_DATA_DIR"
 
     static var dataDirectoryNames: NameSpecification {
         [.customLong(sessionDBPath.rawValue), .customLong(dataDirectoryAlias)]

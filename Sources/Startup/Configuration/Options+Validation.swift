@@ -63,7 +63,7 @@ extension Options {
         security = try SecurityOptions(settings)
         logLevel = try settings.choice(.logLevel, synonyms: ["warn": .warning]) ?? .info
         logFormat = try settings.choice(.logFormat) ?? .text
-        let data = try settings.dataPath(nodeID: nodeID)
+        let data = try settings.dataPath(nodeID: nodeID, isMember: settings[.clusterPort] != nil)
         sessionDBPath = data.path
         literalWarnings = [data.warning, Self.sessionLogWarning(settings)].compactMap(\.self)
         unknownVariables = settings.unknownVariables

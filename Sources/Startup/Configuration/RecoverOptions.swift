@@ -13,7 +13,7 @@ public struct RecoverOptions: Sendable, Equatable {
     /// - Throws: for an invalid value, or without `--force-single`.
     init(_ settings: Settings, _ flags: RecoverFlags) throws(StartFailure) {
         nodeID = try Options.nodeID(settings)
-        sessionDBPath = try settings.dataPath(nodeID: nodeID).path
+        sessionDBPath = try settings.dataPath(nodeID: nodeID, isMember: true).path
         advertiseAddress = try settings.address(.advertiseAddress)
         isConfirmed = flags.yes
         guard flags.forceSingle else {

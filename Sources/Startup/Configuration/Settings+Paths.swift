@@ -18,9 +18,47 @@ extension Settings {
         try list(flag).map { surroundings.exists($0) ? $0 : expanded($0) }
     }
 
-    /// `--session-db-path`. Releases before 0.5 took it literally, so a literal path that has this node's data wins.
-    func dataPath(nodeID: String) throws(StartFailure) -> (path: String, warning: String?) {
-        guard let setting = self[.sessionDBPath] else { return (Options.Default.sessionDBPath, nil) }
+    /// The data directory, and a warning if it may not be the intended one.
+    typealias DataPath = (path: String, warning: String?)
+
+    /// Releases before 0.6 ignored `RAFTD_DATA_DIR`. So that an upgraded node keeps its data, that variable yields to
+    /// `--session-db-path` from any source, and to this node's data in the default directory.
+    /// - Throws: also if both directories have data, since either may be the current one.
+    func dataPath(nodeID: String, isMember: Bool) throws(StartFailure) -> DataPath {
+        if let setting = self[.sessionDBPath] {
+            let data: DataPath = try dataPath(setting, nodeID: nodeID)
+            guard let alias = dataAlias, alias.text != setting.text else { return data }
+            return (data.path, data.warning ?? "\(alias.description) is ignored: \(setting.description) overrides it")
+        }
+        let fallback: String = Options.Default.sessionDBPath
+        guard let alias = dataAlias else { return (fallback, nil) }
+        func directory(in parent: String) -> String {
+            DataDirectory.path(sessionDBPath: parent, memberID: isMember ? nodeID : nil)
+        }
+        func hasData(_ path: String) -> Bool {
+            ["\(path)/\(FormatFile.path)", DataDirectory.recoveringPath(of: path)].contains(where: surroundings.exists)
+        }
+        let old: String = directory(in: fallback)
+        let new: String = directory(in: expanded(alias.text))
+        guard old != new, hasData(old) else { return try dataPath(alias, nodeID: nodeID) }
+        guard !hasData(new) else {
+            throw alias.refusal("and the default \(fallback) both have data of this node: choose one with --data-dir")
+        }
+        let advice: String = "stop the node, and move that directory to \(Printable.text(new))"
+        return (fallback, "\(alias.description) is ignored, since this node has data in \(old): \(advice)")
+    }
+
+    /// `RAFTD_DATA_DIR`; nil if it is absent or empty.
+    private var dataAlias: Setting? {
+        let name: String = FlagName.dataDirectoryVariable
+        guard let text = surroundings.variable(name), !text.allSatisfy(\.isNewline) else { return nil }
+        var setting: Setting = Setting(.sessionDBPath, text, from: .environment)
+        setting.variable = name
+        return setting
+    }
+
+    /// Releases before 0.5 took the setting literally, so a literal path that has this node's data wins.
+    private func dataPath(_ setting: Setting, nodeID: String) throws(StartFailure) -> DataPath {
         guard !setting.text.isEmpty, !setting.text.utf8.contains(0) else {
             throw setting.refusal("is not a path: give a directory")
         }

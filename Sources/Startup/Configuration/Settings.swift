@@ -63,6 +63,8 @@ struct Setting: Sendable, Equatable {
     let text: String
     let literal: String
     let source: Source
+    /// The environment variable, if it is not the flag's own.
+    var variable: String?
 
     init(_ flag: FlagName, _ literal: String, from source: Source) {
         (self.flag, self.literal, self.source) = (flag, literal, source)
@@ -79,7 +81,7 @@ struct Setting: Sendable, Equatable {
         let value = Printable.text(text)
         return switch source {
         case .commandLine: flag.isSwitch ? "--\(flag.rawValue)" : "--\(flag.rawValue) \(value)"
-        case .environment: "\(flag.environmentName)=\(value)"
+        case .environment: "\(variable ?? flag.environmentName)=\(value)"
         case .file(let path): "\(path): \(flag.rawValue) \(value)"
         }
     }

@@ -34,7 +34,7 @@ struct UnknownVariable: Sendable, Equatable, CustomStringConvertible {
 
     /// - Parameter isSet: tells whether a flag has a value from any source.
     static func all(in surroundings: Surroundings, isSet: (FlagName) -> Bool) -> [UnknownVariable] {
-        let known = Set(FlagName.allCases.map(\.environmentName))
+        let known = Set(FlagName.allCases.map(\.environmentName) + [FlagName.dataDirectoryVariable])
         return surroundings.variableNames.sorted().compactMap { name in
             let plain = SavedText.trimmed(name).uppercased().replacing("-", with: "_")
             guard plain.hasPrefix(prefix), !known.contains(name) else { return nil }

@@ -55,7 +55,7 @@ import Testing
 
     @Test(arguments: [
         ("RAFTD_HTTP_CRET", FlagName.httpCert), ("RAFTD_SESION_DB_PATH", .sessionDBPath), ("raftd_node_id", .nodeID),
-        ("RAFTD_DATA_DIR", .sessionDBPath), ("\u{FEFF}RAFTD_CONFIG", .config), ("RAFTD_CLUSTER-CA", .clusterCA),
+        ("RAFTD_DATA_PATH", .sessionDBPath), ("\u{FEFF}RAFTD_CONFIG", .config), ("RAFTD_CLUSTER-CA", .clusterCA),
     ])
     func aMisspelledVariableNamesItsFlag(_ name: String, _ flag: FlagName) throws {
         let found = try options("--http-port 1", environment: [name: "x"]).unknownVariables
@@ -63,7 +63,7 @@ import Testing
     }
 
     @Test func aVariableWhoseFlagIsSetOnlyWarns() throws {
-        let read = try options("--http-port 1 --session-db-path /d", environment: ["RAFTD_DATA_DIR": "/d"])
+        let read = try options("--http-port 1 --session-db-path /d", environment: ["RAFTD_DATA_PATH": "/d"])
         #expect(read.unknownVariables.map(\.isCritical) == [false] && read.warnings.count == 1)
     }
 
