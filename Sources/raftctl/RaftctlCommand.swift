@@ -10,7 +10,8 @@ struct RaftctlCommand: ParsableCommand {
         abstract: "The command-line client of raftd, a replicated store for AI agents.",
         discussion: """
             --endpoints and the other options shared by all cluster commands can also come before the command. \
-            Durations are in seconds, or take the unit ms, s, m, h or d.
+            Durations are in seconds, or take the unit ms, s, m, h or d. `lease list`, `member list` and `key list` \
+            stand for `leases`, `members` and `list`.
 
             Exit status: 0 success, 1 failure, 2 key not found, 3 comparison failed, 64 usage error, 69 no reachable \
             node or no leader, 75 outcome of a write unknown, 77 token invalid or permission denied.
@@ -44,7 +45,7 @@ struct RaftctlCommand: ParsableCommand {
                     TakeBackupCommand.self, ListBackupsCommand.self, VerifyCommand.self, PruneCommand.self,
                     RestoreCommand.self, ExportCommand.self, ImportCommand.self,
                 ]),
-            CommandGroup(name: "Offline", subcommands: [InspectCommand.self]),
+            CommandGroup(name: "Offline", subcommands: [InspectCommand.self, VersionCommand.self]),
             CommandGroup(name: "Load", subcommands: [BenchCommand.self]),
         ]
     )
@@ -102,8 +103,10 @@ extension RaftctlCommand {
 
     /// The advice for an error that a value with a leading dash may have caused; otherwise empty.
     private static func dashHint(for message: String, words: [String]) -> String {
-        // Options have exactly two dashes, and `-` alone is standard input.
-        let hasDashedValue: Bool = words.prefix { $0 != "--" }.contains { $0.prefixMatch(of: /-([^-]|--)/) != nil }
+        // Options other than -o have exactly two dashes, and `-` alone is standard input.
+        let hasDashedValue: Bool = words.prefix { $0 != "--" }.contains {
+            $0.prefixMatch(of: /-([^-]|--)/) != nil && CommandPath.globalOptionLength($0) == nil
+        }
         guard hasDashedValue else { return "" }
         if message.hasPrefix("Missing value") { return " (write a value that begins with - as --option=-value)" }
         let isAboutArguments: Bool = message.hasPrefix("Unknown option") || message.hasPrefix("Missing expected")

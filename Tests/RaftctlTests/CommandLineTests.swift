@@ -18,7 +18,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("frobnicate", "Unexpected argument 'frobnicate': see raftctl --help"),
+        ("frobnicate", "Unknown command 'frobnicate'. See raftctl --help"),
         ("get", "Missing expected argument '<key>': see raftctl get --help"),
         ("get k --timeout 0", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
         ("put k v --frobnicate", "Unknown option '--frobnicate': see raftctl put --help"),
@@ -31,8 +31,15 @@ import Testing
             "Missing expected argument '<key>' (put -- before a key or value that begins with -): see raftctl get --help"
         ),
         ("stauts", "Unknown command 'stauts'. Did you mean 'raftctl status'? See raftctl --help"),
-        ("--ca c member list", "Unknown command 'member'. Did you mean 'raftctl members'? See raftctl --help"),
+        ("--ca c member", "Unknown command 'member'. Did you mean 'raftctl members'? See raftctl --help"),
         ("token delete z", "Unknown command 'delete'. Did you mean 'raftctl token revoke'? See raftctl token --help"),
+        ("lease", "Unknown command 'lease'. Did you mean 'raftctl leases'? See raftctl --help"),
+        ("leav n1", "Unknown command 'leav'. See raftctl --help"),
+        ("remove n1", "Unknown command 'remove'. See raftctl --help"),
+        ("get -o json", "Missing expected argument '<key>': see raftctl get --help"),
+        ("log a --all --limit 1", "--all cannot be combined with --limit: see raftctl log --help"),
+        ("session list --limit 0", "--limit must be at least 1: see raftctl session list --help"),
+        ("backup list --repo /r", "to list a repository, run raftctl backups: see raftctl backup --help"),
         ("--timeout 2h get k", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
         (
             "status --endpoints ftp://n1:7001",
@@ -68,7 +75,7 @@ import Testing
     }
 
     @Test func everySharedOptionIsGlobal() {
-        let listed = ClusterOptions.helpMessage(columns: 1000).matches(of: /\n  (--[a-z-]+)( <)?/)
+        let listed = ClusterOptions.helpMessage(columns: 1000).matches(of: /\n  (?:-o, )?(--[a-z-]+)( <)?/)
         let options = Dictionary(uniqueKeysWithValues: listed.map { (String($0.1), $0.2 != nil) })
         #expect(options == CommandPath.globalOptions)
     }

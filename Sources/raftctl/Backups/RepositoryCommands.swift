@@ -12,7 +12,7 @@ struct ListBackupsCommand: ParsableCommand {
     @OptionGroup var repository: RepositoryOptions
     @OptionGroup var selection: SelectionOptions
 
-    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
+    @Option(name: OutputFormat.names, help: OutputFormat.help)
     var output: OutputFormat = .table
 
     func run() throws {
@@ -99,7 +99,7 @@ struct PruneCommand: ParsableCommand {
     @Flag(help: "Report what would be removed, without changing anything.")
     var dryRun: Bool = false
 
-    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
+    @Option(name: OutputFormat.names, help: OutputFormat.help)
     var output: OutputFormat = .table
 
     func run() throws {

@@ -62,7 +62,7 @@ struct RestoreCommand: ParsableCommand {
     @Option(help: ArgumentHelp("The new node's cluster port, if --advertise-addr is omitted.", valueName: "port"))
     var clusterPort: UInt16?
 
-    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
+    @Option(name: OutputFormat.names, help: OutputFormat.help)
     var output = OutputFormat.table
 
     @OptionGroup(title: "Importing an etcd file") var importing: ImportOptions

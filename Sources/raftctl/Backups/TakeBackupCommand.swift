@@ -57,6 +57,9 @@ struct TakeBackupCommand: ClusterCommand {
             return
         }
         guard try file != nil || repository.location() != nil else { throw ValidationError("give a FILE, or --repo") }
+        guard repository.repo == nil || !CommandPath.listVerbs.contains(file ?? "") else {
+            throw ValidationError("to list a repository, run raftctl backups")
+        }
         guard !usesFile || file != nil && !usesRepository else {
             throw ValidationError(
                 "FILE, --contents and --without-contents cannot be combined with a repository or its retention")
@@ -81,6 +84,7 @@ struct TakeBackupCommand: ClusterCommand {
         guard let file else {
             return try backUp(to: RepositoryDestination(try repository.open(mayCreate: true)), client)
         }
+        ListingNotice.misplacedVerb(file, takenAs: "the output file", toList: "backups", run: "backups")
         let destination = try FileDestination(
             file, contents: contents, omitsContents: withoutContents, acceptsPartial: allowMissingContents)
         let start = try BackupHold.begin(client, interval: every?.seconds)

@@ -28,7 +28,7 @@ struct VerifyCommand: ParsableCommand {
     @OptionGroup var repository: RepositoryOptions
     @OptionGroup var selection: SelectionOptions
 
-    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
+    @Option(name: OutputFormat.names, help: OutputFormat.help)
     var output: OutputFormat = .table
 
     func validate() throws {

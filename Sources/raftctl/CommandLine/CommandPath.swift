@@ -1,18 +1,18 @@
 import ArgumentParser
-import Console
 
-/// Locates the command in a command line before it is parsed, to accept options before it and to suggest a name for a
-/// misspelled one.
+/// Locates the command in a command line before it is parsed, to accept options before it and `NOUN list`, and to report
+/// a misspelled one.
 enum CommandPath {
     /// A word that is not a command of its group.
     struct UnknownCommand: Error, CustomStringConvertible {
         /// The group as it is typed, such as `raftctl token`.
         let group: String
         let word: String
-        let suggestion: String
+        let suggestion: String?
 
         var description: String {
-            "Unknown command '\(ByteArgument.shown(word))'. Did you mean '\(group) \(suggestion)'? See \(group) --help"
+            let question: String = suggestion.map { " Did you mean '\(group) \($0)'?" } ?? ""
+            return "Unknown command '\(ByteArgument.shown(word))'.\(question) See \(group) --help"
         }
     }
 
@@ -22,48 +22,60 @@ enum CommandPath {
         "--insecure": false,
     ]
 
-    /// Words that other tools use for the same command.
-    private static let synonyms: [Set<String>] = [
-        ["del", "delete", "rm", "remove", "revoke"], ["list", "ls"], ["create", "new", "add"], ["put", "set", "write"],
-        ["get", "show", "read"], ["backup", "snapshot"],
+    static let listVerbs: Set<String> = ["list", "ls"]
+
+    /// The command that `NOUN list` stands for. Commands that take `list` as their argument, such as `sessions`, cannot
+    /// be here.
+    private static let listings: [String: [String]] = [
+        "member": ["members"], "members": ["members"], "node": ["members"], "nodes": ["members"],
+        "event": ["events"], "events": ["events"], "key": ["list"], "keys": ["list"], "kv": ["list"],
+        "lease": ["leases"], "locks": ["leases"], "conversation": ["sessions"], "conversations": ["sessions"],
+        "logs": ["sessions"], "tags": ["heaps"], "tokens": ["token", "list"], "backups": ["backups"],
     ]
 
-    /// Returns the words with the global options moved from before the command to after it.
-    /// - Throws: if a word is not a command but resembles one. The parser reports all other errors.
+    /// The number of words in the global option that begins with `word`; nil if it is none.
+    static func globalOptionLength(_ word: String) -> Int? {
+        if OutputFormat.isJoinedOption(word) { return 1 }
+        let name: String = String(word.prefix { $0 != "=" })
+        return globalOptions[name == "-o" ? "--output" : name].map { $0 && name == word ? 2 : 1 }
+    }
+
+    /// Returns the words with `NOUN list` resolved, and the global options moved from before the command to after it.
+    /// - Throws: if a word is not a command. The parser reports all other errors.
     static func normalized(_ words: [String], root: any ParsableCommand.Type) throws(UnknownCommand) -> [String] {
         var rest: ArraySlice<String> = words[...]
         var path: [String] = []
-        var options: [String] = []
+        var options: [String] = takeGlobalOptions(from: &rest)
         var commands: [any ParsableCommand.Type] = root.configuration.subcommands
-        while !commands.isEmpty, let word = rest.first {
-            if let takesValue = globalOptions[String(word.prefix { $0 != "=" })] {
-                let count: Int = takesValue && !word.contains("=") ? 2 : 1
-                options += rest.prefix(count)
-                rest = rest.dropFirst(count)
-            } else if let command = commands.first(where: { names(of: $0).contains(word) }) {
-                path.append(rest.removeFirst())
-                commands = command.configuration.subcommands
-            } else {
-                guard let suggestion = suggestion(for: word, among: commands.flatMap(names)) else { break }
-                let group: String = (names(of: root) + path).joined(separator: " ")
-                throw UnknownCommand(group: group, word: word, suggestion: suggestion)
+        while !commands.isEmpty, let word = rest.first, !word.hasPrefix("-"), word != "help" {
+            rest.removeFirst()
+            options += takeGlobalOptions(from: &rest)
+            let listing: [String]? = path.isEmpty ? listings[word] : nil
+            if let listing, listVerbs.contains(rest.first ?? "") { return listing + options + rest.dropFirst() }
+            guard let command = commands.first(where: { $0.names.contains(word) }) else {
+                throw UnknownCommand(
+                    group: (root.names + path).joined(separator: " "), word: word,
+                    suggestion: CommandSuggestion.name(for: word, among: commands, isInGroup: !path.isEmpty)
+                        ?? listing?.first)
             }
+            path.append(word)
+            commands = command.configuration.subcommands
         }
         // Without a command, the error should be about the next word, not about the options.
         return commands.isEmpty ? path + options + rest : path + rest
     }
 
-    private static func names(of command: any ParsableCommand.Type) -> [String] {
-        [command.configuration.commandName].compactMap { $0 } + command.configuration.aliases
-    }
-
-    private static func suggestion(for typed: String, among names: [String]) -> String? {
-        guard !typed.hasPrefix("-"), typed != "help", typed.utf8.count <= 32 else { return nil }
-        let word: String = typed.lowercased()
-        if let synonym = names.first(where: { name in synonyms.contains { $0.isSuperset(of: [name, word]) } }) {
-            return synonym
+    private static func takeGlobalOptions(from words: inout ArraySlice<String>) -> [String] {
+        var options: [String] = []
+        while let count: Int = words.first.flatMap(globalOptionLength) {
+            options += words.prefix(count)
+            words = words.dropFirst(count)
         }
-        let nearest: String? = names.min { Spelling.distance(word, $0) < Spelling.distance(word, $1) }
-        return nearest.flatMap { Spelling.distance(word, $0) <= (word.count < 5 ? 1 : 2) ? $0 : nil }
+        return options
     }
+}
+
+extension ParsableCommand {
+    /// The command's name, then its aliases.
+    static var names: [String] { [configuration.commandName].compactMap { $0 } + configuration.aliases }
 }

@@ -3,20 +3,37 @@ import Bytes
 import Console
 import HTTP
 
-/// `raftctl del`: deletes a key.
+/// `raftctl del`: deletes a key, or all keys with a prefix.
 struct DeleteCommand: ClusterCommand {
     static let configuration = CommandConfiguration(
-        commandName: "del", abstract: "Deletes a key. Succeeds if the key does not exist.",
-        discussion: "Exit status 3 if --if-revision does not match, 75 if the outcome is unknown.",
+        commandName: "del", abstract: "Deletes a key, or all keys with a prefix. Succeeds if none exists.",
+        discussion: """
+            A prefix is deleted in batches of up to 10,000 keys. Exit status 3 if --if-revision does not match, 75 if \
+            the outcome is unknown.
+            """,
         aliases: ["delete"])
 
-    @Argument(help: "The key.")
+    @Argument(help: "The key, or with --prefix a non-empty prefix.")
     var key: String
+
+    @Flag(help: "Delete all keys that begin with the argument.")
+    var prefix: Bool = false
 
     @OptionGroup var write: WriteOptions
     @OptionGroup var cluster: ClusterOptions
 
+    func validate() throws {
+        guard prefix else { return }
+        // An unset shell variable must not delete every key.
+        guard !key.isEmpty else { throw ValidationError("the prefix is empty, which would match every key") }
+        try write.validateForPrefix(of: "key")
+    }
+
     func run(on client: ClusterClient) throws {
+        guard !prefix else {
+            let target: String = "/v1/kv?prefix=\(RequestTarget.percentEncoded(key.utf8))"
+            return try deleteInBatches(target, of: "key", write, on: client)
+        }
         let request = HTTPClientRequest(.delete, APIPath.key(key), headers: write.headers)
         let document = try client.send(request, effect: .once).document()
         switch cluster.output {

@@ -29,7 +29,7 @@ struct InspectCommand: ParsableCommand {
             "Also show the keys with this prefix, and their values; \"\" for all.", valueName: "prefix"))
     var data: String?
 
-    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
+    @Option(name: OutputFormat.names, help: OutputFormat.help)
     var output = OutputFormat.table
 
     func run() throws {

@@ -22,12 +22,16 @@ struct LeasesCommand: ClusterCommand {
     func run(on client: ClusterClient) throws {
         let target = "/v1/leases?prefix=\(RequestTarget.percentEncoded(prefix.utf8))"
         let list = PagedList(target: target, member: "leases", isStale: stale)
-        try list.show(on: client, as: cluster.output, columns: ["LEASE", "OWNER", "TOKEN", "TTL", "VALUE"]) { lease in
+        let columns: [String] = ["LEASE", "OWNER", "TOKEN", "TTL", "VALUE"]
+        let outcome: PagedList.Outcome = try list.show(on: client, as: cluster.output, columns: columns) { lease in
             let text = { (name: String) in ShownText.shown(lease[name]?.string) }
             return [
                 text("name"), text("owner"), lease["token"]?.uint64.map(String.init) ?? "-",
                 lease["ttl"]?.double.map(Printable.duration(seconds:)) ?? "-", text("value"),
             ]
+        }
+        if outcome.count == 0 {
+            ListingNotice.misplacedVerb(prefix, takenAs: "a prefix", toList: "leases", run: "leases")
         }
     }
 }

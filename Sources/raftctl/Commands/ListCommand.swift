@@ -36,7 +36,7 @@ struct ListCommand: ClusterCommand {
         let target = "/v1/kv?prefix=\(RequestTarget.percentEncoded(prefix.utf8))\(keysOnly ? "&values=false" : "")"
         var rows = [["KEY", "REVISION", "VALUE"]]
         let list = PagedList(target: target, member: "entries", isStale: stale, startAfter: startAfter)
-        try list.forEach(on: client, limit: limit ?? .max) { item in
+        let outcome: PagedList.Outcome = try list.forEach(on: client, limit: limit ?? .max) { item in
             guard let entry = item.object else { return }
             if let line = line(entry) {
                 Console.say(line)
@@ -45,6 +45,10 @@ struct ListCommand: ClusterCommand {
             }
         }
         if cluster.output == .table, !keysOnly, rows.count > 1 { Console.say(TextTable(rows).text) }
+        guard outcome.isCut else { return }
+        ListingNotice.cut(
+            "more keys are not shown: raise --limit, or continue with --start-after",
+            isExpected: cluster.output == .json || keysOnly)
     }
 
     /// The line for an entry in a format without columns, which can be printed at once; else nil.

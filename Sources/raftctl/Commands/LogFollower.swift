@@ -28,6 +28,8 @@ final class LogFollower {
             next > first, next - first > limit
         {
             position = "start_after=\(next - UInt64(limit) - 1)&epoch=\(summary["epoch"]?.uint64 ?? 0)"
+            ListingNotice.cut(
+                LogCommand.notice(omitted: next - first - UInt64(limit)), isExpected: cluster.output == .json)
         }
         try client.followEvents(of: "session \(session)", at: cluster.endpoints) {
             HTTPClientRequest(.get, "\(path)/stream?live=sse&\(self.position)")
@@ -52,8 +54,7 @@ final class LogFollower {
 
     private func line(_ value: JSONValue) -> String {
         guard cluster.output == .table, let entry = value.object else { return value.text }
-        let text = entry["data"]?.text ?? entry["data_text"]?.string ?? entry["code"]?.string ?? ""
-        let shown = ShownText.shown(Array(text.utf8), limit: .max)
+        let shown: String = MessageText.line(of: entry, limit: .max)
         return "\(entry["index"]?.uint64 ?? 0)  \(entry["timestamp"]?.string ?? "-")  \(shown)"
     }
 }

@@ -54,6 +54,13 @@ struct WriteOptions: ParsableArguments {
 
     @OptionGroup var idempotency: IdempotencyOptions
 
+    /// Rejects both options: deleting a prefix takes several requests.
+    func validateForPrefix(of noun: String) throws {
+        guard ifRevision == nil, idempotency.idempotencyKey == nil else {
+            throw ValidationError("--if-revision and --idempotency-key apply to one \(noun), not to --prefix")
+        }
+    }
+
     var headers: [HTTPHeader] {
         [idempotency.header] + (ifRevision.map { [HTTPHeader("If-Match", "\"\($0)\"")] } ?? [])
     }

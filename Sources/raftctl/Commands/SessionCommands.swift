@@ -12,6 +12,9 @@ struct SessionsCommand: ClusterCommand {
     @Argument(help: "The name prefix. Omit it to list all.")
     var prefix = ""
 
+    @Option(help: ArgumentHelp("The maximum number of session logs.", valueName: "n"))
+    var limit: Int?
+
     @Flag(help: "List the most recently changed first.")
     var recent: Bool = false
 
@@ -20,12 +23,22 @@ struct SessionsCommand: ClusterCommand {
 
     @OptionGroup var cluster: ClusterOptions
 
+    func validate() throws {
+        guard limit ?? 1 > 0 else { throw ValidationError("--limit must be at least 1") }
+    }
+
     func run(on client: ClusterClient) throws {
         let prefix = RequestTarget.percentEncoded(prefix.utf8)
         let target: String = "/v1/sessions?detail=true&prefix=\(prefix)\(recent ? "&order=changed" : "")"
         let list = PagedList(target: target, member: "sessions", isStale: stale)
         let columns = ["SESSION", "ENTRIES", "LATEST HEAP", "LAST ENTRY", "FORKED FROM", "SIZE"]
-        try list.show(on: client, as: cluster.output, columns: columns, SessionsCommand.row)
+        let outcome: PagedList.Outcome = try list.show(
+            on: client, limit: limit ?? .max, as: cluster.output, columns: columns, SessionsCommand.row)
+        if outcome.isCut {
+            ListingNotice.cut("more session logs are not shown: raise --limit", isExpected: cluster.output == .json)
+        } else if outcome.count == 0 {
+            ListingNotice.misplacedVerb(self.prefix, takenAs: "a prefix", toList: "session logs", run: "sessions")
+        }
     }
 
     private static func row(_ session: JSONObject) -> [String] {
@@ -38,55 +51,6 @@ struct SessionsCommand: ClusterCommand {
             origin.map { "\(ShownText.shown($0["session"]?.string)) through \($0["through"]?.uint64 ?? 0)" } ?? "-",
             session["size"]?.uint64.map(Printable.size) ?? "-",
         ]
-    }
-}
-
-/// `raftctl log`: the entries of a session log.
-struct LogCommand: ClusterCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "log", abstract: "Shows the entries of a session log, newest first.",
-        discussion: "JSON output has one object per line, with the full code. Exit status 2 if the log does not exist.")
-
-    @Argument(help: "The session.")
-    var session: String
-
-    @Option(
-        help: ArgumentHelp("The maximum number of stored entries: by default 50, or all with --follow.", valueName: "n")
-    )
-    var limit: Int?
-
-    @Flag(
-        name: .shortAndLong,
-        help:
-            "Print entries oldest first until the log is closed. Exit status 1 if it was stopped or its writer is lost."
-    )
-    var follow: Bool = false
-
-    @Flag(help: "Read the contacted node's local state, which may be stale.")
-    var stale = false
-
-    @OptionGroup var cluster: ClusterOptions
-
-    func validate() throws {
-        guard limit ?? 1 > 0 else { throw ValidationError("--limit must be at least 1") }
-        guard !follow || !stale else { throw ValidationError("--follow cannot be combined with --stale") }
-    }
-
-    func run(on client: ClusterClient) throws {
-        if follow { return try LogFollower(session, cluster).run(on: client, limit: limit) }
-        let target = "\(APIPath.session(session))/entries?order=desc"
-        let list = PagedList(target: target, member: "entries", isStale: stale)
-        let columns = ["INDEX", "TIME", "FROM HEAP", "TO HEAP", "CODE"]
-        let count = try list.show(on: client, limit: limit ?? 50, as: cluster.output, columns: columns) { entry in
-            let message: String? = entry["data"]?.text ?? entry["data_text"]?.string
-            let texts: [String?] =
-                message.map { [nil, nil, $0] } ?? ["input_heap", "output_heap", "code"].map { entry[$0]?.string }
-            return [entry["index"]?.uint64.map(String.init) ?? "-", entry["timestamp"]?.string ?? "-"]
-                + texts.map { ShownText.shown($0) }
-        }
-        if count == 0, cluster.output == .table {
-            throw ToolFailure("session \(session) does not exist or has no entries", ToolExit.keyAbsent)
-        }
     }
 }
 

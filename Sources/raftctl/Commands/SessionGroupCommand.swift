@@ -6,8 +6,19 @@ import HTTP
 /// `raftctl session`: messages, state and TTL of a session log.
 struct SessionGroupCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
-        commandName: "session", abstract: "Shows, writes and deletes a conversation.",
-        subcommands: [SessionShowCommand.self, SessionWriteCommand.self, SessionDeleteCommand.self])
+        commandName: "session", abstract: "Lists, shows, writes and deletes conversations.",
+        subcommands: [
+            SessionListCommand.self, SessionShowCommand.self, SessionWriteCommand.self, SessionDeleteCommand.self,
+        ])
+}
+
+struct SessionListCommand: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "list", abstract: "The same as `raftctl sessions`.")
+
+    @OptionGroup var sessions: SessionsCommand
+
+    func run() throws { try sessions.run() }
 }
 
 struct SessionShowCommand: ClusterCommand {
@@ -86,23 +97,12 @@ struct SessionDeleteCommand: ClusterCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        guard !prefix || write.ifRevision == nil && write.idempotency.idempotencyKey == nil else {
-            throw ValidationError("--if-revision and --idempotency-key apply to one log, not to --prefix")
-        }
+        if prefix { try write.validateForPrefix(of: "log") }
     }
 
     func run(on client: ClusterClient) throws {
         let target: String =
             prefix ? "/v1/sessions?prefix=\(RequestTarget.percentEncoded(session.utf8))" : APIPath.session(session)
-        var count: UInt64 = 0
-        var document: JSONObject
-        repeat {
-            // Each evaluation of `headers` has a new idempotency key.
-            let request: HTTPClientRequest = HTTPClientRequest(.delete, target, headers: write.headers)
-            document = try client.send(request, effect: .once).document()
-            count += document["deleted"]?.uint64 ?? (document["deleted"]?.bool == true ? 1 : 0)
-        } while document["next"]?.string != nil
-        let result: JSONValue = ["revision": document["revision"] ?? .null, "deleted": JSONValue(count)]
-        Console.say(cluster.output == .json ? result.text : "\(ShownText.count(Int(count), "session log")) deleted")
+        try deleteInBatches(target, of: "session log", write, on: client)
     }
 }

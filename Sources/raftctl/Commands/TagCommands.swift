@@ -33,23 +33,28 @@ struct HeapsCommand: ClusterCommand {
         let tags = tag.map { "&tag=\(RequestTarget.percentEncoded($0.utf8))" }.joined()
         let target = "/v1/heaps?prefix=\(RequestTarget.percentEncoded(prefix.utf8))\(tags)"
         let list = PagedList(target: target, member: "results", isStale: stale)
-        guard !all else { return try showAll(MergedHeapList(list), on: client) }
-        let count: Int = try list.show(on: client, as: cluster.output, columns: ["HEAP", "TAGS"]) {
-            [ShownText.shown($0["heap"]?.string), HeapsCommand.text($0["tags"]?.object)]
-        }
-        if count == 0, cluster.output == .table, prefix == "list" {
-            Console.complain("no tagged heap matches the prefix `list`: to list all heaps, run raftctl heaps --all")
-        }
+        let count: Int = try all ? showAll(MergedHeapList(list), on: client) : showTagged(list, on: client)
+        if count == 0 { ListingNotice.misplacedVerb(prefix, takenAs: "a prefix", toList: "heaps", run: "heaps --all") }
     }
 
-    private func showAll(_ list: MergedHeapList, on client: ClusterClient) throws {
+    /// - Returns: the number of heaps.
+    private func showTagged(_ list: PagedList, on client: ClusterClient) throws -> Int {
+        try list.show(on: client, as: cluster.output, columns: ["HEAP", "TAGS"]) {
+            [ShownText.shown($0["heap"]?.string), HeapsCommand.text($0["tags"]?.object)]
+        }.count
+    }
+
+    /// - Returns: the number of heaps.
+    private func showAll(_ list: MergedHeapList, on client: ClusterClient) throws -> Int {
         var list: MergedHeapList = list
+        var count: Int = 0
         var rows: [[String]] = []
         func flush() {
             if !rows.isEmpty { Console.say(TextTable([["HEAP", "SIZE", "TAGS"]] + rows).text) }
             rows = []
         }
         while let heap: JSONObject = try list.next(on: client) {
+            count += 1
             guard cluster.output == .table else {
                 Console.say(JSONValue.object(heap).text)
                 continue
@@ -59,6 +64,7 @@ struct HeapsCommand: ClusterCommand {
             if rows.count == HeapsCommand.tableRows { flush() }
         }
         flush()
+        return count
     }
 
     static func text(_ tags: JSONObject?) -> String {
@@ -101,5 +107,8 @@ struct TagCommand: ClusterCommand {
         let document = try client.send(request, effect: tags.isEmpty ? .none : .once).document()
         Console.say(
             cluster.output == .json ? JSONValue.object(document).text : HeapsCommand.text(document["tags"]?.object))
+        if tags.isEmpty, document["tags"]?.object?.members.isEmpty ?? true {
+            ListingNotice.misplacedVerb(heap, takenAs: "a heap's name", toList: "tags", run: "heaps")
+        }
     }
 }

@@ -46,7 +46,7 @@ struct ClusterOptions: ParsableArguments {
             : given.joined(separator: ",")
     }
 
-    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
+    @Option(name: OutputFormat.names, help: OutputFormat.help)
     var output = OutputFormat.table
 
     @Option(
@@ -78,4 +78,10 @@ struct ClusterOptions: ParsableArguments {
 enum OutputFormat: String, ExpressibleByArgument, CaseIterable {
     case table
     case json
+
+    static var names: NameSpecification { [.customShort("o", allowingJoined: true), .customLong("output")] }
+    static var help: ArgumentHelp { ArgumentHelp("The output format.", valueName: "table|json") }
+
+    /// True for `-ojson` and `-otable`.
+    static func isJoinedOption(_ word: String) -> Bool { allCases.contains { word == "-o" + $0.rawValue } }
 }

@@ -12,24 +12,26 @@ struct PagedList {
     /// The item before the first; nil for the first of all.
     var startAfter: String?
 
+    /// The number of items that were listed, and whether the limit has left out others.
+    typealias Outcome = (count: Int, isCut: Bool)
+
     /// Prints each item, up to `limit`: one a line as JSON, or as a table, which is left out when there is none.
-    /// - Returns: the number of rows of the table
     @discardableResult
     func show(
         on client: ClusterClient, limit: Int = .max, as format: OutputFormat, columns: [String],
         _ row: (JSONObject) -> [String]
-    ) throws -> Int {
+    ) throws -> Outcome {
         var rows = [columns]
-        try forEach(on: client, limit: limit) { item in
+        let outcome: Outcome = try forEach(on: client, limit: limit) { item in
             if format == .json { return Console.say(item.text) }
             if let object = item.object { rows.append(row(object)) }
         }
         if rows.count > 1 { Console.say(TextTable(rows).text) }
-        return rows.count - 1
+        return outcome
     }
 
     /// Calls `body` with each item, up to `limit`.
-    func forEach(on client: ClusterClient, limit: Int = .max, _ body: (JSONValue) -> Void) throws {
+    func forEach(on client: ClusterClient, limit: Int = .max, _ body: (JSONValue) -> Void) throws -> Outcome {
         var rest = limit
         var after = startAfter
         repeat {
@@ -38,6 +40,7 @@ struct PagedList {
             rest -= page.items.count
             after = page.next
         } while after != nil && rest > 0
+        return (limit - rest, after != nil)
     }
 
     /// One response. `items` can be empty before the end; `next` is nil on the last page.

@@ -96,7 +96,7 @@ struct ShowCertificateCommand: ParsableCommand {
     @Argument(help: "A PEM file with certificates.")
     var file: String
 
-    @Option(help: ArgumentHelp("The output format.", valueName: "table|json"))
+    @Option(name: OutputFormat.names, help: OutputFormat.help)
     var output = OutputFormat.table
 
     func run() throws {

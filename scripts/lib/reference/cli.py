@@ -79,7 +79,7 @@ def subcommand(name: str, command: JSON, common: list[JSON]) -> str:
 
 def _commands(parent: JSON, prefix: str) -> Iterator[tuple[str, JSON]]:
     for command in parent.get("subcommands", []):
-        if command.get("shouldDisplay", True) and command["commandName"] not in BUILT_IN:
+        if command.get("shouldDisplay", True) and command["commandName"] != "help":
             name = f"{prefix} {command['commandName']}"
             yield name, command
             yield from _commands(command, name)
