@@ -7,6 +7,7 @@ import sys
 
 import pytest
 from support.commands import output_of, run
+from support.nodes import STEADY
 from support.waiting import eventually
 from testbed import instant_fsync, manual
 from testbed.ports import free_base
@@ -65,11 +66,29 @@ def test_background_jobs_end_with_their_shell(spawn):
     assert all(select.select([job], [], [], 60)[0] for job in jobs)
 
 
-def test_the_readme_writes_and_reads(patient, spawn, tmp_path):
-    start, tests, commands, _ = manual.blocks("README.md")
+def test_the_cluster_of_the_readme_stores_conversations(patient, spawn, tmp_path):
+    start, tests, _ = manual.blocks("README.md")
     assert tests == "scripts/test\n"
     base = start_cluster(spawn, start.strip(), tmp_path)
-    type_in(tmp_path, on_ports(base, commands))
+    for page in ("docs/agents/conversations.md", "docs/reference/session-logs.md"):
+        (commands,) = manual.blocks(page)
+        type_in(tmp_path, on_ports(base, commands))
+
+
+@pytest.mark.parametrize(
+    "printed, matches",
+    [
+        ("db1   follower 12 keys, 3.1 MiB (kept)", True),
+        ("db2 leader 1 key, 0 B (kept)", False),
+        ("db1 silent 1 key, 0 B (kept)", False),
+        ("db1 leader 1 heap, 0 B (kept)", False),
+        ("db1 leader - key, 0 B (kept)", False),
+        ("db1 leader 1 key, 0 B (kept) and more", False),
+    ],
+)
+def test_shown_output_must_match_apart_from_figures(tmp_path, printed, matches):
+    commands = manual.checked(f"echo '{printed}'; echo done\n#> db1 leader 1 key, 0 B (kept)\n#> done")
+    assert (run("bash", "-c", f"export TMPDIR={tmp_path}; {manual.PRELUDE}\n{commands}").status == 0) == matches
 
 
 def test_the_readme_starts_administers_and_loads_a_cluster(patient, programs, tmp_path, monkeypatch):
@@ -117,3 +136,71 @@ def test_the_runbook_converts_a_standalone_node_and_recovers_it(programs, node, 
     status, output = run("bash", "-c", here(recover))
     assert status == 1 and "last term" in output
     output_of("bash", "-c", f"{here(recover)} --yes")
+
+
+@pytest.fixture
+def machines(patient, programs, new_cluster, monkeypatch):
+    """db1 to db3, not started, and the only nodes that `raftctl` knows."""
+    cluster = new_cluster(*STEADY)
+    for number, node in enumerate(cluster.nodes, 1):
+        node.arguments[node.arguments.index(f"--node-id={node.node_id}")] = f"--node-id=db{number}"
+        node.node_id = f"db{number}"
+        node.peers = [peer.replace("node", "db") for peer in node.peers]
+    monkeypatch.setenv("PATH", str(programs.raftd.parent), prepend=os.pathsep)
+    monkeypatch.setenv("RAFTCTL_ENDPOINTS", cluster.nodes[0].cluster_address)
+    return cluster
+
+
+def type_until_shown(folder, commands, functions=""):
+    """For `raftctl status`, which lags behind the cluster."""
+    script = f"export TMPDIR={folder}\n{functions}\n{manual.PRELUDE}\n{manual.checked(commands)}"
+    eventually(commands, lambda: run("bash", "-c", script).status == 0)
+
+
+@pytest.mark.debian("rclone")
+def test_the_operations_pages_show_real_output(machines, tmp_path, monkeypatch):
+    status, health = manual.blocks("docs/operations/monitoring.md")
+    (membership,) = manual.blocks("docs/operations/membership.md")
+    (purge,) = manual.blocks("docs/operations/deletion.md")
+    _, last_backup, _, *backups, _, _, _, members = manual.blocks("docs/operations/backup.md")
+    machines.start(timeout=60)
+    machines.wait_upgraded()
+    type_in(tmp_path, health + members)
+
+    # db1 keeps its port, and the new node gets free ones.
+    parts = membership.replace("10.0.0.4", "127.0.0.1").split("10.0.0.1:7001")
+    base = free_base(PORTS)
+    membership = machines.nodes[0].cluster_address.join(on_ports(base, part) for part in parts)
+    type_in(tmp_path, membership.replace("/var/lib/raftd", ".").replace("raftd ", "raftd --cluster-host 127.0.0.1 "))
+
+    (tmp_path / "my-bucket").mkdir()
+    (tmp_path / "rclone.conf").write_text(f"[s3]\ntype = alias\nremote = {tmp_path}\n")
+    monkeypatch.setenv("RCLONE_CONFIG", str(tmp_path / "rclone.conf"))
+    monkeypatch.setenv("RAFTCTL_REPO", "s3:my-bucket/raftd")
+    type_in(tmp_path, "raftctl put greeting hello\nraftctl backup --every 1h")
+    type_until_shown(tmp_path, last_backup)
+    type_in(tmp_path, "".join(backups))
+
+    fill = """for n in 1 2; do echo '{"append":[{"data":1}]}' | raftctl session write openai/$n; done\n"""
+    type_in(tmp_path, fill + manual.blocks("docs/operations/export.md")[0] + purge)
+    machines.nodes[2].kill()
+    type_until_shown(tmp_path, status, 'raftctl() { command raftctl "$@" || test $? = 1; }')
+
+
+@pytest.mark.extended
+def test_the_format_is_held_until_the_upgrade_is_finished(machines, tmp_path, monkeypatch):
+    hold, status, finish, _ = manual.blocks("docs/operations/rollback.md")
+
+    def restart_after(commands):
+        """Gives the nodes the variables of the unit's drop-in files, as systemd does."""
+        type_in(tmp_path, commands.replace("/etc/systemd/system/", ""), "systemctl() { :; }")
+        machines.stop()
+        with monkeypatch.context() as variables:
+            for file in tmp_path.glob("raftd.service.d/*.conf"):
+                variables.setenv(*re.fullmatch(r"\[Service]\nEnvironment=(\w+)=(.*)\n", file.read_text()).groups())
+            machines.start(timeout=60)
+
+    restart_after(hold)
+    type_until_shown(tmp_path, status)
+    restart_after(finish)
+    eventually("format 8", lambda: all((node.status() or {}).get("log_format") == 8 for node in machines.nodes))

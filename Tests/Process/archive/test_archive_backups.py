@@ -8,6 +8,7 @@ from support.exports import decoded
 from support.metrics import metric
 from support.streams import write
 from support.waiting import eventually
+from testbed import manual
 from testbed.archive import packs, wait_archived
 from testbed.bulk_conversations import BulkConversations, Shape
 
@@ -130,3 +131,18 @@ def test_a_lost_pack_is_an_error_that_names_its_conversation(programs, raftctl, 
     raftctl.restore(source, "--repo", "repo", "--allow-missing-contents")
     conversations.verify(source, intact)
     assert source.get(f"/v1/sessions/{lost}/entries").status == 503
+
+
+def test_the_manual_puts_a_lost_pack_back(programs, raftctl, source, conversations, tmp_path):
+    (commands,) = manual.blocks("docs/operations/archiving.md", "bash")
+    commands = commands.replace("/var/lib/raftd/cluster-db1", str(source.directory)).replace("raftd:", '"$(id -u)"')
+    lost, *_ = conversations.logs
+    raftctl("purge", "--wait=2m")
+    raftctl("backup", "raftd.backup")
+    for path in packs(source.directory / "contents", conversations.marker(lost).encode()):
+        path.unlink()
+    assert source.get(f"/v1/sessions/{lost}/entries").status == 503
+    script = f'set -e; PATH="{programs.raftctl.parent}":$PATH\n{manual.checked(commands)}'
+    output_of("bash", "-c", script, cwd=tmp_path, env=raftctl.environment)
+    eventually("the entries", lambda: source.get(f"/v1/sessions/{lost}/entries").status == 200)
+    conversations.verify(source)

@@ -219,7 +219,7 @@ def test_progress_appears_only_on_a_terminal(raftctl):
 
 @pytest.mark.debian("jq")
 def test_the_format_and_the_commands_of_the_manual(raftctl, tmp_path):
-    (example,) = manual.blocks(PAGE, "jsonl")
+    (example,) = manual.blocks("docs/reference/export-format.md", "jsonl")
     raftctl.load(example.encode())
     assert raftctl("export").data.decode() == example
     raftctl.load(log("others", "text", [1], None))

@@ -10,6 +10,8 @@ from testbed.ports import free_ports
 from .commands import output_of, run
 from .waiting import eventually
 
+BLOCKS = manual.blocks("docs/etcd/migration.md") + manual.blocks("docs/reference/etcd.md")
+
 FAST_ELECTIONS = ("--heartbeat-interval=50", "--election-timeout=500")
 # The test has not reaped the process, so it stays as a zombie.
 SYSTEMCTL = (
@@ -83,7 +85,7 @@ class Migration:
 
     def _block(self, marker):
         """The first one with the marker: those for TLS come later."""
-        return next(block for block in manual.blocks("docs/etcd/migration.md") if marker in block)
+        return next(block for block in BLOCKS if marker in block)
 
     def _type(self, marker, number):
         """Runs the block that has the marker on one machine. Its background jobs last until the test ends."""
@@ -152,5 +154,5 @@ class SecureMigration(Migration):
         ]
 
     def _block(self, marker):
-        blocks = [block for block in manual.blocks("docs/etcd/migration.md") if marker in block]
+        blocks = [block for block in BLOCKS if marker in block]
         return re.sub("/etc/kubernetes/pki/etcd|/etc/raftd", str(self.folder), blocks[-1])

@@ -11,7 +11,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Client } from "raftd";
-import { serve, startCluster, until } from "./cluster.js";
+import { serve, startCluster } from "./cluster.js";
 
 const REPOSITORY = fileURLToPath(new URL("../../..", import.meta.url));
 const CLIENT = `${REPOSITORY}clients/javascript`;
@@ -49,19 +49,15 @@ function programs(page) {
   return Array.from(pointed.matchAll(/^```[jt]s\n(.*?)^```/gms), (match) => match[1]);
 }
 
-/** The first program of the README follows the tasks until it is ended. */
+/** The first program of the README continues its conversation, in either runtime. */
 async function checkExample(folder) {
   const client = new Client(...urls);
-  writeFileSync(`${folder}/example.js`, programs(`${CLIENT}/README.md`)[0]);
-  const example = spawn("deno", [...DENO, "example.js"], { cwd: folder, stdio: ["ignore", "pipe", "inherit"] });
-  let printed = "";
-  example.stdout.on("data", (data) => printed += data);
-  const hasPrinted = () => printed || example.exitCode !== null;
-  await until(() => client.session("task-8").append("y = 2", "h").then(hasPrinted)).finally(() => example.kill());
-  assert.match(printed, /^y = 2/);
-  const { token } = await client.holder("task-7");
-  await fetch(`${urls[0]}/v1/leases/task-7?token=${token}`, { method: "DELETE" });
-  assert.ok(await client.session("task-7").delete());
+  writeFileSync(`${folder}/chat.mjs`, programs(`${CLIENT}/README.md`)[0]);
+  const turn = "user Hi\nassistant Hello";
+  assert.equal(await run(folder, "node", "chat.mjs"), turn);
+  assert.equal(await run(folder, "deno", ...DENO, "chat.mjs"), `${turn}\n${turn}`);
+  assert.equal(await client.holder("ada/chat-1"), null);
+  assert.ok(await client.session("ada/chat-1").delete());
 }
 
 test("the tarball runs the example", () => checkExample(project));
@@ -104,7 +100,8 @@ test("the same program runs in Chromium", async (t) => {
 });
 
 test("the agent of the manual resumes", async () => {
-  const [agent] = programs(`${REPOSITORY}docs/agents/building-agents.md`);
+  const [agent, ...others] = programs(`${REPOSITORY}docs/agents/building-agents.md`);
+  assert.deepEqual(others, []);
   assert.ok(agent.split("\n").filter(Boolean).length <= 10);
   writeFileSync(`${project}/agent.mjs`, agent);
   for (const notes of ["[ 0 ]", "[ 0, 1 ]"]) assert.equal(await run(project, "node", "agent.mjs"), notes);
@@ -122,14 +119,13 @@ test("the session store of the manual has the SDK's type, and resumes", async ()
 });
 
 test("the pieces of the manual print what their comments say", async () => {
-  for (const page of [`${REPOSITORY}docs/agents/building-agents.md`, `${CLIENT}/README.md`]) {
-    const pieces = programs(page).slice(1).join("");
-    const head = `import { Client } from "raftd"; const client = new Client(...Deno.args);`;
-    writeFileSync(`${project}/pieces.js`, head + pieces);
-    const printed = await run(project, "deno", ...DENO, "--allow-read=.", "--allow-write=.", "pieces.js", ...urls);
-    assert.deepEqual(
-      printed.split("\n"),
-      Array.from(pieces.matchAll(/console\.log.* \/\/ (.*)/g), (match) => match[1]),
-    );
+  const pieces = programs(`${CLIENT}/README.md`).slice(1).join("");
+  const head = `import { Client } from "raftd"; const client = new Client(...${JSON.stringify(urls)});`;
+  writeFileSync(`${project}/pieces.js`, head + pieces);
+  const expected = Array.from(pieces.matchAll(/console\.log.* \/\/ (.*)/g), (match) => match[1]);
+  for (const runtime of [["node"], ["deno", ...DENO, "--allow-read=.", "--allow-write=."]]) {
+    assert.deepEqual((await run(project, ...runtime, "pieces.js")).split("\n"), expected);
+    const client = new Client(...urls);
+    await Promise.all([client.deleteSessions("task-"), client.deleteSessions("replies/"), client.delete("rate")]);
   }
 });

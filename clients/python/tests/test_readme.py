@@ -9,8 +9,8 @@ from raftd import Client
 FIRST, *PIECES = programs(CLIENT / "README.md")
 
 
-def test_it_resumes_its_session(urls: list[str], tmp_path: Path) -> None:
-    assert output(FIRST, urls).splitlines() == ["0 None -> heap-0"]
-    assert output(FIRST, urls).splitlines() == ["0 None -> heap-0", "1 heap-0 -> heap-1"]
+def test_it_continues_its_conversation(urls: list[str], tmp_path: Path) -> None:
+    for runs in (1, 2):
+        assert output(FIRST, urls).splitlines() == ["user Hi", "assistant Hello"] * runs
     with Client(*urls) as client, chdir(tmp_path):
-        check_pieces(PIECES, client, session=client.session("alpha"))
+        check_pieces(PIECES, client)

@@ -28,7 +28,7 @@ from scenarios.backup_drill.machines import Machines
 from scenarios.backup_drill.workload import BackgroundWriter, Connection, Model
 
 PATIENCE_SECONDS = 120.0
-BACKUP = "raftctl backup  #"
+BACKUP = "raftctl backup\n"
 RESTORE = "raftctl restore"
 
 

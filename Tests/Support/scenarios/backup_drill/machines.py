@@ -15,6 +15,7 @@ from testbed.node import Node, NodeFailure
 from testbed.ports import LOOPBACK
 
 PAGE = "docs/operations/backup.md"
+REMOTE = "RCLONE_CONFIG_S3_"
 COMMAND_SECONDS = 300.0
 SETTINGS = {
     "cluster-host": LOOPBACK,
@@ -47,6 +48,17 @@ def block(text: str, page: str = PAGE) -> tuple[str, str]:
     return where, commands
 
 
+def rclone_configuration(environment: dict[str, str]) -> str:
+    """The page's, with the address, credentials and region of the drill's server."""
+    (text,) = manual.blocks(PAGE, "ini")
+    values = {name: environment[REMOTE + name.upper()] for name in ("endpoint", "access_key_id", "secret_access_key")}
+    for name, value in (values | {"region": "us-east-1"}).items():
+        text, count = re.subn(rf"(?m)^{name} = .*", f"{name} = {value}", text)
+        if count != 1:
+            raise NodeFailure(f"{PAGE} must set rclone's {name} once")
+    return text
+
+
 class Machines:
     """db1 to db3. Their nodes are configured by files, as the package's are."""
 
@@ -58,7 +70,7 @@ class Machines:
         (tools / "rclone").write_text(RCLONE)
         (tools / "rclone").chmod(0o700)
         self._environment = {
-            name: value for name, value in environment.items() if not name.startswith(("RAFTD_", "RAFTCTL_"))
+            name: value for name, value in environment.items() if not name.startswith(("RAFTD_", "RAFTCTL_", REMOTE))
         } | {
             "PATH": f"{tools}:{cluster.programs.raftd.parent}:{environment['PATH']}",
             "RAFTCTL_CA": str(authority),
@@ -70,6 +82,7 @@ class Machines:
             node.node_id = f"db{number}"
             node.peers = [other.cluster_address for other in cluster.nodes if other is not node]
             self._install(node, authority)
+            (self.root(node) / "etc/raftd/rclone.conf").write_text(rclone_configuration(environment))
 
     def root(self, node: Node) -> Path:
         return self.cluster.data / node.node_id
@@ -107,7 +120,6 @@ class Machines:
             "cluster-ca": str(authority),
         }
         (root / "etc/raftd/raftd.json").write_text(json.dumps(settings))
-        (root / "etc/raftd/rclone.conf").touch()
         node.arguments = [str(self.cluster.programs.raftd), f"--config={root}/etc/raftd/raftd.json"]
 
     def _localized(self, node: Node, commands: str) -> str:

@@ -1,4 +1,4 @@
-"""The SDK's tests that cannot apply to raftd, by reason. clients/python/CONVERSATIONS.md describes each difference."""
+"""The SDK's tests that cannot apply to raftd, by reason. docs/reference/clients.md describes each difference."""
 
 SKIPPED = {
     "uses SQLite's connections, locks or tables": [

@@ -247,6 +247,7 @@ def follow_the_pages(system: Path) -> None:
             for settings in manual.blocks(page, "json"):
                 machines["db1"].type(f"configure '{settings.strip()}'")
             print(f"{page}: all as it says", flush=True)
+        machines["db3"].type("cp -r /packages/1 old\n" + manual.blocks("docs/operations/rollback.md")[-1])
 
 
 def prepare_backup_page(machines: dict[str, Machine]) -> None:

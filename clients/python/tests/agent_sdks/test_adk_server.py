@@ -5,14 +5,14 @@ import re
 import pytest
 from fastapi.testclient import TestClient
 from google.adk.cli.fast_api import get_fast_api_app
-from guide import CLIENT
+from guide import REPOSITORY
 from raftd import Client, InvalidRequest
 from raftd.google_adk import service_from_uri
 from testbed import manual
 
 from .adk import CHAT, event, in_loop, services
 
-MANUAL = CLIENT / "CONVERSATIONS.md"
+MANUAL = REPOSITORY / "docs/reference/clients.md"
 AGENT = """
 from google.adk.agents import BaseAgent
 from google.adk.events import Event

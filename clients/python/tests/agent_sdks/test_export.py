@@ -24,7 +24,9 @@ from .adk import event
 from .harness import with_client
 
 PAGE = REPOSITORY / "docs/operations/export.md"
-_, RECOVER, _, FROM_OPENAI, FROM_CLAUDE = manual.blocks(PAGE)
+CONVERTERS = REPOSITORY / "docs/reference/export-format.md"
+_, RECOVER, _ = manual.blocks(PAGE)
+FROM_OPENAI, FROM_CLAUDE = manual.blocks(CONVERTERS)
 ITEMS = [{"role": "user", "content": "é\u2028"}, {"role": "assistant", "content": "\ud83d", "n": 2**70}]
 
 
@@ -39,7 +41,7 @@ def urls(programs, tmp_path):
 @pytest.fixture
 def shell(programs, urls, tmp_path):
     """Runs commands beside the converters, and returns their errors. Its date is later than all backups."""
-    for name, program in zip(["from_openai.py", "from_claude.py"], manual.blocks(PAGE, "python"), strict=True):
+    for name, program in zip(["from_openai.py", "from_claude.py"], manual.blocks(CONVERTERS, "python"), strict=True):
         (tmp_path / name).write_text(program)
     prelude = f"""set -e
         export HOME=$PWD RAFTCTL_ENDPOINTS={urls[0]} RAFTCTL_REPO=repo

@@ -8,7 +8,7 @@ import sys
 import pytest
 from guide import CLIENT, REPOSITORY, output, programs
 
-PROGRAMS = programs(CLIENT / "CONVERSATIONS.md")
+PROGRAMS = programs(CLIENT / "CONVERSATIONS.md") + programs(REPOSITORY / "docs/reference/clients.md")
 EXAMPLE = REPOSITORY / "examples" / "conversation.py"
 STAND_IN = """
 import functools, claude_agent_sdk
