@@ -42,7 +42,7 @@ extension OpenAPITag {
     static var sessions: OpenAPITag {
         OpenAPITag(
             name: "sessions", title: "Session logs",
-            description: "Append-only logs of steps or messages, each with a state.", kind: .data,
+            description: "Ordered logs of steps or messages, each with a state.", kind: .data,
             operations: [
                 .init(
                     request: "GET /v1/sessions", id: "listSessions",
