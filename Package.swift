@@ -58,7 +58,7 @@ let package = Package(
         .target(name: "Replica", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], swiftSettings: pure),
         .target(name: "HTTP", dependencies: ["Bytes"], swiftSettings: pure),
         // The operator's page, as bytes.
-        .target(name: "Page", exclude: ["page.html"]),
+        .target(name: "Page", exclude: ["html", "scripts", "styles"]),
         .target(
             name: "API",
             dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page", "Etcd"],

@@ -3,7 +3,7 @@
 
 #include <stddef.h>
 
-/// `page.html`, which the compiler puts into the program.
+/// The HTML document of `/ui`, which the compiler embeds in the binary.
 const unsigned char *page_bytes(void);
 size_t page_count(void);
 

@@ -1,0 +1,25 @@
+// Intervals and limits.
+
+const SECONDS_BETWEEN_POLLS = 2;
+const SECONDS_BETWEEN_REFRESHES = 2;
+/** The longest time between two reads of a lease's timer, or of a listing that no event reports. */
+const SECONDS_BETWEEN_SLOW_READS = 10;
+const ROWS = 100;
+const ENTRIES = 50;
+/** What is read of an entry before it is unfolded. */
+const ENTRY_FIELDS = "index,output_heap,code,timestamp,data";
+/** A conversation reads no further page once it has so many characters, and drops old entries beyond eight times that. */
+const BATCH_CHARACTERS = 8e6;
+/** The most characters of a text, and parts of a message, that are shown without a click. */
+const SHOWN_CHARACTERS = 4000;
+const SHOWN_PARTS = 30;
+/** The most items that the API gives at once. */
+const MOST_ROWS = 1000;
+/** The most requests that are made to fill one page of a table. */
+const MOST_REQUESTS = 50;
+/** The most pages of leases that are searched for attached keys. */
+const MOST_LEASE_REQUESTS = 10;
+/** The most of a value that is shown, in bytes. */
+const SHOWN_BYTES = 65536;
+/** The time that the charts go back, in seconds. */
+const CHARTED_SECONDS = 3600;

@@ -1,0 +1,80 @@
+// The Cluster tab.
+
+function cluster() {
+  const place = el("div", {}, el("div", {}));
+  const limited = () => el("p", { class: "note neutral" },
+    "Cluster health requires a token created with ", el("code", {}, "--read metrics"),
+    ". The other tabs show the data that you may read.");
+  const content = () => (report ? [members(report), lastBackup(report), charts(), events(report)] : limited());
+  const tick = () => (report || isLimited) && update(place.firstChild, el("div", {}, content()));
+  tick();
+  return { tab: "cluster", elements: [place], tick };
+}
+
+function members({ members }) {
+  const columns = columnsOf(
+    "Member", "Addresses:addresses", "Role", "Last contact", "Lag:number", "Fsync p99:number", "Request p99:number",
+    "Disk free:number", "State:number", "Contents:number", "Version", "Uptime");
+  const rows = members.map((member) => row(columns, memberCells(member)));
+  return el("div", { class: "wide" }, table(columns, "members", rows));
+}
+
+function memberCells(member) {
+  const title = el("strong", {}, member.client_address ? pageOf(member) : member.node_id);
+  const isSilent = member.role === "silent";
+  const heard = member.silent_for === null ? "never" : `${duration(member.silent_for)} ago`;
+  const address = (kind, text) => text && el("span", { class: "address" }, text, soft(` ${kind}`));
+  return [
+    title,
+    [address("client", member.client_address), address("cluster", member.address)],
+    isSilent ? el("strong", { class: "bad" }, "unreachable") : member.role,
+    isSilent ? el("span", { class: "bad" }, heard) : "now",
+    told(member.lag, number),
+    told(member.sync_p99, milliseconds),
+    told(member.request_p99, milliseconds),
+    told(member.disk_free, bytes),
+    told(member.state_size, () => stateOf(member)),
+    told(member.contents_size ?? null, () => contentsOf(member)),
+    told(member.version, String),
+    told(member.started, (time) => age(time, "")),
+  ];
+}
+
+/** Shows the two parts of the conversations once some are archived. */
+function stateOf({ state_size: size, state_limit: limit, sessions_resident: resident, sessions_archived: archived }) {
+  const total = `${bytes(size)} of ${bytes(limit)}`;
+  if (!archived) return total;
+  const part = (kind, count) => el("span", { class: "portion" }, bytes(count), soft(` ${kind}`));
+  return [total, part("resident", resident), part("archived", archived)];
+}
+
+function contentsOf({ contents_size: size, contents_missing: missing, contents_garbage: garbage }) {
+  return [bytes(size), missing && `${bytes(missing)} missing`, garbage && `${bytes(garbage)} garbage`]
+    .filter(Boolean).join(", ");
+}
+
+/** One line, or nothing if the member is too old to report backups. */
+function lastBackup({ backups }) {
+  if (!backups) return null;
+  const { last, interval, overdue, running } = backups;
+  const summary = last
+    ? ["Last backup: ", age(last.time), `, revision ${last.revision}, ${bytes(last.size)}, in `,
+      el("code", {}, shown(last.location)), "."]
+    : "No backup recorded.";
+  return el("p", { id: "backup", class: last ? "path" : "path soft" },
+    summary,
+    interval ? ` Scheduled every ${period(interval)}.` : last && " No schedule.",
+    overdue && [" ", el("strong", { class: "warn" }, "Overdue.")],
+    running > 0 && ` ${running} running.`);
+}
+
+function events({ events }) {
+  const columns = columnsOf("Time (UTC)", "Member", "Event:message rest");
+  const rows = (events ?? []).map(({ time, node_id: member, level, message }) => row(columns, [
+    el("time", { datetime: time, title: time }, time.slice(5, 19).replace("T", " ")),
+    member,
+    [level !== "info" && el("strong", { class: level === "warning" ? "warn" : "bad" }, `${level}: `), visible(message)],
+  ]));
+  const none = el("p", { class: "soft" }, events ? "No events." : "Loading …");
+  return el("section", {}, el("h2", {}, "Events"), rows.length > 0 ? table(columns, "events", rows) : none);
+}
