@@ -10,7 +10,7 @@ from testbed import instant_fsync
 from testbed.cluster import Cluster
 from testbed.node import Site
 from testbed.programs import Programs
-from world import HANG_MILLISECONDS, World, fill
+from world import HANG_MILLISECONDS, Filler, World, fill
 
 RARE_ELECTIONS = ["--election-timeout-min=2000", "--election-timeout-max=3000"]
 expect.set_options(timeout=HANG_MILLISECONDS)
@@ -47,3 +47,8 @@ def world(cluster, browser):
     complaints = list(world.complaints)
     world.close()
     assert not complaints
+
+
+@pytest.fixture
+def filler(world: World) -> Filler:
+    return Filler(world.cluster.nodes[1])

@@ -4,7 +4,7 @@ import threading
 
 from playwright.sync_api import Page, expect
 from testbed.programs import REPOSITORY
-from transcripts import CLAUDE, claude_entry
+from transcripts import CLAUDE, FORMATTED, claude_entry
 from world import Filler, World
 
 FOLDER = REPOSITORY / "docs" / "images"
@@ -14,12 +14,12 @@ LOSS_MILLISECONDS = 6_000
 
 
 def test_conversation(world: World) -> None:
-    more = [claude_entry("user", "Do I need an umbrella?"), claude_entry("assistant", "Yes. Rain is forecast all day.")]
+    more = [claude_entry("user", "Do I need an umbrella?"), claude_entry("assistant", FORMATTED)]
     filler = Filler(world.cluster.nodes[0])
     filler.messages("travel/oslo", *CLAUDE, *more, set={"title": "Packing for Oslo"}, ttl=30 * 86400)
-    page = world.open("log?session=travel/oslo", viewport={"width": 1200, "height": 900})
+    page = world.open("log?session=travel/oslo", viewport={"width": 1200, "height": 1090})
     page.get_by_text("Tool call get_weather").click()
-    expect(page.locator("pre")).to_be_visible()
+    expect(page.locator("details pre")).to_be_visible()
     expect(page.locator("h1")).to_contain_text("Healthy")
     save(page, "conversation")
 

@@ -8,11 +8,6 @@ from world import HOSTILE, LONG_NUMBER, Filler, World
 MEBIBYTE = 1 << 20
 
 
-@pytest.fixture
-def filler(world: World) -> Filler:
-    return Filler(world.cluster.nodes[1])
-
-
 @pytest.mark.parametrize(
     ("name", "messages", "agent"),
     [("claude", CLAUDE, "assistant"), ("openai", OPENAI, "assistant"), ("adk", ADK, "planner")],
@@ -44,7 +39,6 @@ def test_other_data_is_json(world: World, filler: Filler) -> None:
     expect(page.locator("pre")).to_have_text(texts[0])
     page.get_by_text("Heap odd-0").click()
     expect(page.get_by_role("link", name="odd-0")).to_have_attribute("href", "#heap?name=odd-0")
-    page.get_by_text("Image", exact=True).click()
     expect(page.locator("img")).to_have_js_property("naturalWidth", 1)
 
 

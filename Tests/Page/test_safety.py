@@ -7,7 +7,7 @@ from playwright.sync_api import Route, expect
 from world import DESKTOP, HOSTILE, PHONE, World
 
 VIEWS = ["cluster", "keys?prefix=config/", "sessions", "log?session=alpha", "forks?session=alpha", "heaps", "leases"]
-VIEWS += ["log?session=chat", "heap?name=heap-00", "usage"]
+VIEWS += ["log?session=chat", "heap?name=heap-00", "usage", "find?prefix=chat&text=forecast"]
 FIND_VIOLATIONS = "axe.run({ resultTypes: ['violations'] }).then((results) => results.violations)"
 VISIBLE = HOSTILE.replace("\u202e", r"\u{202e}").replace("\u0007", r"\u{7}")
 
@@ -21,7 +21,7 @@ def test_names_and_values_are_text(world: World) -> None:
     expect(page.locator("pre")).to_have_text(VISIBLE)
     page.get_by_role("link", name="All sessions").click()
     row = page.locator("main tbody").filter(has=page.get_by_role("link", name=VISIBLE, exact=True))
-    expect(row.locator("[data-label='Latest entry']")).to_have_text(VISIBLE)
+    expect(row.locator("[data-label=Preview]")).to_have_text(VISIBLE)
     page.get_by_role("link", name=f"{VISIBLE}-0").click()
     expect(page.locator("pre")).to_have_text(VISIBLE)
     expect(page.locator(".chip")).to_have_text(f"{VISIBLE}={VISIBLE}")

@@ -30,10 +30,12 @@ def test_rows_show_a_preview_and_code_keeps_its_lines(world: World) -> None:
     filler.messages("preview/large-chat", said("word " * 20_000))
     filler.entries("preview/large-code", 1, lambda _: 'print("é")\n' * 10_000)
     page = world.open("sessions?prefix=preview/")
-    expected = ["user: second", "def total(rows): +3 lines", "message: too large to preview", 'print("é")']
+    expected = ["first", "def total(rows): +3 lines", "word " * 32 + "…", 'print("é")']
     expect(page.locator("td.preview")).to_have_text(expected)
-    filler.messages("preview/chat", said("third"))
-    expect(page.locator("td.preview").first).to_have_text("user: third")
+    filler.messages("preview/chat", said("third"), truncate=0)
+    expect(page.locator("td.preview").first).to_have_text("third")
+    filler.messages("preview/chat", set={"title": "Counting"})
+    expect(page.locator("td.preview").first).to_have_text("Counting")
     page.get_by_role("link", name="code", exact=True).click()
     expect(page.locator("td.preview")).to_have_text([expected[1]])
     page.get_by_role("button", name="#0").click()

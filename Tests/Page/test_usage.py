@@ -1,5 +1,7 @@
 """What fills the store."""
 
+import re
+
 from playwright.sync_api import expect
 from transcripts import said
 from world import HOSTILE, Filler, World
@@ -22,4 +24,4 @@ def test_the_largest_prefix_leads_to_its_largest_log(world: World) -> None:
     rows.get_by_role("link").click()
     expect(page.locator(".facts")).to_contain_text("300 KiB")
     page.get_by_role("link", name="tenants/").click()
-    expect(page.locator("td[data-label=Size]")).to_have_text(["", "20 KiB", "300 KiB"])
+    expect(page.locator("td[data-label=Size]")).to_have_text([re.compile(r"^\d+ B$"), "20 KiB", "300 KiB"])

@@ -7,11 +7,13 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, expect
+from test_threads import write_threads
 from testbed.cluster import Cluster
 from testbed.programs import Programs
-from transcripts import CLAUDE, claude_entry, said
+from transcripts import ADK, CLAUDE, FORMATTED, OPENAI, adk_event, chart, claude_entry, said
 from world import DESKTOP, PHONE, Filler, World
 
+TRANSCRIPT = "claude/travel/7c9e6679-7425-40de-944b-e07fc1f90ae7/"
 VIEWS = {
     "cluster": ("cluster", None),
     "keys": ("keys?prefix=fleet/", "config"),
@@ -19,6 +21,14 @@ VIEWS = {
     "folders": ("sessions", None),
     "steps": ("log?session=churn/baseline", "#2"),
     "conversation": ("log?session=travel/oslo", None),
+    "transcripts": ("sessions?prefix=claude/travel/", None),
+    "claude": (f"log?session={TRANSCRIPT}", None),
+    "openai": ("log?session=openai/Jos%25C3%25A9%252Fchat-0", None),
+    "adk": ("log?session=adk/travel/ada%2540example.com/oslo", None),
+    "search": ("find?text=umbrella", None),
+    "threads": ("threads", None),
+    "thread": ("thread?id=Jos%25C3%25A9%252Ftrip:1", None),
+    "image": ("heap?name=rain.png", None),
     "forks": ("forks?session=churn/baseline", None),
     "heaps": ("heaps", None),
     "heap": ("heap?name=churn-baseline-1", None),
@@ -44,6 +54,8 @@ def test_tour(browser: Browser, tmp_path: Path, pytestconfig: pytest.Config) -> 
         filler = Filler(cluster.nodes[0])
         fill_keys_and_leases(filler)
         fill_sessions_and_heaps(filler)
+        fill_conversations(filler)
+        write_threads(cluster.nodes[0])
         world = World(cluster, browser)
         try:
             for name, (view, row) in VIEWS.items():
@@ -54,8 +66,9 @@ def test_tour(browser: Browser, tmp_path: Path, pytestconfig: pytest.Config) -> 
 
 
 def photograph(world: World, view: str, row: str | None, stem: Path) -> None:
-    page = world.open(view, reduced_motion="reduce")
-    expect(page.locator("main td, main .turn, main pre").first).to_be_visible()
+    # Tall, since previews are read only for the rows in view.
+    page = world.open(view, reduced_motion="reduce", viewport=DESKTOP | {"height": 1400})
+    expect(page.locator("main td, main .turn, main img, main pre").first).to_be_visible()
     if row:
         page.get_by_role("button", name=row).click()
         expect(page.locator("pre")).to_be_visible()
@@ -65,7 +78,7 @@ def photograph(world: World, view: str, row: str | None, stem: Path) -> None:
         page.mouse.move(0, 0)
         for scheme in ("light", "dark"):
             page.emulate_media(color_scheme=scheme)
-            page.screenshot(path=f"{stem}-{width}-{scheme}.png")
+            page.screenshot(path=f"{stem}-{width}-{scheme}.png", full_page=True)
     page.context.close()
 
 
@@ -99,3 +112,18 @@ def fill_sessions_and_heaps(filler: Filler) -> None:
     filler.messages("travel/oslo", *CLAUDE, *more, set={"title": "Packing for Oslo"}, ttl=30 * 86400)
     filler.messages("support/ticket-4811", said("My invoice for March lists the same seat twice."), ttl=86400)
     filler.messages("scratch", said("Convert 72 °F to Celsius."), ttl=3000)
+
+
+def fill_conversations(filler: Filler) -> None:
+    question, data = "Do I need an umbrella?", base64.b64encode(chart()).decode()
+    image = {"type": "image", "source": {"type": "base64", "media_type": "image/png", "data": data}}
+    more = [claude_entry("user", [image, {"type": "text", "text": question}]), claude_entry("assistant", FORMATTED)]
+    filler.messages(TRANSCRIPT, *CLAUDE, *more, set={"summary": json.dumps({"ai_title": "Packing for Oslo"})})
+    filler.messages(f"{TRANSCRIPT}subagents%2Fagent-1", claude_entry("user", "Find the hourly forecast."))
+    filler.messages("claude/travel/f47ac10b-58cc-4372-a567-0e02b2c3d479/", claude_entry("user", "Trains to Bergen?"))
+    more = [said(question), {"type": "image_generation_call", "result": data}]
+    filler.messages("openai/Jos%C3%A9%2Fchat-0", *OPENAI, *more, {"role": "assistant", "content": FORMATTED})
+    parts = [{"text": question}, {"inline_data": {"mime_type": "image/png", "data": data}}]
+    more = [*(adk_event("user", "user", part) for part in parts), adk_event("planner", "model", {"text": FORMATTED})]
+    filler.messages("adk/travel/ada%40example.com/oslo", *ADK, *more)
+    filler.heap("rain.png", chart())

@@ -1,12 +1,40 @@
 """One exchange with a tool call, as each agent framework stores it."""
 
 import json
+import struct
+import zlib
 
 QUESTION = "What should I pack for Oslo tomorrow?"
 ANSWER = "Tomorrow in Oslo:\n\n- 4 °C and rain\n- take a coat"
+FORMATTED = """Yes, **it rains until the evening**:
+
+| Time | Sky | Rain (mm) |
+| --- | --- | ---: |
+| Morning | showers | 2.5 |
+| Afternoon | heavy rain | 11.0 |
+
+To check again, call `get_weather`:
+
+```python
+for hour in get_weather("Oslo", days=1).hours:
+    print(f"{hour.time:%H:%M}  {hour.rain:4.1f} mm")
+```"""
 ARGUMENTS = {"city": "Oslo", "days": 1}
 RESULT = {"celsius": 4, "sky": "rain"}
 PIXEL = "data:image/gif;base64,R0lGODlhAQABAAAAACwAAAAAAQABAAACAkQBADs="
+
+
+def chart(level: int = 9) -> bytes:
+    """A PNG bar chart, 320 pixels wide. At compression level 0 it has 113 KiB."""
+
+    def chunk(body: bytes) -> bytes:
+        return struct.pack(">I", len(body) - 4) + body + struct.pack(">I", zlib.crc32(body))
+
+    white, blue, tops = b"\xff\xff\xff", b"\x1f\x6f\xeb", [90, 70, 35, 15, 30, 60, 85, 100]
+    rows = [b"".join(white * 6 + (blue if y > top else white) * 28 + white * 6 for top in tops) for y in range(120)]
+    pixels = zlib.compress(b"".join(b"\0" + row for row in rows), level)
+    header = struct.pack(">IIBBBBB", 320, 120, 8, 2, 0, 0, 0)
+    return b"\x89PNG\r\n\x1a\n" + chunk(b"IHDR" + header) + chunk(b"IDAT" + pixels) + chunk(b"IEND")
 
 
 def said(text: str) -> dict[str, str]:

@@ -119,7 +119,7 @@ function turnView(session, entry, tools) {
   const turn = el("li", { class: "turn", "data-role": role },
     el("bdi", { class: "speaker" }, glimpse(speaker, 40)),
     partsView(parts, tools),
-    el("span", { class: "stamp" }, age(entry.timestamp), button));
+    el("span", { class: "stamp" }, entry.timestamp && age(entry.timestamp), button));
   return turn;
 }
 
@@ -132,22 +132,22 @@ function partsView(parts, tools) {
 }
 
 function partView({ text, title, name, call, isError, value, parts, image, step }, tools) {
-  if (!title) return prose(text);
+  if (!title) return markdown(text);
   if (isText(call) && isText(name)) tools.set(call, name);
   const tool = isText(name) ? name : tools.get(call);
   const start = text ?? parts?.find((part) => part.text)?.text ?? asText(value, 0);
-  const hint = image ? bytes(image.length * 0.75) : glimpse(start);
+  const hint = image ? bytes(Math.floor(image.split(/[,=]/, 2)[1].length * 0.75)) : glimpse(start);
   const summary = [
     el("span", { class: isError && "bad" }, glimpse(title, 60)), " ",
     tool && [el("strong", {}, el("bdi", {}, glimpse(tool, 60))), " "],
     el("bdi", { class: text === undefined ? "mono" : "quote" }, hint),
   ];
   return folded(summary, () => {
-    if (image) return el("img", { src: image, alt: "Image in the conversation" });
+    if (image) return imageView(image);
     if (parts) return partsView(parts, tools);
     if (step) return [code(value), heapsOf(step)];
-    return text === undefined ? code(asText(value, 2)) : prose(text);
-  });
+    return text === undefined ? code(asText(value, 2)) : markdown(text);
+  }, Boolean(image || parts?.some((part) => part.image)));
 }
 
 /** `content()` is called when it is first opened. */
@@ -171,10 +171,10 @@ const readable = (text) => visible(text.replaceAll("\r\n", "\n"), `\n\t${JOINERS
 /** Text with its line breaks. Of a long one it shows the start. */
 function prose(text) {
   if (text.length <= SHOWN_CHARACTERS) return el("p", { class: "prose" }, readable(text));
-  return el("div", {},
-    el("p", { class: "prose" }, readable(cut(text, SHOWN_CHARACTERS)), "…"),
-    folded(`Full text, ${number(text.length)} characters`, () => textViewer(text, "text.txt")));
+  return el("div", {}, el("p", { class: "prose" }, readable(cut(text, SHOWN_CHARACTERS)), "…"), fullText(text));
 }
+
+const fullText = (text) => folded(`Full text, ${number(text.length)} characters`, () => textViewer(text, "text.txt"));
 
 function code(text) {
   if (text.length > SHOWN_CHARACTERS) return textViewer(text, "text.txt");

@@ -41,10 +41,10 @@ const choice = (title, isChosen, hash) =>
 const trail = (...steps) => el("p", { class: "path" }, steps.map((step, place) => [place > 0 && " › ", step]));
 
 /** A link to each folder of a path, for `trail`. */
-function folderLinks(view, path) {
+function folderLinks(view, path, show = shown) {
   const parts = path.split("/").slice(0, -1);
   const above = (place) => `${parts.slice(0, place + 1).join("/")}/`;
-  return parts.map((part, place) => link(to(view, { prefix: above(place) }), shown(`${part}/`)));
+  return parts.map((part, place) => link(to(view, { prefix: above(place) }), show(`${part}/`)));
 }
 
 /** A path up to and including its last slash. */
@@ -66,4 +66,38 @@ function lazyLoader(signal) {
     loads.set(element, load);
     observer.observe(element);
   };
+}
+
+/** Returns a function that gives `count` cells of the row `id`. `load` supplies their contents when the row is in view,
+    once for each `version`. A failure is shown, and retried at the next call.
+    @type {(signal: AbortSignal) =>
+      (id: string, version: number, count: number, load: () => Promise<any[]>) => HTMLElement[]} */
+function lazyCells(signal) {
+  const whenVisible = lazyLoader(signal);
+  const rows = new Map();
+  const placeholder = (_, place) => el("span", { class: "lazy" }, place === 0 && soft("…"));
+  return (id, version, count, load) => {
+    if (!rows.has(id)) rows.set(id, { cells: Array.from({ length: count }, placeholder) });
+    const known = rows.get(id);
+    const fill = async () => {
+      if (known.version === version) return;
+      try {
+        const contents = await load();
+        known.cells.forEach((cell, place) => cell.replaceChildren(contents[place] ?? ""));
+        known.version = version;
+      } catch (failure) {
+        known.cells[0].replaceChildren(soft(explain(failure)));
+      }
+    };
+    if (known.version !== version) whenVisible(known.cells[0], fill);
+    return known.cells;
+  };
+}
+
+/** A placeholder that is replaced by the promised content, or by why it failed.
+    @type {(content: Promise<any>) => HTMLElement} */
+function awaited(content) {
+  const place = el("div", {}, soft("Loading …"));
+  content.catch((failure) => soft(explain(failure))).then((children) => place.replaceChildren(el("div", {}, children)));
+  return place;
 }

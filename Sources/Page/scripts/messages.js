@@ -26,7 +26,8 @@ function parseExactly(text) {
   return root[0];
 }
 
-/** The data of a message. What cannot be parsed stays text. */
+/** The data of a message. What cannot be parsed stays text.
+    @type {(entry: Fields) => any} */
 function dataOf({ data, data_text: text }) {
   try {
     return text === undefined ? data : parseExactly(text);
@@ -46,9 +47,11 @@ function asText(value, indent) {
 }
 
 /** The `role`, `speaker` and `parts` of an entry of the Claude Agent SDK, an item of the OpenAI Agents SDK, an event of
-    Google's ADK, or any other JSON. A part is a `text`, or it has a `title` and is folded. */
+    Google's ADK, a LangChain message, or any other JSON. A part is a `text`, or it has a `title` and is folded.
+    @type {(data: any) => { role?: string, speaker: string, parts: Fields[] }} */
 function messageOf(data) {
-  const { role, name, parts } = (isRecord(data) && (adkEvent(data) ?? chatMessage(data) ?? openAIItem(data))) || {};
+  const known = isRecord(data) && (adkEvent(data) ?? chatMessage(data) ?? openAIItem(data) ?? langChainMessage(data));
+  const { role, name, parts } = known || {};
   if (!parts?.length) {
     const speaker = [name, role, data?.type].find((each) => isText(each) && each) ?? "data";
     return { speaker, parts: [isText(data) ? { text: data } : { title: "JSON", value: data }] };
@@ -80,6 +83,18 @@ function chatMessage(data) {
   return { role, parts: [...contentParts(content), ...contentParts(calls)] };
 }
 
+const LANGCHAIN_ROLES = new Map(Object.entries({ human: "user", ai: "assistant", system: "system", tool: "tool" }));
+
+function langChainMessage({ type, name, content, status, tool_calls: calls, tool_call_id: call }) {
+  const role = LANGCHAIN_ROLES.get(type);
+  if (!role || content === undefined) return null;
+  if (role === "tool") return { role, parts: [toolResult({ name, call, isError: status === "error" }, content)] };
+  const parts = contentParts(content);
+  // Some models repeat their tool calls in the content.
+  const repeated = new Set(parts.map((part) => part.call).filter(isText));
+  return { role, parts: [...parts, ...contentParts(calls).filter((part) => !repeated.has(part.call))] };
+}
+
 function openAIItem(item) {
   if (!isText(item.type) || !/^reasoning$|_call(_output)?$/.test(item.type)) return null;
   return { role: "assistant", parts: [contentPart(item)] };
@@ -104,8 +119,9 @@ function contentPart(part) {
   const response = part.function_response ?? part.functionResponse;
   if (isRecord(call)) return { title: "Tool call", name: call.name, call: part.id, value: call.args ?? call.arguments };
   if (isRecord(response)) return toolResult({ name: response.name }, response.response);
+  if (type === "image_generation_call") return plainPart(part);
   if (/tool_use$|_call$/.test(type)) {
-    const value = part.input ?? part.arguments ?? part.action ?? part;
+    const value = part.input ?? part.arguments ?? part.args ?? part.action ?? part;
     return { title: "Tool call", name: part.name ?? type, call: part.call_id ?? part.id, value };
   }
   if (/tool_result$|_call_output$/.test(type)) {
@@ -119,24 +135,19 @@ function contentPart(part) {
 function plainPart(part) {
   if (isText(part.text)) return { text: part.text };
   const image = imageOf(part);
-  return image ? { title: "Image", image } : { title: (isText(part.type) && part.type) || "JSON", value: part };
+  if (image) return { title: "Image", image };
+  const address = part.type === "image" ? (part.source ?? part).url : part.image_url?.url ?? part.image_url;
+  if (isText(address)) return { title: "Image (not loaded)", value: address };
+  return { title: (isText(part.type) && part.type) || "JSON", value: part };
 }
 
 function toolResult(about, value) {
   const result = { ...about, title: about.isError ? "Tool error" : "Tool result", isResult: true };
+  const image = isRecord(value) ? imageOf(value) : imageURL(value);
+  if (image) return { ...result, parts: [{ title: "Image", image }, { title: "Stored value", value }] };
   const hasParts = Array.isArray(value) && value.length > 0 && value.every((each) => isText(each?.type));
   if (!hasParts) return { ...result, value };
   const isTextOnly = value.every((each) => isText(each.text));
   if (isTextOnly) return { ...result, value: value.map((each) => each.text).join("\n") };
   return { ...result, parts: value.map(plainPart) };
-}
-
-/** A data URL if the part holds a raster image. Other addresses are never loaded, and SVG is markup. */
-function imageOf(part) {
-  const { media_type, mime_type, mimeType, data } = part.source ?? part.inline_data ?? part.inlineData ?? {};
-  const type = [media_type, mime_type, mimeType].find(isText);
-  // ADK uses the URL-safe alphabet.
-  const inline = isText(data) && `data:${type};base64,${data.replaceAll("-", "+").replaceAll("_", "/")}`;
-  const url = inline || (part.image_url?.url ?? part.image_url);
-  return isText(url) && /^data:image\/(png|jpeg|gif|webp);base64,/.test(url) ? url : null;
 }

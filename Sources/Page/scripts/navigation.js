@@ -1,15 +1,18 @@
 // Routing, the search field and startup.
 
+/** @typedef {(parameters: URLSearchParams, signal: AbortSignal) => Record<string, any>} View */
+
 /** The views by their names in the address. Each takes the parameters there, and a signal that ends its requests. It
     returns its `tab` and its `elements`; and where it has them, the label of its `search`, with the `parameter` that it
-    sets and what Enter `submit`s; its `list`, with the `scope` to watch; and a `tick` to call after each poll. */
-const views = { cluster, keys, sessions, log, forks, heaps, heap, leases, usage };
+    sets, a function to `resolve` typed text to that parameter, and what Enter `submit`s; its `list`, with the `scope`
+    to watch; and a `tick` to call after each poll. */
+const views = { cluster, keys, sessions, log, forks, threads, thread, find: findView, heaps, heap, leases, usage };
 let current = null;
 
 const to = (view, parameters = {}) => `#${view}?${new URLSearchParams(parameters)}`.replace(/\?$/, "");
 
-/** Shows what the address says. */
-async function route() {
+/** Shows what the address says. `isTyped` leaves the search field as it is. */
+async function route(isTyped = false) {
   const [view, query] = location.hash.slice(1).split("?");
   const [parameters, stop] = [new URLSearchParams(query), new AbortController()];
   current?.stop.abort();
@@ -19,7 +22,7 @@ async function route() {
     if (link.hash === `#${tab}`) link.setAttribute("aria-current", "page");
     else link.removeAttribute("aria-current");
   }
-  prepareSearch(current, parameters);
+  if (!isTyped) prepareSearch(current, parameters);
   // What was there stays until there is something new, but not for long.
   if (list) await Promise.race([list.refresh(), pause(0.2)]);
   if (stop.signal.aborted) return;
@@ -35,13 +38,16 @@ function prepareSearch({ search, parameter = "prefix" }, parameters) {
 }
 
 /** Searches while it is typed. */
-function search() {
+async function search() {
   const [view, query] = location.hash.slice(1).split("?");
   const [parameters, text] = [new URLSearchParams(query), byId("sought").value];
   if (current.submit && text.includes("=")) return;
-  parameters.set(current.parameter ?? "prefix", text);
+  const origin = location.hash;
+  const value = (await current.resolve?.(text)) ?? text;
+  if (location.hash !== origin || byId("sought").value !== text) return;
+  parameters.set(current.parameter ?? "prefix", value);
   history.replaceState(null, "", `#${view}?${parameters}`);
-  route();
+  route(true);
 }
 
 let searchTimer = null;
@@ -59,7 +65,7 @@ document.onkeydown = (event) => {
   byId("sought").select();
 };
 document.onvisibilitychange = poll;
-window.onhashchange = async () => {
+globalThis.onhashchange = async () => {
   scrollTo(0, 0);
   const isShown = route();
   if (current.tab === "cluster") poll();

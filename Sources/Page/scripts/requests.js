@@ -16,14 +16,23 @@ const explain = (failure) => `${isForbidden(failure) ? "No access" : "Could not 
 
 let token = sessionStorage.getItem("token");
 
+const meters = new WeakMap();
+
+/** Counts the requests that use a signal from now on, and the declared bytes of their responses.
+    @type {(signal: AbortSignal) => { requests: number, bytes: number }} */
+const meter = (signal) => meters.set(signal, { requests: 0, bytes: 0 }).get(signal);
+
 /** Requests a path, which is relative, so that the page also works below a path of a proxy. `options` are those of
     `fetch`. Throws Refusal. */
 async function request(path, signal, options = {}) {
   const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) };
   const settings = { ...options, headers, signal, cache: "no-store", credentials: "omit" };
+  const cost = meters.get(signal);
+  if (cost) cost.requests += 1;
   const response = await fetch(path, settings).catch((failure) => {
     throw failure.name === "TypeError" ? new Error("the node is unreachable") : failure;
   });
+  if (cost) cost.bytes += Number(response.headers.get("Content-Length"));
   const date = Date.parse(response.headers.get("Date"));
   if (Math.abs(date - Date.now() - clockOffset) > 2000) clockOffset = date - Date.now();
   if (response.ok) return response;
@@ -33,7 +42,7 @@ async function request(path, signal, options = {}) {
 }
 
 /** Reads what clients keep: the latest, or without a leader what this node has. */
-async function read(path, signal, options) {
+function read(path, signal, options) {
   const stale = reach === "itself" ? `${path.includes("?") ? "&" : "?"}consistency=stale` : "";
   return request(path + stale, signal, options);
 }

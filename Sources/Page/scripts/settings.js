@@ -13,6 +13,8 @@ const BATCH_CHARACTERS = 8e6;
 /** The most characters of a text, and parts of a message, that are shown without a click. */
 const SHOWN_CHARACTERS = 4000;
 const SHOWN_PARTS = 30;
+/** A message of up to this length is formatted and shown in full. */
+const FORMATTED_CHARACTERS = 16000;
 /** The most items that the API gives at once. */
 const MOST_ROWS = 1000;
 /** The most requests that are made to fill one page of a table. */
@@ -21,5 +23,14 @@ const MOST_REQUESTS = 50;
 const MOST_LEASE_REQUESTS = 10;
 /** The most of a value that is shown, in bytes. */
 const SHOWN_BYTES = 65536;
+/** The most bytes that are read of an image, or of a value in a LangGraph checkpoint. */
+const LARGE_BYTES = 8 * 2 ** 20;
+/** The most logs that are listed to count a folder. */
+const COUNTED_LOGS = 200;
+/** The most encodings that are tried for a typed prefix. */
+const MOST_PREFIX_PROBES = 6;
+/** A search across conversations pauses after so many requests, or bytes of responses. */
+const SEARCH_REQUESTS = 200;
+const SEARCH_BYTES = 32 * 2 ** 20;
 /** The time that the charts go back, in seconds. */
 const CHARTED_SECONDS = 3600;

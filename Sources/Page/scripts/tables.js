@@ -35,6 +35,19 @@ function table(columns, kind, ...bodies) {
   return el("table", { role: "table", class: kind }, head, bodies);
 }
 
+/** Hides the columns that have no text in any row, also as rows and cells arrive later.
+    @type {(table: HTMLTableElement) => void} */
+function hideEmptyColumns(table) {
+  new MutationObserver(() => {
+    const rows = [...table.tBodies].map((body) => body.rows[0]);
+    for (const head of table.tHead.rows[0].cells) {
+      const cells = rows.map((row) => row.cells[head.cellIndex]);
+      const isEmpty = cells.every((cell) => cell.textContent === "");
+      for (const cell of [head, ...cells]) cell.toggleAttribute("hidden", isEmpty);
+    }
+  }).observe(table, { childList: true, subtree: true });
+}
+
 /** The columns of a table: `Name`, or `Name:classes`. */
 const columnsOf = (...texts) => texts.map((text) => ({ name: text.split(":")[0], kind: text.split(":")[1] }));
 
@@ -56,10 +69,13 @@ class List {
         are as many.
       - `item(item)`: the `{ id, cells, unfold }` of an item.
       - `empty`: what to say when there is none. */
-  constructor({ columns, kind, pages, item, empty, size = ROWS }) {
-    Object.assign(this, { columns, pages, item, empty, size, items: [], rows: new Map(), turn: 0 });
+  constructor({ columns, kind = null, pages, item, empty, size = ROWS }) {
+    Object.assign(this, { columns, pages, item, empty, size, rows: new Map() });
+    this.items = [];
+    this.turn = 0;
     this.table = table(columns, kind);
     this.table.hidden = true;
+    hideEmptyColumns(this.table);
     this.note = noteElement();
     this.state = el("p", { class: "path soft" }, "Loading …");
     this.button = el("button", { class: "button more", hidden: "", onclick: () => this.more() }, "Show more");

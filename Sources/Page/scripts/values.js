@@ -1,22 +1,30 @@
 // The viewer of stored bytes.
 
-/** What a key or an entry holds, as JSON, text or hex. `data` may be its beginning alone; `save` gives all of it. */
-function viewer(data, size, save) {
+/** Stored bytes as an image, JSON, text or hex. `data` may be their beginning alone. `save` downloads all of them, and
+    `reread`, which an image needs, requests them. */
+function viewer(data, size, save, reread = null) {
   const isWhole = data.length === size;
   const text = textOf(data, isWhole);
   const json = isWhole && text !== null ? indented(text) : null;
-  const forms = { JSON: json, Text: text, Hex: "" };
+  const isImage = reread !== null && imageType(data) !== null;
+  const readImage = async () => storedImageView(isWhole ? data : await beginningOf(await reread(), LARGE_BYTES));
+  const image = isImage && size <= LARGE_BYTES ? awaited(readImage()) : null;
+  const extent = soft();
+  const forms = { Image: image && "", JSON: json, Text: text, Hex: "" };
   const place = el("pre", { tabindex: "0", "aria-label": "Contents" });
   const buttons = Object.keys(forms).filter((form) => forms[form] !== null).map((form) =>
     el("button", { class: "button", onclick: () => choose(form) }, form));
   const choose = (form) => {
+    place.hidden = form === "Image";
+    if (image) image.hidden = !place.hidden;
+    extent.textContent = isWhole || place.hidden ? bytes(size) : `First ${bytes(data.length)} of ${bytes(size)}`;
+    if (isImage && !image) extent.append(". Download this large image to see it.");
     place.classList.toggle("hex", form === "Hex");
     place.textContent = form === "Hex" ? hex(data) : visible(forms[form], "\n\t");
     for (const button of buttons) button.setAttribute("aria-pressed", button.textContent === form);
   };
   choose(buttons[0].textContent);
-  const extent = isWhole ? bytes(size) : `First ${bytes(data.length)} of ${bytes(size)}`;
-  return [el("div", { class: "tools" }, soft(extent), buttons, downloadButton(save)), place];
+  return [el("div", { class: "tools" }, extent, buttons, downloadButton(save)), image, place];
 }
 
 /** Runs `save`, and shows next to the button why it failed. */
@@ -83,17 +91,17 @@ function hex(data) {
 }
 
 /** The first bytes of a response; the rest is not transferred. */
-async function beginningOf(response) {
+async function beginningOf(response, limit = SHOWN_BYTES) {
   const reader = response.body.getReader();
   const parts = [];
-  for (let count = 0; count < SHOWN_BYTES;) {
+  for (let count = 0; count < limit;) {
     const { done, value } = await reader.read();
     if (done) break;
     parts.push(value);
     count += value.length;
   }
-  reader.cancel();
-  return new Uint8Array(await new Blob(parts).arrayBuffer()).subarray(0, SHOWN_BYTES);
+  await reader.cancel();
+  return new Uint8Array(await new Blob(parts).arrayBuffer()).subarray(0, limit);
 }
 
 function saveAs(title, blob) {

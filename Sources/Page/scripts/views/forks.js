@@ -152,9 +152,9 @@ function graphRow(point, list, signal) {
   if (width > (list.width ?? 0)) list.table.style.setProperty("--lanes", (list.width = width));
   const title = [
     gutter(point),
-    el("span", { class: `name ${laneClass(colour)}` }, shown(session)),
+    el("span", { class: `name ${laneClass(colour)}` }, shownName(session)),
     ` #${entry.index}`,
-    bare.length > 0 && soft(" · forked to ", bare.map((fork) => [shown(fork), " "])),
+    bare.length > 0 && soft(" · forked to ", bare.map((fork) => [shownName(fork), " "])),
   ];
   return entryRow(session, entry, title, signal);
 }

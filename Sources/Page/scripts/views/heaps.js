@@ -62,7 +62,7 @@ function heap(parameters, signal) {
       if (turn !== turns) return;
       showNote(note, staleness());
       const fresh = JSON.stringify([tags, contents && contents.etag]);
-      if (fresh !== stamp) place.replaceChildren(heapView(name, tagTexts(tags), contents));
+      if (fresh !== stamp) place.replaceChildren(heapView(name, tagTexts(tags), contents, signal));
       stamp = fresh;
     } catch (failure) {
       if (turn !== turns || failure.name === "AbortError") return;
@@ -96,7 +96,7 @@ async function heapContents(name, signal) {
   };
 }
 
-function heapView(name, tags, contents) {
+function heapView(name, tags, contents, signal) {
   const chips = tags.length > 0 && el("p", { class: "detail" },
     tags.map((tag) => el("a", { class: "chip", href: to("heaps", { tag }) }, shown(tag))));
   if (!contents) {
@@ -113,5 +113,6 @@ function heapView(name, tags, contents) {
   return el("div", {},
     el("div", { class: "facts" }, facts.filter(Boolean).map((fact) => el("span", {}, fact))),
     chips,
-    el("div", { class: "contents" }, viewer(data, size, () => download("heaps", name))));
+    el("div", { class: "contents" },
+      viewer(data, size, () => download("heaps", name), () => read(pathOf("heaps", name), signal))));
 }

@@ -13,6 +13,7 @@ function keys(parameters, signal) {
     empty: "No matching keys.",
   });
   const steps = trail(link(to("keys"), "All keys"), ...folderLinks("keys", base));
+  if (base.startsWith("langgraph/")) steps.append(" · ", link(to("threads"), "Show as threads"));
   return { tab: "keys", search: "Key prefix", elements: [steps, ...list.elements], list, scope };
 }
 
@@ -32,9 +33,10 @@ function keyRow(item, base, ttls, signal) {
     return { id: key, cells: [folder, ...facts()] };
   }
   const unfold = async () => {
-    const response = await read(pathOf("kv", key), signal);
+    const readValue = () => read(pathOf("kv", key), signal);
+    const response = await readValue();
     const whole = Number(response.headers.get("Content-Length"));
-    return viewer(await beginningOf(response), whole, () => download("kv", key));
+    return viewer(await beginningOf(response), whole, () => download("kv", key), readValue);
   };
   return { id: key, cells: [title, ...facts()], unfold };
 }

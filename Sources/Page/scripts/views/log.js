@@ -35,12 +35,13 @@ class Log {
       size: ENTRIES,
     });
     this.conversation = new Conversation(session, path, empty, signal, (action) => this.inTurn(action));
+    this.title = el("h2", { class: "subject", dir: "auto", hidden: "" });
     this.head = el("div", {}, el("div", {}));
     this.state = el("div", { class: "state" });
     this.note = noteElement();
     this.body = el("div", {}, this.steps.elements);
     this.progress = el("p", { class: "path progress", role: "status" }, el("span", {}));
-    this.elements = [this.head, this.state, this.note, this.body, this.progress];
+    this.elements = [this.title, this.head, this.state, this.note, this.body, this.progress];
   }
 
   /** Calls that arrive while one waits for its turn share it. */
@@ -117,6 +118,8 @@ class Log {
     const text = JSON.stringify(state);
     if (text === this.stateText) return;
     this.stateText = text;
+    this.title.textContent = glimpse(titleOf(state) ?? "");
+    this.title.hidden = !this.title.textContent;
     const names = Object.keys(state);
     const pair = (name) => [el("dt", {}, shown(name)), el("dd", {}, prose(asText(state[name], 0)))];
     const values = () => [
@@ -137,7 +140,7 @@ function progressOf({ closed, writer }) {
 }
 
 function factsOf(summary) {
-  const { first_index, next_index, changed_at: changed, ttl, expires_in: left, forked_from: origin } = summary;
+  const { name, first_index, next_index, changed_at: changed, ttl, expires_in: left, forked_from: origin } = summary;
   const count = next_index - first_index;
   return [
     progressOf(summary),
@@ -145,8 +148,9 @@ function factsOf(summary) {
     bytes(summary.size),
     changed && [soft("Changed "), age(changed)],
     ttl ? [soft("Expires in "), duration(left ?? ttl), soft(` (TTL ${duration(ttl)})`)] : soft("Does not expire"),
+    decodeName(relativeName(name, "")) !== name && [soft("Stored as "), el("code", {}, shown(name))],
     origin && [
-      soft("Forked from "), link(to("log", { session: origin.session }), shown(origin.session)),
+      soft("Forked from "), link(to("log", { session: origin.session }), shownName(origin.session)),
       soft(` after #${origin.through}`),
     ],
   ].filter(Boolean).map((fact) => el("span", {}, fact));
@@ -167,7 +171,7 @@ function brief(entry) {
   return { index: entry.index, timestamp: entry.timestamp, speaker: glimpse(speaker, 40), line };
 }
 
-function previewOf({ speaker, line, moreLines }) {
+function previewOf({ speaker = "", line, moreLines = 0 }) {
   if (speaker) return el("span", {}, soft(el("bdi", {}, speaker), ": "), el("bdi", {}, line));
   const more = moreLines > 0 && soft(` +${number(moreLines)} ${moreLines === 1 ? "line" : "lines"}`);
   return el("span", {}, el("bdi", { class: "mono" }, line), more);

@@ -34,12 +34,13 @@ function usageOf(kind, { count, size: total, prefixes, largest }, addressOf) {
     const columns = columnsOf(...titles, "Size:number", "Share");
     return rows.length > 0 && table(columns, null, rows.map((cells) => row(columns, cells)));
   };
+  const show = kind === "Session" ? shownName : shown;
   const plural = `${kind.toLowerCase()}s`;
   return el("section", { "aria-label": `${kind}s` },
     el("h2", {}, `${kind}s `, soft(count > 0 ? `${number(count)} · ${bytes(total)}` : "none")),
     el("div", { class: "usage" },
       ranking(["Largest prefixes:text rest", `${kind}s:number`], prefixes.map(({ prefix, count, size }) =>
-        [link(to("usage", { prefix }), shown(prefix)), number(count), ...amount(size)])),
+        [link(to("usage", { prefix }), show(prefix)), number(count), ...amount(size)])),
       ranking([`Largest ${plural}:text rest`], largest.map(({ name, size }) =>
-        [link(addressOf(name), shown(name)), ...amount(size)]))));
+        [link(addressOf(name), show(name)), ...amount(size)]))));
 }
