@@ -21,16 +21,19 @@ def load(world: World, prefix: str) -> tuple[float, float]:
     page = world.open()
     page.add_init_script(WATCH_FOR_ROWS)
     page.goto("about:blank")
-    received = []
+    requests, received = [], []
     tools = page.context.new_cdp_session(page)
     tools.send("Network.enable")
     tools.send("Performance.enable", {"timeDomain": "threadTicks"})
-    tools.on("Network.dataReceived", lambda event: received.append(event["dataLength"]))
+    tools.on("Network.requestWillBeSent", lambda event: requests.append((event["requestId"], event["request"]["url"])))
+    tools.on("Network.dataReceived", lambda event: received.append((event["requestId"], event["dataLength"])))
     page.goto(f"{world.cluster.nodes[0].url}/ui#keys?prefix={prefix}")
     elapsed = page.evaluate("window.rowsPainted")
     metrics = {metric["name"]: metric["value"] for metric in tools.send("Performance.getMetrics")["metrics"]}
     expect(page.locator("main tbody")).to_have_count(100)
-    assert 0 < sum(received) <= BYTES
+    # The health status counts once, since the number of polls depends on the machine's load.
+    repeated = [request for request, url in requests if "/v1/cluster" in url][1:]
+    assert 0 < sum(size for request, size in received if request not in repeated) <= BYTES
     page.context.close()
     return elapsed, metrics["TaskDuration"]
 
