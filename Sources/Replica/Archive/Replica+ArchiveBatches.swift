@@ -106,7 +106,7 @@ extension Replica {
             return "\(voter.name): \(reason)"
         }
         let isSilent = voter.instance != identity.instance && raft.isSilent(voter.number, now: now)
-        return isSilent ? "\(voter.name) is unreachable" : nil
+        return isSilent ? "\(voter.name) did not respond" : nil
     }
 
     private func endBatch(failure: String?, now: Instant) {
