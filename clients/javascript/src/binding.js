@@ -30,10 +30,11 @@ export class Binding {
     this.subject = `write to session ${log.name}`;
   }
 
-  /** @param {number | null} ttl @param {boolean} takeOver */
-  bind(ttl, takeOver) {
+  /** @param {number | null} ttl @param {boolean} takeOver @param {boolean} ifExists */
+  bind(ttl, takeOver, ifExists) {
     const attempt = async () => {
       const info = await this.#log.info({ signal: this.#signal });
+      if (!info && ifExists) throw new NotFound(`${this.subject}: it does not exist.`, { code: "not_found" });
       if (info?.closed?.stopped) throw stopped(this.subject, info.closed.reason);
       if (info?.writer && !takeOver) {
         const message = `${this.subject}: another writer has begun it. Pass takeOver to continue its work.`;

@@ -13,6 +13,7 @@ import { Deadline, onAbort, sleep } from "./time.js";
  * @property {number | null} [ttl] The log's TTL: 3600 by default, null for none.
  * @property {number} [leaseTtl] Readers learn of the writer's death after about this time: 10 by default.
  * @property {boolean} [takeOver] Continues a log whose writer was lost.
+ * @property {boolean} [ifExists] Throws NotFound instead of creating the log.
  * @property {number} [wait] Seconds to wait for another writer's lease.
  * @property {number} [interval] The time between batches that are neither full nor flushed: 0.05 by default.
  * @property {AbortSignal} [signal] Releases the lease, and leaves the log open.
@@ -188,8 +189,8 @@ const sizeOf = ({ text }) => text.length + '{"data":},'.length;
  */
 export async function runWriter(transport, log, body, options) {
   check("the first argument of writer", body, FUNCTION);
-  checkOptions(options, "ttl", "leaseTtl", "takeOver", "wait", "interval");
-  const { ttl = 3600, leaseTtl = 10, takeOver = false, wait, interval = 0.05, signal } = options;
+  checkOptions(options, "ttl", "leaseTtl", "takeOver", "ifExists", "wait", "interval");
+  const { ttl = 3600, leaseTtl = 10, takeOver = false, ifExists = false, wait, interval = 0.05, signal } = options;
   const lease = await acquire(transport, log.name, { ttl: leaseTtl, wait, releaseOn: signal });
   const failure = new AbortController();
   const binding = new Binding(transport, log, lease, failure.signal);
@@ -199,7 +200,7 @@ export async function runWriter(transport, log, body, options) {
   });
   let writer;
   try {
-    await binding.bind(ttl, takeOver).catch((error) => failure.abort(error));
+    await binding.bind(ttl, takeOver, ifExists).catch((error) => failure.abort(error));
     failure.signal.throwIfAborted();
     writer = new Writer(binding, interval, Math.min(leaseTtl, Number(ttl ?? Infinity)) / 3, failure);
     const result = await body(writer);

@@ -109,6 +109,15 @@ test("an exception leaves the log incomplete, and a successor finishes it", asyn
   assert.deepEqual([await patient.end, patient.seen], ["complete", range(4)]);
 });
 
+test("a writer can require the log", async () => {
+  const log = client.session("required");
+  await assert.rejects(write(log, assert.fail, { ifExists: true }), { name: "NotFound" });
+  assert.deepEqual([await log.info(), await client.holder(log.name)], [null, null]);
+  await log.write({ ttl: 600 });
+  await write(log, (reply) => reply.write("a"), { ifExists: true });
+  assert.deepEqual(await stored(log), ["a"]);
+});
+
 test("a writer that resumes after a takeover is fenced", async () => {
   const log = client.session("fenced");
   const body = async (old) => {

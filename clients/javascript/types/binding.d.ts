@@ -16,8 +16,8 @@ export class Binding {
     };
     lease: import("./lease.js").Lease;
     subject: string;
-    /** @param {number | null} ttl @param {boolean} takeOver */
-    bind(ttl: number | null, takeOver: boolean): Promise<void>;
+    /** @param {number | null} ttl @param {boolean} takeOver @param {boolean} ifExists */
+    bind(ttl: number | null, takeOver: boolean, ifExists: boolean): Promise<void>;
     /**
      * Sends no idempotency key, since many writers would fill the cluster's table of them. `If-Match` admits one attempt.
      * @param {EncodedEntry[]} entries

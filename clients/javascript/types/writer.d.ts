@@ -49,6 +49,10 @@ export type WriterOptions = {
      */
     takeOver?: boolean | undefined;
     /**
+     * Throws NotFound instead of creating the log.
+     */
+    ifExists?: boolean | undefined;
+    /**
      * Seconds to wait for another writer's lease.
      */
     wait?: number | undefined;

@@ -3,7 +3,7 @@
 import asyncio
 import json
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from threading import Event
@@ -299,6 +299,50 @@ def test_a_full_backlog_blocks_writes(proxy: Proxy, log: Session) -> None:
 
     asyncio.run(main())
     assert stored(log) == [*tokens, "last"]
+
+
+def test_a_writer_can_require_the_log(proxy: Proxy, proxied: Session, log: Session) -> None:
+    def delete_first(request: Request) -> Response:
+        log.delete()
+        return proxy.deliver(request)
+
+    log.write(ttl=LONG)
+    proxy.plan.append(delete_first)
+    for _ in range(2):
+        with pytest.raises(raftd.SessionChanged), proxied.writer(if_exists=True, lease_ttl=LONG):
+            pytest.fail("the log was created")
+        assert log.info() is None
+    log.write(ttl=LONG)
+    with log.writer(if_exists=True, lease_ttl=LONG) as reply:
+        reply.write_all(["a", "b"])
+        with pytest.raises(TypeError, match="use write"):
+            reply.write_all("text")
+    assert stored(log) == ["a", "b"]
+
+
+def test_a_stop_cancels_a_silent_source(url: str, log: Session) -> None:
+    async def timing_out() -> AsyncIterator[str]:
+        yield "a"
+        raise TimeoutError("of the model")
+
+    async def silent() -> AsyncIterator[str]:
+        log.stop()
+        yield "rejected"
+        await asyncio.sleep(LONG)
+        pytest.fail("the source was not cancelled")
+
+    async def main() -> None:
+        async with AsyncClient(url) as client, client.session(log.name).writer(lease_ttl=LONG) as reply:
+            with pytest.raises(TimeoutError, match="of the model"):
+                await reply.write_all(timing_out())
+            await reply.flush()
+            with pytest.raises(raftd.Stopped):
+                await reply.write_all(silent())
+            await client.session(f"{log.name}/chat").append_message("partial", lease=reply.lease)
+
+    with pytest.raises(raftd.Stopped):
+        asyncio.run(main())
+    assert stored(log) == ["a"]
 
 
 def test_cancellation_fences_the_batch_in_flight(proxy: Proxy, log: Session) -> None:

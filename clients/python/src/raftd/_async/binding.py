@@ -29,18 +29,24 @@ class Binding:
         self._revision = 0
         self._epoch = 0
 
-    async def bind(self, ttl: float | None, take_over: bool) -> None:
+    async def bind(self, ttl: float | None, take_over: bool, if_exists: bool) -> None:
         body = Write(ttl=ttl, as_writer=True).body
         retries = Retries(self._transport, self.subject)
-        while not await self._attempt(writes.write(self._name, body, self._revision), self.lease):
+        revision = await self._bindable_revision(take_over, if_exists) if if_exists else 0
+        while not await self._attempt(writes.write(self._name, body, revision), self.lease):
             await retries.pause()
-            info = await self._info()
-            if info is not None and info.writer is not None and not take_over:
-                raise LogHasWriter(
-                    f"{self.subject}: another writer left the log unfinished. Nothing was changed: pass take_over=True "
-                    "to continue or truncate it."
-                )
-            self._revision = (info and info.revision) or 0
+            revision = await self._bindable_revision(take_over, if_exists)
+
+    async def _bindable_revision(self, take_over: bool, if_exists: bool) -> int:
+        info = await self._info()
+        if info is None and if_exists:
+            raise writes.changed(self.subject, None)
+        if info is not None and info.writer is not None and not take_over:
+            raise LogHasWriter(
+                f"{self.subject}: another writer left the log unfinished. Nothing was changed: pass take_over=True "
+                "to continue or truncate it."
+            )
+        return (info and info.revision) or 0
 
     async def append(self, entries: list[bytes]) -> None:
         """The cluster's --max-append-size is unknown, so a batch that exceeds it is halved."""

@@ -26,6 +26,30 @@ class Monitor(nullcontext[None]):
                     await self._changed.wait()
 
 
+class Interrupter:
+    """Cancels the blocks that are in its `scope`. Their tasks continue after the block."""
+
+    def __init__(self) -> None:
+        self._scopes: set[asyncio.Timeout] = set()
+
+    @asynccontextmanager
+    async def scope(self) -> AsyncIterator[None]:
+        scope = asyncio.timeout(None)
+        try:
+            async with scope:
+                self._scopes.add(scope)
+                yield
+        except TimeoutError:
+            if not scope.expired():
+                raise
+        finally:
+            self._scopes.discard(scope)
+
+    def interrupt(self) -> None:
+        while self._scopes:
+            self._scopes.pop().reschedule(0.0)
+
+
 async def let_others_run() -> None:
     await asyncio.sleep(0)
 

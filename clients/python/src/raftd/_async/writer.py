@@ -1,6 +1,6 @@
 """Streams entries into one session log, in batches."""
 
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterable, AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager, suppress
 from math import inf
 from typing import Any
@@ -13,7 +13,7 @@ from .._leases import Terms
 from .._session_writes import Write, closure, encoded, message_of
 from .binding import Binding
 from .holding import holding
-from .tasks import Monitor, let_others_run, running
+from .tasks import Interrupter, Monitor, let_others_run, running
 from .transport import AsyncTransport
 
 
@@ -28,6 +28,7 @@ class AsyncWriter:
         self._interval = interval
         self._idle_interval = idle_interval
         self._clock = clock
+        self._interrupter = Interrupter()
         self._monitor = Monitor()
         """Guards the following attributes."""
         self._backlog = Backlog()
@@ -62,6 +63,17 @@ class AsyncWriter:
                 await self._monitor.wait_for(lambda: self._failure or not self._backlog.is_full)
             self._add(entry)
             self._next_index += 1
+
+    async def write_all(self, messages: AsyncIterable[Any]) -> None:
+        """Writes each message, such as a model's tokens. When the writer fails, for example with Stopped, AsyncClient
+        also cancels the wait for the next message."""
+        if isinstance(messages, Mapping | str):
+            raise TypeError(f"write_all takes an iterable of messages, not {type(messages).__name__}: use write")
+        self.check()
+        async with self._interrupter.scope():
+            async for message in messages:
+                await self.write(message)
+        self.check()
 
     async def flush(self) -> None:
         """Sends what is queued now, and waits until it is durable."""
@@ -107,6 +119,7 @@ class AsyncWriter:
         with self._monitor:
             self._failure = self._failure or failure
             self._monitor.notify_all()
+        self._interrupter.interrupt()
 
     async def _send_all(self) -> None:
         due = -inf
@@ -143,12 +156,12 @@ class AsyncWriter:
 
 @asynccontextmanager
 async def writing(
-    transport: AsyncTransport, terms: Terms, ttl: float | None, take_over: bool, interval: float
+    transport: AsyncTransport, terms: Terms, ttl: float | None, take_over: bool, if_exists: bool, interval: float
 ) -> AsyncIterator[AsyncWriter]:
     """The log has the name of the lease. Releasing the lease fences a batch that is still in flight."""
     async with holding(transport, terms, None) as lease:
         binding = Binding(transport, terms.lease, lease)
-        await binding.bind(ttl, take_over)
+        await binding.bind(ttl, take_over, if_exists)
         writer = AsyncWriter(binding, interval, min(terms.ttl, ttl or inf) / 3, transport.cluster.clock)
         async with running(writer._send_all, binding.subject):
             try:

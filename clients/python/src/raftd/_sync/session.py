@@ -276,19 +276,23 @@ class Session:
         ttl: float | None = 3600.0,
         lease_ttl: float = 10.0,
         take_over: bool = False,
+        if_exists: bool = False,
         interval: float = 0.05,
         wait: float = 0.0,
     ) -> AbstractContextManager[Writer]:
         """Streams into the log during a `with` block, and closes it at the end. An exception leaves it open, and
-        followers get WriterLost. Creates the log if it does not exist, and sets its `ttl`. Needs disk format 8.
+        followers get WriterLost. Sets the log's `ttl`. A log that does not exist is created, or with `if_exists` raises
+        SessionChanged. Needs disk format 8.
 
         Holds the lease with the log's name, as `client.lease(name, ttl=lease_ttl, wait=wait)` does. A lost writer's log
         raises LogHasWriter unless you pass `take_over`. Batches start `interval` seconds apart, unless they are full
         or flushed; the first entry after a pause is sent immediately."""
         check(session_ttl=ttl, writer_lease_ttl=lease_ttl, take_over=take_over, interval=interval, wait=wait)
+        check(if_exists=if_exists)
         if not 0 <= interval < inf:
             raise ValueError(f"interval must be finite and 0 or more, not {interval}")
-        return writing(self._transport, Terms(self.name, this_process(), lease_ttl, "", wait), ttl, take_over, interval)
+        terms = Terms(self.name, this_process(), lease_ttl, "", wait)
+        return writing(self._transport, terms, ttl, take_over, if_exists, interval)
 
     def stop(self, reason: str | None = None, *, lease: Claim | str | None = None) -> bool:
         """Closes the log as stopped: its followers and its writer get Stopped. A closed log stays as it is. Returns

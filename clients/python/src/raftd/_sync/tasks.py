@@ -1,11 +1,19 @@
 """Background work as a thread."""
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from threading import Condition as Monitor
 from threading import Thread
 
-__all__ = ["Monitor", "let_others_run", "running"]
+__all__ = ["Interrupter", "Monitor", "let_others_run", "running"]
+
+
+class Interrupter:
+    def scope(self) -> nullcontext[None]:
+        return nullcontext()
+
+    def interrupt(self) -> None:
+        """A thread cannot be interrupted."""
 
 
 def let_others_run() -> None:

@@ -2,7 +2,7 @@
 
 """Streams entries into one session log, in batches."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from math import inf
 from typing import Any
@@ -15,7 +15,7 @@ from .._leases import Terms
 from .._session_writes import Write, closure, encoded, message_of
 from .binding import Binding
 from .holding import holding
-from .tasks import Monitor, let_others_run, running
+from .tasks import Interrupter, Monitor, let_others_run, running
 from .transport import Transport
 
 
@@ -30,6 +30,7 @@ class Writer:
         self._interval = interval
         self._idle_interval = idle_interval
         self._clock = clock
+        self._interrupter = Interrupter()
         self._monitor = Monitor()
         """Guards the following attributes."""
         self._backlog = Backlog()
@@ -64,6 +65,17 @@ class Writer:
                 self._monitor.wait_for(lambda: self._failure or not self._backlog.is_full)
             self._add(entry)
             self._next_index += 1
+
+    def write_all(self, messages: Iterable[Any]) -> None:
+        """Writes each message, such as a model's tokens. When the writer fails, for example with Stopped, AsyncClient
+        also cancels the wait for the next message."""
+        if isinstance(messages, Mapping | str):
+            raise TypeError(f"write_all takes an iterable of messages, not {type(messages).__name__}: use write")
+        self.check()
+        with self._interrupter.scope():
+            for message in messages:
+                self.write(message)
+        self.check()
 
     def flush(self) -> None:
         """Sends what is queued now, and waits until it is durable."""
@@ -109,6 +121,7 @@ class Writer:
         with self._monitor:
             self._failure = self._failure or failure
             self._monitor.notify_all()
+        self._interrupter.interrupt()
 
     def _send_all(self) -> None:
         due = -inf
@@ -145,12 +158,12 @@ class Writer:
 
 @contextmanager
 def writing(
-    transport: Transport, terms: Terms, ttl: float | None, take_over: bool, interval: float
+    transport: Transport, terms: Terms, ttl: float | None, take_over: bool, if_exists: bool, interval: float
 ) -> Iterator[Writer]:
     """The log has the name of the lease. Releasing the lease fences a batch that is still in flight."""
     with holding(transport, terms, None) as lease:
         binding = Binding(transport, terms.lease, lease)
-        binding.bind(ttl, take_over)
+        binding.bind(ttl, take_over, if_exists)
         writer = Writer(binding, interval, min(terms.ttl, ttl or inf) / 3, transport.cluster.clock)
         with running(writer._send_all, binding.subject):
             try:
