@@ -1,9 +1,9 @@
-"""An agent forks its session at a step, goes on in two ways, and compares them.
+"""An agent forks its session at a step, continues on two branches, and compares them.
 
 Usage: python examples/explorer.py [NODE...]
 
-Start three nodes with scripts/cluster first. The agent looks for the square root of 2. Its log has the code of each
-step, so whoever reads the log can run it again and go on from there: at the end, or at any step before.
+Start three nodes with scripts/cluster first. The agent approximates the square root of 2. Its log has the code of each
+step, so any reader can replay the log and resume from the last step, or from an earlier one.
 """
 
 import sys
@@ -17,8 +17,8 @@ LAST_GOOD_STEP = 1
 METHODS = {"mean": "x = (x + 2 / x) / 2", "walk": "x = x - 0.1 if x * x > 2 else x + 0.1"}
 
 
-def go_on(log: Session, steps: list[str]) -> float:
-    """Runs the steps after those that the log has, and records them. Returns x."""
+def resume(log: Session, steps: list[str]) -> float:
+    """Replays the log, then runs and records these steps. Returns x."""
     heap: dict[str, float] = {}
     for entry in log.entries():
         exec(entry.code, heap)
@@ -31,10 +31,10 @@ def go_on(log: Session, steps: list[str]) -> float:
 def main() -> None:
     with Client(*(sys.argv[1:] or NODES)) as client:
         trunk = client.session(f"explorer-{time.time_ns()}")
-        print(f"trunk ends with {go_on(trunk, BEGINNING):.6f}")
+        print(f"trunk ends with {resume(trunk, BEGINNING):.6f}")
         for name, method in METHODS.items():
             branch = trunk.fork(f"{trunk.name}/{name}", through=LAST_GOOD_STEP)
-            x = go_on(branch, [method] * 3)
+            x = resume(branch, [method] * 3)
             print(f"{name} ends with {x:.6f}, which is wrong by {abs(x - 2**0.5):.6f}")
 
 

@@ -1,10 +1,10 @@
-"""Twenty workers share 300 tasks, though one of them is killed every two seconds.
+"""Twenty workers share 300 tasks, while one of them is killed every two seconds.
 
 Usage: python examples/fleet.py [--mixed] [--seed SEED] [NODE...]
 
-Start three nodes with scripts/cluster first. A worker holds the lease of a task while it is at it, and records each
-step in the log of the task. When it is killed, the lease ends, and another worker goes on after the last step. At the
-end all logs are read: exit status 1 if a task is not done, or a step was done twice.
+Start three nodes with scripts/cluster first. A worker holds the lease of a task while it runs it, and records each
+step in the task's log. When it is killed, the lease expires, and another worker resumes after the last step. Finally,
+all logs are verified: the exit status is 1 if a task is incomplete, or a step was recorded twice.
 """
 
 import argparse
@@ -23,30 +23,30 @@ TASKS = 300
 STEPS = 10
 STEP_SECONDS = 0.1
 LEASE_SECONDS = 3
-"""How long the task of a killed worker waits for another one. A new leader of the cluster counts this time anew, so it
-must be shorter than the time between two losses of a leader."""
+"""How long the task of a killed worker waits for another one. A new leader restarts the timer, so this TTL
+must be shorter than the interval between leader failures."""
 SECONDS_BETWEEN_KILLS = 2.0
 
 
 def work(nodes: list[str], tasks: list[str]) -> None:
-    """What a worker does, until all tasks are done, by whomever."""
+    """Runs one worker until the fleet has completed all tasks."""
     with Client(*nodes) as client:
         while tasks:
             task = tasks.pop(0)
             try:
                 finish(client, task)
             except (LeaseHeld, LeaseLost, Unavailable):
-                # Another worker is at it, or will be. It may die, so look again later.
+                # Another worker has the task, or will take it. It may die, so retry later.
                 tasks.append(task)
 
 
 def work_in_javascript(nodes: list[str], tasks: list[str]) -> None:
-    """The same: this process becomes worker.js."""
+    """Replaces this process with worker.js."""
     os.execvp("node", ["node", str(Path(__file__).with_name("worker.js")), ",".join(nodes), *tasks])
 
 
 def finish(client: Client, task: str) -> None:
-    """Does the steps that are left."""
+    """Runs the remaining steps."""
     log = client.session(task)
     if progress(log)[0] == STEPS:
         return
@@ -55,19 +55,19 @@ def finish(client: Client, task: str) -> None:
         for step in range(done, STEPS):
             time.sleep(STEP_SECONDS)
             total += step
-            # The last step is recorded and the lease ends, or neither.
+            # Recording the last step atomically releases the lease.
             claim = lease.ending if step == STEPS - 1 else lease
             log.append(f"total += {step}", f"total={total}", expected_index=step, lease=claim)
 
 
 def progress(log: Session) -> tuple[int, int]:
-    """How many steps are done, and the total so far, which is all that this work has in its heap."""
+    """Returns the number of completed steps and the running total, which is the task's whole heap."""
     last = log.latest()
     return (0, 0) if last is None else (last.index + 1, int(last.output_heap.removeprefix("total=")))
 
 
 def run(nodes: list[str], tasks: list[str], random: Random, is_mixed: bool) -> int:
-    """Lets the fleet do the tasks, and returns how many workers were killed."""
+    """Runs the fleet on the tasks, and returns how many workers were killed."""
 
     def start(number: int) -> Process:
         target = work_in_javascript if is_mixed and number % 2 else work
@@ -78,7 +78,7 @@ def run(nodes: list[str], tasks: list[str], random: Random, is_mixed: bool) -> i
     workers = [start(number) for number in range(WORKERS)]
     killed = 0
     time.sleep(SECONDS_BETWEEN_KILLS)
-    # The first that ends by itself has seen that all tasks are done.
+    # A worker exits only when all tasks are complete.
     while all(worker.is_alive() for worker in workers):
         victim = random.randrange(WORKERS)
         workers[victim].kill()

@@ -19,12 +19,12 @@ while (tasks.length > 0) {
     await finish(task);
   } catch (error) {
     if (![LeaseHeld, LeaseLost, Unavailable].some((kind) => error instanceof kind)) throw error;
-    // Another worker is at it, or will be. It may die, so look again later.
+    // Another worker has the task, or will take it. It may die, so retry later.
     tasks.push(task);
   }
 }
 
-/** Does the steps that are left. */
+/** Runs the remaining steps. */
 async function finish(task) {
   const log = client.session(task);
   if ((await progress(log)).step === STEPS) return;
@@ -33,7 +33,7 @@ async function finish(task) {
     for (let { step, total } = await progress(log); step < STEPS; step++) {
       await sleep(STEP_MILLISECONDS);
       total += step;
-      // The last step is recorded and the lease ends, or neither.
+      // Recording the last step atomically releases the lease.
       const claim = step === STEPS - 1 ? lease.ending : lease;
       await log.append(`total += ${step}`, `total=${total}`, { expectedIndex: step, lease: claim, meta: { by: "js" } });
     }
