@@ -96,6 +96,7 @@ NIGHTLY = [
     Part("archive", f"{NIGHTLY_TESTS} archive -s"),
     Part("kubernetes", f"{NIGHTLY_TESTS} {OF_OTHER_JOBS}", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
+    Part("tutorial", "scripts/prove/page --tier nightly chat -s"),
     Part("release-upgrade", f"{UPGRADE} && {ROLLBACK}", f"{UPGRADE} --rounds 1 --untimed && {ROLLBACK} --untimed"),
     Part(
         "coverage",
