@@ -6,6 +6,7 @@ import signal
 import subprocess
 import time
 from contextlib import suppress
+from pathlib import Path
 from typing import NamedTuple
 from uuid import uuid4
 
@@ -17,6 +18,19 @@ def read_some(source, seconds):
     poll = select.poll()
     poll.register(source, select.POLLIN)
     return os.read(source.fileno(), 1 << 16) if seconds > 0 and poll.poll(1000 * seconds) else None
+
+
+def environment_of(pid):
+    """Waits for an exec in progress, during which the kernel reports an empty environment."""
+    for _ in range(6000):
+        if environment := Path(f"/proc/{pid}/environ").read_bytes():
+            return environment
+        stat = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
+        size, code_start, start, end = (int(stat[field - 3]) for field in (23, 26, 50, 51))  # See proc_pid_stat(5).
+        if size == 0 or (code_start != 0 and start == end):
+            break
+        time.sleep(0.01)
+    return b""
 
 
 class Command:
@@ -60,8 +74,8 @@ class Command:
         """Descendants inherit the tag, also those that leave the process group or lose their parent."""
         found = False
         for pid in filter(str.isdigit, os.listdir("/proc")):
-            with suppress(OSError), open(f"/proc/{pid}/environ", "rb") as environment:
-                if self._tag.encode() in environment.read():
+            with suppress(OSError):
+                if self._tag.encode() in environment_of(pid):
                     os.kill(int(pid), signal.SIGKILL)
                     found = True
         return found
