@@ -46,7 +46,7 @@ struct EtcdEvents {
         guard status.byteCount <= state.historyLimit || status.floor == keyspace.revision else {
             throw Violation("the history has \(status.byteCount) bytes, above its limit of \(state.historyLimit)")
         }
-        if state.purges.latest.erasedThrough > 0, status.floor <= state.purges.mark.etcdRevision + 1 { return false }
+        if state.purges.evictedThrough > 0, status.floor <= state.purges.mark.etcdRevision + 1 { return false }
         guard status.floor != before?.floor, status.floor > requestedCompaction,
             let last = revisions[status.floor - 1], !last.isEmpty
         else { return false }
