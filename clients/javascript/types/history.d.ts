@@ -1,11 +1,6 @@
 export class Histories {
     /** @param {string} name @param {ReadPage} readPage @returns {Promise<Loaded>} */
     load(name: string, readPage: ReadPage): Promise<Loaded>;
-    /**
-     * No trim lies between the revision that a successful write expected and its own.
-     * @param {string} name @param {Integer | "*" | undefined} expectedRevision @param {Integer} revision
-     */
-    noteWrite(name: string, expectedRevision: Integer | "*" | undefined, revision: Integer): void;
     #private;
 }
 export type Integer = import("./wire.js").Integer;
@@ -18,5 +13,4 @@ export type Cached = {
     entries: any[];
     size: number;
     epoch: Integer;
-    revision: Integer;
 };

@@ -44,7 +44,8 @@ class History:
         if (cached := self._cache.get(self._name)) and (view := await self._refresh(cached)):
             return view
         view = await logs.read(self._transport, self._name, FIELDS)
-        if view is not None and view.first_index is not None and len(rows := marshal.dumps(view.rows)) >= MIN_CACHED_BYTES:
+        rows = b"" if view is None or view.first_index is None else marshal.dumps(view.rows)
+        if view is not None and len(rows) >= MIN_CACHED_BYTES:
             self._store(view, rows)
         else:
             self.forget()
