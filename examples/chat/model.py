@@ -24,20 +24,25 @@ async def reply(messages: list[dict[str, str]]) -> AsyncIterator[str]:
             await asyncio.sleep(0.12)
         return
     headers = {"Authorization": f"Bearer {key}"} if (key := os.getenv("CHAT_API_KEY")) else {}
-    history = [{"role": each["role"], "content": each["content"]} for each in messages if each["content"]]
+    # Some endpoints reject an empty message, and others two questions in a row.
+    history = [{"role": each["role"], "content": each["content"] or "(no reply)"} for each in messages]
     try:
         async with httpx.AsyncClient(base_url=url, headers=headers, timeout=120) as http:
             name = os.getenv("CHAT_MODEL") or (await http.get("models")).raise_for_status().json()["data"][0]["id"]
             body = {"model": name, "messages": history, "stream": True}
             async with http.stream("POST", "chat/completions", json=body) as response:
-                async for line in response.raise_for_status().aiter_lines():
-                    if line in ("data: [DONE]", "data:[DONE]"):
-                        return
-                    chunk = json.loads(line.removeprefix("data:")) if line.startswith("data:") else {}
-                    if chunk.get("error"):
-                        raise RuntimeError(chunk["error"])
-                    if chunk.get("choices") and (token := chunk["choices"][0].get("delta", {}).get("content")):
-                        yield token.encode(errors="replace").decode()  # JSON allows lone surrogates
+                rest = b""
+                async for data in response.raise_for_status().aiter_bytes():  # aiter_lines also splits at U+2028
+                    *lines, rest = (rest + data).split(b"\n")
+                    for event in (line.removeprefix(b"data:") for line in lines if line.startswith(b"data:")):
+                        if event.strip() == b"[DONE]":
+                            return
+                        chunk = json.loads(event.decode(errors="replace"))
+                        choice = (chunk.get("choices") or [{}])[0]
+                        if token := (choice.get("delta") or {}).get("content"):
+                            yield token.encode(errors="replace").decode()  # JSON allows lone surrogates
+                        if chunk.get("error") or choice.get("finish_reason") in ("length", "content_filter"):
+                            raise RuntimeError(chunk.get("error") or f"cut off by {choice['finish_reason']}")
     except Exception as error:
         cause = f"HTTP {error.response.status_code}" if isinstance(error, httpx.HTTPStatusError) else ascii(error)
         raise ModelError(f"The model failed: {cause:.100}") from error

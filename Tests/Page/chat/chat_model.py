@@ -22,7 +22,7 @@ class Reply:
     connections: set[object] = field(default_factory=set)
 
     def say(self, *tokens: str) -> None:
-        self.events += [json.dumps({"choices": [{"delta": {"content": token}}]}) for token in tokens]
+        self.events += [json.dumps({"choices": [{"delta": {"content": each}}]}, ensure_ascii=False) for each in tokens]
 
     def finish(self, *tokens: str) -> None:
         self.say(*tokens)

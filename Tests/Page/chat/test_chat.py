@@ -1,5 +1,6 @@
 """examples/chat in Chromium, with a mock model. `--tour DIR` saves screenshots, including docs/images/chat.png."""
 
+import json
 import re
 from itertools import product
 from threading import Thread
@@ -147,6 +148,75 @@ def test_a_failed_reply_never_looks_complete(visit, model):
         tab.new_chat()
         begin(tab, model, question).events.append(event)
         tab.shows(question, "one", note=re.compile(f"The model failed.*{question}"))
+
+
+@pytest.mark.parametrize("reason", ["length", "content_filter"])
+def test_a_reply_that_the_model_cuts_off_has_a_note(visit, model, reason):
+    tab = visit(reason)
+    last = {"choices": [{"delta": {"content": " two"}, "finish_reason": reason}]}
+    begin(tab, model, reason).events += [json.dumps(last), "[DONE]"]
+    tab.shows(reason, "one two", note=re.compile(reason))
+
+
+def test_chunks_without_text_are_skipped(visit, model):
+    tab = visit("filtered")
+    reply = begin(tab, model, "Filter")
+    reply.events += ['{"choices": []}', '{"choices": [{}]}', '{"choices": [{"delta": null}]}']
+    reply.finish(" two")
+    tab.shows("Filter", "one two")
+
+
+def test_unicode_line_separators_do_not_split_a_chunk(visit, model):
+    tab, text = visit("separated"), "a\u2028b\x85c" + "é" * 40_000  # longer than one read
+    model.replies["Lines"].finish(text)
+    tab.ask("Lines")
+    tab.shows("Lines", re.compile("^a"))
+    assert tab.export() == {"Lines": ["Lines", text]}
+
+
+def test_roles_alternate_after_an_empty_reply(visit, model):
+    tab = visit("impatient")
+    begin(tab, model, "Silent", "")
+    tab.press("Stop")
+    tab.shows("Silent", "", note="Stopped")
+    model.replies["Retry"].finish("done")
+    tab.ask("Retry")
+    tab.shows("Silent", "", "Retry", "done")
+    messages = model.replies["Retry"].requests[0]["messages"]
+    assert [each["role"] for each in messages if each["content"]] == ["user", "assistant", "user"]
+
+
+def test_the_page_follows_a_reply_unless_the_user_scrolls_up(visit, model):
+    tab, lines = visit("reader"), "line\n" * 100
+    reply = begin(tab, model, "Long", lines)
+    question = tab.messages.first
+    expect(question).not_to_be_in_viewport()
+    question.scroll_into_view_if_needed()
+    expect(question).to_be_in_viewport()
+    reply.say(lines)
+    tab.shows("Long", lines * 2, note=WRITING)
+    expect(question).to_be_in_viewport()
+    reply.finish()
+    tab.shows("Long", lines * 2)
+    expect(question).to_be_in_viewport()
+    model.replies["Short"].finish("end")
+    tab.ask("Short")
+    expect(tab.messages.nth(3)).to_be_in_viewport()
+
+
+def test_hidden_tabs_leave_connections_for_the_visible_one(visit, model):
+    hide = "value => { Object.defineProperty(document, 'hidden', { value, configurable: true }) }"
+    first = tab = visit("collector")
+    reply = begin(tab, model, "Tabs")
+    for _ in range(6):  # Chromium's limit of connections to one host
+        tab.page.evaluate(hide, True)
+        tab.shows("Tabs")
+        tab = Tab(tab.page.context.new_page(), tab.page.url)
+        tab.shows("Tabs", "one", note=WRITING)
+    reply.say(" two")
+    first.page.evaluate(hide, False)
+    first.shows("Tabs", "one two", note=WRITING)
+    reply.finish()
 
 
 def test_deleting_a_user_during_a_reply_erases_only_that_user(visit, model, example):
