@@ -248,7 +248,8 @@ class Session:
         self, start_after: int | None = None, *, newest_first: bool = False, contains: str | None = None
     ) -> Iterator[Entry]:
         """Iterates over the entries, oldest first unless `newest_first`. `start_after` is the index to resume after,
-        and `contains` selects the entries with this text in their code or data."""
+        and `contains` selects the entries with this text in their code or data. The match is case-sensitive, and data
+        is searched as JSON text, including its names and escapes."""
         check(start_after=start_after, contains=contains)
         return self._transport.items(sessions.entries(self.name, start_after, newest_first, contains))
 
@@ -319,7 +320,8 @@ class Session:
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
     ) -> "Session":
-        """Copies the log, up to the entry `through` if it is given. Raises Conflict if `to` exists."""
+        """Copies the log with its current state and TTL, up to and including the index `through` if it is given. Raises
+        Conflict if `to` exists."""
         check(to=to, through=through)
         self._transport.call(sessions.fork(self.name, to, through), lease, idempotency_key)
         return Session(self._transport, to)
