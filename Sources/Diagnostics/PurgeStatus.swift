@@ -19,9 +19,8 @@ extension ClusterHealth {
     public func purgeDocument(index: UInt64, _ status: ReplicaStatus) -> JSONValue {
         let pending = status.purges.pendingMembers(of: status.configuration, through: index)
         let packs = status.leaderID.flatMap { report(of: $0)?.document["purge_pack_obstacle"]?.string }
-        let blocked = packs.flatMap {
-            status.purges.latest.erasedThrough < index ? "archived entries cannot be erased: \($0)" : nil
-        }
+        let hasRun = status.purges.latest.erasedThrough >= index
+        let blocked = packs.flatMap { hasRun ? nil : "archived entries cannot be erased: \($0)" }
         let rows: [JSONValue] = status.configuration.members.map { member in
             let isDone = !pending.contains(member)
             let report = report(of: member.name)
@@ -29,7 +28,8 @@ extension ClusterHealth {
                 "node_id": .string(member.name), "done": .bool(isDone),
                 "reason": isDone
                     ? .null : .string(blocked ?? Self.obstacle(of: report, index: index, status.purges.latest)),
-                "leftovers": isDone ? [] : report?.document["purge_leftovers"] ?? [],
+                // Clients give up on leftovers, and those of an earlier purge may have just been removed.
+                "leftovers": isDone || !hasRun ? [] : report?.document["purge_leftovers"] ?? [],
             ]
         }
         return [
