@@ -167,7 +167,6 @@ extension StateMachine {
 
     /// The key of a request as it was recorded, if an earlier release has executed that: only so its retry is found.
     public func asRecorded(_ key: IdempotencyKey) -> IdempotencyKey {
-        guard !key.formerFingerprints.isEmpty else { return key }
         let kept = idempotencyTable.fingerprint(of: key.scope)
         let former =
             key.formerFingerprints.first { $0.value == kept }

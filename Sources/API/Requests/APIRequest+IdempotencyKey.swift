@@ -14,7 +14,7 @@ extension APIRequest {
     /// - Throws: 400 if the header is repeated, or is not 1 to 255 visible ASCII characters, quoted or bare.
     func idempotencyKey(path: @autoclosure () -> [UInt8], withBody: Bool = true) throws(APIError) -> IdempotencyKey? {
         guard let line = http.headers.firstBytes("idempotency-key") else { return nil }
-        guard http.headers.all("idempotency-key").count == 1, let key = APIRequest.key(in: line) else {
+        guard http.headers.count(of: "idempotency-key") == 1, let key = APIRequest.key(in: line) else {
             throw .badRequest(
                 "invalid_idempotency_key",
                 "Idempotency-Key must be 1 to \(APIRequest.longestKey) visible ASCII characters, optionally quoted, and must appear only once"

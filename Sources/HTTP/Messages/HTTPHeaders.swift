@@ -36,6 +36,8 @@ public struct HTTPHeaders: Sendable {
 
     public func contains(_ name: String) -> Bool { firstBytes(name) != nil }
 
+    public func count(of name: String) -> Int { fields.count { bytes.equalsIgnoringCase(name, in: $0.name) } }
+
     /// True if the first field called `name` has exactly `value`, ignoring ASCII case. Allocates nothing.
     public func first(_ name: String, isIgnoringCase value: String) -> Bool {
         for field in fields where bytes.equalsIgnoringCase(name, in: field.name) {

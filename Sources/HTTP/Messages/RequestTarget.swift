@@ -33,17 +33,19 @@ public enum RequestTarget {
 
     /// Encodes all bytes but the unreserved characters of RFC 3986: safe as one path segment or one query value.
     public static func percentEncoded(_ bytes: some Sequence<UInt8>) -> String {
-        let digits = Array("0123456789ABCDEF".utf8)
         var result: [UInt8] = []
+        result.reserveCapacity(3 * bytes.underestimatedCount)
         for byte in bytes {
             if isUnreserved(byte) {
                 result.append(byte)
             } else {
-                result.append(contentsOf: [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]])
+                result.append(contentsOf: [UInt8(ascii: "%"), hexDigits[Int(byte >> 4)], hexDigits[Int(byte & 15)]])
             }
         }
         return String(decoding: result, as: UTF8.self)
     }
+
+    private static let hexDigits: [UInt8] = Array("0123456789ABCDEF".utf8)
 
     private static func isUnreserved(_ byte: UInt8) -> Bool {
         switch byte {

@@ -99,9 +99,11 @@ extension Replica {
         }
         if client != nil, !takeover.hasData { takeover.hasData = !operation.isHousekeeping }
         upgradeIfAlone(before: operation, now: now)
+        // The call copies the state machine, and few keys need it.
+        let key = key.map { $0.formerFingerprints.isEmpty ? $0 : stateMachine.asRecorded($0) }
         return writes.add(
             PendingWrites.Write(
-                client: client, operation: operation, key: key.map(stateMachine.asRecorded), begun: now,
+                client: client, operation: operation, key: key, begun: now,
                 deadline: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds)))
     }
 

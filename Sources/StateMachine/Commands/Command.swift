@@ -54,7 +54,7 @@ public struct IdempotencyKey: Sendable, Equatable {
     /// A hash of the request, to detect another request under the same key.
     public let fingerprint: UInt64
     /// The hashes that earlier releases made of the same request, the oldest first. Not encoded.
-    let formerFingerprints: [FormerFingerprint]
+    public let formerFingerprints: [FormerFingerprint]
 
     public struct FormerFingerprint: Sendable, Equatable {
         let value: UInt64
