@@ -89,9 +89,9 @@ def test_a_trimmed_log_can_be_replaced(log: Session, start: int, new: list[Any])
     assert data(log) == new
 
 
-def test_a_feed_reports_it_as_one_change(node: Node, log: Session) -> None:
+def test_a_feed_can_report_it_as_one_change(node: Node, log: Session) -> None:
     revision = log.replace(MANY, start=1).revision
-    with Client(node.url) as client, client.feed(sessions=log.name, from_revision=revision) as feed:
+    with Client(node.url) as client, client.feed(sessions=log.name, from_revision=revision, expand=False) as feed:
         assert next(feed) == SessionTruncate(log.name, 1, revision)
         assert next(feed) == SessionExtend(log.name, 1, 2501, revision)
 

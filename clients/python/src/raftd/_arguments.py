@@ -53,7 +53,7 @@ _RULES = {
     **dict.fromkeys(["expected_revision", "from_revision", "start_after"], _IN_URL.or_none),
     **dict.fromkeys(["limit_per_page", "after_token"], _IN_URL.or_none),
     **dict.fromkeys(["timeout", "wait", "lease_ttl", "writer_lease_ttl", "interval"], _SECONDS),
-    **dict.fromkeys(["if_exists", "state", "take_over", "close"], _Rule("a bool", (bool,))),
+    **dict.fromkeys(["if_exists", "state", "take_over", "close", "expand"], _Rule("a bool", (bool,))),
     "stop": _INTEGER._replace(tolerated_floats=lambda stop: stop == inf or stop.is_integer()).or_none,
     "session_ttl": _SECONDS.or_none,
     "set": _MAPPING.or_none,

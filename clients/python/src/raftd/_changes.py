@@ -7,7 +7,8 @@ from dataclasses import replace
 from typing import Generic
 
 from . import _events as events
-from ._events import E, Event, KeyChange, Readers
+from ._batches import resumption
+from ._events import E, Event, KeyChange, Readers, SessionExtend
 from ._json import loads
 from ._messages import Call, Request, query
 from ._queues import Lane
@@ -31,7 +32,7 @@ class Changes(Generic[E]):
         self._readers = readers
         self._prefixes = prefixes
         self._from_revision = from_revision
-        self._last_id = after
+        self._last_id, self._batch_starts = resumption(after)
         self._parser = Parser()
 
     def call(self) -> Call[None]:
@@ -51,7 +52,10 @@ class Changes(Generic[E]):
 
     def _take_event(self, fields: dict[str, str]) -> None:
         if read := self._readers.get(fields.get("event", "")):
-            self.events.append(replace(read(loads(fields["data"])), id=fields["id"]))
+            event = replace(read(loads(fields["data"])), id=fields["id"])
+            if isinstance(event, SessionExtend) and event.id in self._batch_starts:
+                event = replace(event, first_index=max(event.first_index, self._batch_starts[event.id]))
+            self.events.append(event)
         # An event `error` needs nothing here: the node ends the stream, and tells the reason when it is asked again.
         if "id" in fields:
             self._last_id = fields["id"]

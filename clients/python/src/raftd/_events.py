@@ -41,7 +41,7 @@ class SessionAppend(Change):
 
 @dataclass(frozen=True)
 class SessionExtend(Change):
-    """More entries than fit one write were appended atomically. No SessionAppend reports them: read the log."""
+    """More entries than fit one write were appended atomically. Only a feed with `expand=False` reports it."""
 
     session: str
     first_index: int

@@ -59,6 +59,11 @@ def page_from(session: str, fields: str, limit: int, start: int) -> Call[tuple[V
     return _page(session, query(start_after=start - 1 if start else None, limit=limit, fields=fields, state="true"))
 
 
+def page_of(session: str, indexes: range) -> Call[tuple[View | None, bool]]:
+    """Like `page_from`, with all fields and without the state."""
+    return _page(session, query(start_after=indexes.start - 1 if indexes.start else None, limit=len(indexes)))
+
+
 def _page(session: str, parameters: str) -> Call[tuple[View | None, bool]]:
     def read(answer: Answer) -> tuple[View | None, bool]:
         document = answer.json()

@@ -144,7 +144,9 @@ class Client:
     ) -> Watch[KeyChange]: ...
 
     @overload
-    def watch(self, *, session: str, from_revision: int | None = None, after: str | None = None) -> Watch[Event]: ...
+    def watch(
+        self, *, session: str, from_revision: int | None = None, after: str | None = None, expand: bool = True
+    ) -> Watch[Event]: ...
 
     def watch(
         self,
@@ -153,17 +155,19 @@ class Client:
         session: str | None = None,
         from_revision: int | None = None,
         after: str | None = None,
+        expand: bool = True,
     ) -> Watch[KeyChange] | Watch[Event]:
         """Watches the keys with this prefix, or exactly one `session` log, starting at `from_revision` or, by default,
         now. The entries of a `writer` appear in no watch: use `follow`.
 
         `after` is the `id` of a change. Save the id of the last change that you processed: a new watch resumes after
-        it, so each change is delivered once."""
-        check(prefix=prefix, session=session, from_revision=from_revision, after=after)
+        it, so each change is delivered once. A large batch arrives as one SessionAppend for each entry, or with
+        `expand=False` as one SessionExtend."""
+        check(prefix=prefix, session=session, from_revision=from_revision, after=after, expand=expand)
         if session is not None:
             if prefix:
                 raise ValueError("watch takes a prefix of keys or a session, not both")
-            return Watch(self._transport, changes.of_session(session, from_revision, after))
+            return Watch(self._transport, changes.of_session(session, from_revision, after), expand)
         return Watch(self._transport, changes.of_keys(prefix, from_revision, after))
 
     def feed(
@@ -174,11 +178,12 @@ class Client:
         heaps: str | None = None,
         from_revision: int | None = None,
         after: str | None = None,
+        expand: bool = True,
     ) -> Watch[Event]:
         """Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind that you want, or
-        none for all changes. `from_revision` and `after` are as for `watch`."""
-        check(keys=keys, sessions=sessions, heaps=heaps, from_revision=from_revision, after=after)
-        return Watch(self._transport, changes.of_all(keys, sessions, heaps, from_revision, after))
+        none for all changes. `from_revision`, `after` and `expand` are as for `watch`."""
+        check(keys=keys, sessions=sessions, heaps=heaps, from_revision=from_revision, after=after, expand=expand)
+        return Watch(self._transport, changes.of_all(keys, sessions, heaps, from_revision, after), expand)
 
     # Leases
 
