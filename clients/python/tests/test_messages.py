@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from collections import namedtuple
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -142,6 +143,14 @@ class Said:
 class Pair(NamedTuple):
     role: str
     content: str
+
+
+def test_a_named_tuple_of_messages_is_a_batch(session: Session) -> None:
+    turn = namedtuple("turn", "question thought answer")({"n": 1}, Message("two", "m-2"), Said("assistant", "three"))
+    session.write(append=turn)
+    assert [entry.data for entry in session.entries()] == [{"n": 1}, "two", {"role": "assistant", "content": "three"}]
+    with pytest.raises(TypeError, match="put one message in a list"):
+        session.write(append=turn._replace(question="user"))
 
 
 def test_a_message_is_one_entry(session: Session) -> None:

@@ -115,11 +115,16 @@ def messages_of(name: str, entries: Iterable[Any]) -> list[Message]:
     if type(entries) is not list:
         # Pydantic models and named tuples iterate over their fields.
         is_model = str(getattr(getattr(entries, "__iter__", None), "__module__", "")).startswith("pydantic.")
-        if isinstance(entries, Mapping | str) or is_model or hasattr(entries, "_fields"):
+        is_fields = hasattr(entries, "_fields") and not all(map(_is_whole_message, entries))
+        if isinstance(entries, Mapping | str) or is_model or is_fields:
             kind = type(entries).__name__
             raise TypeError(f"{name} must be a list of messages, not {kind}: put one message in a list")
         entries = list_of(name, entries, object, "messages")
     return [each if isinstance(each, Message) else Message(each) for each in entries]
+
+
+def _is_whole_message(value: object) -> bool:
+    return isinstance(value, Mapping) or _json.is_record(value)
 
 
 def write(session: str, body: bytes, revision: int | None = None, must_exist: bool = False) -> Call[WriteResult]:
