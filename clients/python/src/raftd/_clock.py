@@ -5,13 +5,24 @@ import time
 from collections.abc import Callable
 from functools import partial
 
-now: Callable[[], float]
-"""Seconds since an arbitrary moment."""
+LINUX_CLOCK_BOOTTIME = 7
+"""Python defines the constant only if the headers of its build had it."""
 
-if sys.platform == "linux":
-    now = partial(time.clock_gettime, time.CLOCK_BOOTTIME)
-elif sys.platform == "darwin":
-    # time.monotonic() stands still there while the machine sleeps.
-    now = partial(time.clock_gettime, time.CLOCK_MONOTONIC)
-else:
-    now = time.monotonic
+
+def _best_clock() -> Callable[[], float]:
+    try:
+        if sys.platform == "linux":
+            clock = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", LINUX_CLOCK_BOOTTIME))
+        elif sys.platform == "darwin":
+            # time.monotonic() stands still there while the machine sleeps.
+            clock = partial(time.clock_gettime, time.CLOCK_MONOTONIC)
+        else:
+            return time.monotonic
+        clock()
+    except (AttributeError, OSError):
+        return time.monotonic
+    return clock
+
+
+now: Callable[[], float] = _best_clock()
+"""Seconds since an arbitrary moment."""
