@@ -4,6 +4,7 @@ import time
 from contextlib import nullcontext
 from dataclasses import make_dataclass
 from types import SimpleNamespace
+from unittest.mock import Mock
 from uuid import uuid4
 
 import pytest
@@ -253,3 +254,53 @@ async def test_a_wrapper_cannot_be_bypassed(client):
     for adapter in (RaftdSessionStore(client), RaftdSessionService(client)):
         with pytest.raises(AttributeError, match="would bypass Forwarding"):
             Forwarding(adapter).exclusive()
+
+
+class Proxy:
+    def __init__(self, inner):
+        self._inner = inner
+
+    def __getattr__(self, name):
+        return getattr(self._inner, name)
+
+
+class Tracing(Proxy):
+    """It forwards from a function of its own, and wraps every method."""
+
+    def __getattr__(self, name):
+        found = self._find(name)
+        return (lambda *arguments, **options: found(*arguments, **options)) if callable(found) else found
+
+    def _find(self, name):
+        return getattr(self._inner, name)
+
+    async def get_items(self, limit=None):
+        return await self._inner.get_items(limit)
+
+
+class Intercepting(Proxy):
+    def __getattr__(self, name):
+        return Forwarding(self._inner).add_items if name == "add_items" else getattr(self._inner, name)
+
+
+HARMLESS = [Proxy, Tracing, lambda inner: Mock(wraps=inner), lambda inner: Tracing(Proxy(inner))]
+
+
+@pytest.mark.parametrize("wrap", HARMLESS)
+@with_client
+async def test_a_wrapper_that_only_forwards_keeps_all_methods(client, wrap):
+    store = RaftdSession(client, str(uuid4()))
+    await wrap(store).replace_items(HISTORY)
+    async with wrap(store).exclusive() as held:
+        await held.add_items([SUMMARY])
+    assert await store.get_items() == [*HISTORY, SUMMARY]
+    assert wrap(RaftdSessionStore(client)).exclusive and wrap(RaftdSessionService(client)).exclusive
+
+
+@pytest.mark.parametrize("harmless", HARMLESS)
+@pytest.mark.parametrize("transforming", [encrypted, Forwarding, Intercepting])
+@with_client
+async def test_a_harmless_wrapper_does_not_hide_another(client, harmless, transforming):
+    store = RaftdSession(client, "chat")
+    for session in (harmless(transforming(store)), transforming(harmless(store))):
+        assert not hasattr(session, "exclusive") and not hasattr(session, "replace_items")
