@@ -6,7 +6,7 @@ import ssl
 import subprocess
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from inspect import isawaitable
 from io import BytesIO
 from pathlib import Path
@@ -118,8 +118,37 @@ def test_a_stale_connection_is_not_reused(mock: Mock, farewell: bytes) -> None:
 
 @both_clients
 def test_a_body_may_end_with_the_connection(mock: Mock) -> None:
-    mock.serve(b"HTTP/1.1 200 OK\r\n\r\nbody")
+    mock.serve(b"HTTP/1.1 200 OK\r\n\r\nbody", lambda peer: isinstance(peer, ssl.SSLSocket) and peer.unwrap())
     assert mock.send().body == b"body"
+
+
+@both_clients
+@pytest.mark.parametrize("certificate", ["https"], indirect=True)
+def test_a_body_that_ends_without_a_closure_alert_is_incomplete(mock: Mock) -> None:
+    mock.serve(b"HTTP/1.1 200 OK\r\n\r\nbo")
+    failure = mock.send()
+    assert isinstance(failure, Failure) and failure.was_sent and "closure alert" in failure.reason
+
+
+@both_clients
+@pytest.mark.parametrize("is_silent", [True, False], ids=["silent", "refusing"])
+@pytest.mark.parametrize("certificate", ["http"], indirect=True)
+def test_a_dead_address_of_a_name_is_skipped(mock: Mock, is_silent: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    port, resolve = mock.listener.getsockname()[1], socket.getaddrinfo
+
+    def resolve_cluster(host: str, *rest: Any, **options: Any) -> list[Any]:
+        addresses = ["127.0.0.2", "127.0.0.1"] if host == "cluster.test" else [host]
+        return [found for address in addresses for found in resolve(address, *rest, **options)]
+
+    with ExitStack() as sockets:
+        if is_silent:
+            # A full accept queue drops further connection requests.
+            sockets.enter_context(socket.create_server(("127.0.0.2", port), backlog=0))
+            sockets.enter_context(socket.create_connection(("127.0.0.2", port)))
+        monkeypatch.setattr("socket.getaddrinfo", resolve_cluster)
+        mock.url = f"http://cluster.test:{port}"
+        mock.serve(ok(b"second"))
+        assert mock.send().body == b"second"
 
 
 @both_clients

@@ -3,7 +3,8 @@
 import _thread
 import asyncio
 import signal
-from threading import Thread, Timer
+from threading import Event, Thread
+from types import SimpleNamespace
 
 import pytest
 from raftd import AsyncClient, Client, LeaseHeld, Unavailable
@@ -55,7 +56,7 @@ def test_an_interrupt_before_the_renewals_start_releases_it(urls: list[str], mon
         def start(self) -> None:
             raise KeyboardInterrupt
 
-    monkeypatch.setattr("raftd._sync.holding.Thread", Interrupted)
+    monkeypatch.setattr("raftd._sync.holding.threading", SimpleNamespace(Event=Event, Thread=Interrupted))
     with Client(*urls) as client:
         with pytest.raises(KeyboardInterrupt), client.lease("unrenewed", ttl=TTL):
             pytest.fail("the body runs")

@@ -1,8 +1,9 @@
 """The parser of responses, fed at every split point."""
 
-import sys
+import gzip
 
 import pytest
+from raftd._encodings import decoded
 from raftd._network import NetworkError
 from raftd._responses import MAX_HEAD_BYTES, ResponseParser
 
@@ -24,6 +25,16 @@ INTERIM = b"".join(b"HTTP/1.1 %d Wait\r\nLink: a\r\n\r\n" % status for status in
         ("GET", OK + b"\r\nab", b"ab", False),
         ("GET", SIZED + b"ab" + SIZED + b"cd", b"ab", False),
         ("GET", SIZED + b"abcd", b"ab", False),
+        ("GET", SIZED.replace(b"1.1", b"1.2") + b"ab", b"ab", True),
+        ("GET", SIZED.replace(b" OK", b"") + b"ab", b"ab", True),
+        ("GET", b"\r\n" + SIZED.replace(b"\r", b"") + b"ab", b"ab", True),
+        ("GET", SIZED.replace(b": ", b":\r\n\t ") + b"ab", b"ab", True),
+        ("GET", SIZED.replace(b"Empty:", b"Empty: \xe9\r\n Content-Length: 1") + b"ab", b"ab", True),
+        ("GET", SIZED.replace(b"Empty:", b"Content-Length: 2, 2") + b"ab", b"ab", True),
+        ("GET", SIZED.replace(b"Empty:", b"Connection: Close\r\nConnection: x") + b"ab", b"ab", False),
+        ("GET", CHUNKED.replace(b"chunked", b", Chunked\t,") + b"2\r\nab\r\n0\r\n\r\n", b"ab", True),
+        ("GET", CHUNKED + b'02\t; x = "y"\r\nab\r\n00 \r\nA: b\r\n c\r\n\r\n', b"ab", True),
+        ("GET", CHUNKED.replace(b"Empty:", b"Content-Length: 1") + b"2\r\nab\r\n0\r\n\r\n", b"ab", False),
         ("HEAD", SIZED, b"", True),
         ("HEAD", INTERIM + CHUNKED, b"", True),
         ("HEAD", SIZED + b"ab", b"", False),
@@ -57,22 +68,35 @@ def test_a_truncated_response_is_an_error(data: bytes) -> None:
         b"SSH-2.0\r\n",
         b"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n",
         OK + b"Content-Length: 1\r\nContent-Length: 2\r\n\r\n",
+        OK + b"Content-Length: +2\r\n\r\nab",
+        OK + b"Content-Length:\r\n\r\nab",
+        OK + b"Transfer-Encoding : chunked\r\n\r\n",
+        CHUNKED + b"-1\r\n",
+        CHUNKED + b"1\r\nab\r\n",
+        CHUNKED + b"1;" + b"x" * MAX_HEAD_BYTES,
         OK + b"Endless: " + b"x" * MAX_HEAD_BYTES,
+        OK + b"Long: " + b"x" * MAX_HEAD_BYTES + b"\r\n\r\n",
     ],
-    ids=["another protocol", "upgrade", "two lengths", "endless header"],
+    ids=lambda data: repr(data[-40:]),
 )
 def test_an_invalid_response_is_an_error(data: bytes) -> None:
     with pytest.raises(NetworkError):
         ResponseParser().feed(data)
 
 
-def test_no_python_code_runs_inside_the_parser() -> None:
-    """A KeyboardInterrupt there would turn into a parse error."""
-    events: list[str] = []
-    response = ResponseParser()
-    sys.setprofile(lambda frame, event, _: events.append(event))
-    try:
-        response._parser.feed_data(SIZED + b"ab")
-    finally:
-        sys.setprofile(None)
-    assert "call" not in events
+def test_transfer_codings_are_decoded_or_rejected() -> None:
+    def body_of(fields: bytes, body: bytes) -> bytes:
+        response = ResponseParser()
+        response.feed(OK + fields + b"\r\n\r\n" + body)
+        if not response.is_complete:
+            response.feed(b"")
+        return decoded(response.codings, response.take_body())
+
+    packed = gzip.compress(b"ab")
+    chunks = b"%x\r\n%b\r\n0\r\n\r\n" % (len(packed), packed)
+    assert body_of(b"Transfer-Encoding: gzip, chunked", chunks) == b"ab"
+    assert body_of(b"Transfer-Encoding: gzip\r\nTransfer-Encoding: chunked", chunks) == b"ab"
+    assert body_of(b"Content-Encoding: gzip\r\nTransfer-Encoding: gzip", gzip.compress(packed)) == b"ab"
+    for coding, body in [(b"gzip", packed[:-1]), (b"compress, chunked", chunks), (b"chunked, identity", chunks)]:
+        with pytest.raises(NetworkError, match="cannot decode"):
+            body_of(b"Transfer-Encoding: " + coding, body)

@@ -5,10 +5,11 @@ clients, and tests need neither a network nor time."""
 
 import logging
 from collections.abc import Callable, Generator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from . import _addresses as addresses
+from ._deadlines import Pauses
 from ._errors import Unavailable, WrongAddress
 from ._messages import Answer, Call, Request, new_key
 from ._nodes import Identity, Node, Nodes
@@ -16,6 +17,8 @@ from ._refusals import refusal
 
 T = TypeVar("T")
 
+LONGEST_TIMEOUT = 50.0
+"""raftd remembers an Idempotency-Key for a minute at least. An attempt after that could do a write twice."""
 RETRIED = {408, 429, 500, 502, 503, 504}
 """Another node, or the same one later, may answer otherwise."""
 NOTHING_DONE = {429, 503}
@@ -33,6 +36,8 @@ class Send:
     node: Node
     request: Request
     timeout: float
+    pauses: Pauses = field(default_factory=Pauses)
+    """Shared by all attempts of the call."""
 
 
 @dataclass(frozen=True)
@@ -78,16 +83,19 @@ def attempts(
     broken_transfers = 0
     reason = said = ""
     wrong: dict[str, str] = {}
-    while (time_left := deadline - clock()) > 0:
+    pauses = Pauses()
+    while (time_left := deadline + pauses.seconds - clock()) > 0:
         node = nodes.next()
         # What nodes have said to other calls need not hold for this one, so its first attempt is made at once.
         pause = node.ready_at - clock() if reason else 0.0
         if pause > time_left:
             break
         if pause > 0:
+            ready_at = node.ready_at
             yield Wait(pause)
+            pauses.add(clock() - ready_at)
             continue
-        step = Send(node, request, min(time_left, timeout / len(nodes) + call.wait))
+        step = Send(node, request, min(time_left, timeout / len(nodes) + call.wait), pauses)
         reply = yield from _exchange(step, call, deadline, clock)
         if isinstance(reply, _Misdirected):
             nodes.failed(node, clock())
@@ -108,9 +116,12 @@ def attempts(
             is_unknown |= request.is_write and reply.status not in NOTHING_DONE
         elif reply is not None:
             # An attempt that the end of the call has cut short tells less than the one before it.
-            if not reason or clock() < deadline:
+            if not reason or clock() < deadline + pauses.seconds:
                 reason = f"{node.url}: {reply.reason}"
             is_unknown |= request.is_write and reply.was_sent
+        if is_unknown:
+            # A retry must not outlive its idempotency key.
+            pauses.limit(max(0.0, LONGEST_TIMEOUT - timeout))
     # What a node says tells more than the silence of others.
     reason = said or reason or "it was not sent, since the calls queued ahead of it found no available node"
     reason = "; ".join(dict.fromkeys([reason, *wrong.values()]))
@@ -130,14 +141,15 @@ def _exchange(step: Send, call: Call[T], deadline: float, clock: Callable[[], fl
     if is_probed_first:
         if setback := (yield from _probe(step, was_sent=False)):
             return setback
-        step = replace(step, timeout=min(step.timeout, deadline - clock()))
+        step = replace(step, timeout=min(step.timeout, deadline + step.pauses.seconds - clock()))
     reply = yield step
     if node.identity is Identity.RAFTD and isinstance(reply, Answer) and reply.status < 300:
         return reply
     if not isinstance(reply, Answer) or not _is_final(call, reply):
         return reply
     if not is_probed_first and addresses.needs_probe_after(node, request, reply):
-        step = replace(step, timeout=min(step.timeout, deadline + reply.moving_seconds - clock()))
+        time_left = deadline + step.pauses.seconds + reply.moving_seconds - clock()
+        step = replace(step, timeout=min(step.timeout, time_left))
         if setback := (yield from _probe(step, was_sent=True)):
             return replace(setback, moving_seconds=reply.moving_seconds) if isinstance(setback, Failure) else setback
     problem = addresses.problem_with(node, request, reply)

@@ -7,15 +7,12 @@ from random import Random
 from typing import TypeVar
 
 from ._access import Access, Token
-from ._attempts import Attempts, attempts
+from ._attempts import LONGEST_TIMEOUT, Attempts, attempts
 from ._clock import now
 from ._messages import Call
 from ._nodes import Node, Nodes
 
 T = TypeVar("T")
-
-LONGEST_TIMEOUT = 50.0
-"""raftd remembers an Idempotency-Key for a minute at least. An attempt after that could do a write twice."""
 
 LONGEST_WAIT = 10.0
 """A node that waits on purpose for longer could as well have fallen silent."""

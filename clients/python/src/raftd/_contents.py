@@ -88,7 +88,7 @@ def info(heap: str) -> Call[HeapInfo | None]:
         if answer.status == 404:
             return None
         revision = answer.revision
-        size = int(answer.headers.get("content-length", -1))
+        size = int(answer.headers.get("content-length", "-1").partition(",")[0])
         digest = _digest(answer)
         if size < 0 or encoding_of(answer.headers) or (size == 0 and digest not in (None, sha256().hexdigest())):
             raise SizeHidden(f"read heap {heap}: a proxy hides its size. Make it honor Accept-Encoding: identity.")

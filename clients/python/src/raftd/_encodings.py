@@ -12,22 +12,30 @@ def encoding_of(headers: Mapping[str, str]) -> str | None:
     return None if encoding in ("", "identity") else encoding
 
 
-def unreadable(encoding: str) -> NetworkError:
+def check_streamable(codings: list[bytes]) -> None:
+    """Raises NetworkError unless the body can be used as it arrives."""
+    for coding in codings:
+        if coding != b"identity":
+            raise _unreadable(coding)
+
+
+def decoded(codings: list[bytes], body: bytes) -> bytes:
+    """Raises NetworkError for an unknown coding or a damaged body."""
+    for coding in reversed(codings) if body else ():
+        try:
+            if coding in (b"gzip", b"x-gzip"):
+                body = gzip.decompress(body)
+            elif coding == b"deflate":
+                body = zlib.decompress(body)
+            elif coding != b"identity":
+                raise _unreadable(coding)
+        except (OSError, EOFError, zlib.error) as error:
+            raise _unreadable(coding) from error
+    return body
+
+
+def _unreadable(coding: bytes) -> NetworkError:
     return NetworkError(
-        f"cannot decode a response with Content-Encoding {encoding}: make the proxy honor Accept-Encoding: identity"
+        f"cannot decode a response with Transfer-Encoding or Content-Encoding {coding.decode('latin-1')}: make the "
+        "proxy honor Accept-Encoding: identity"
     )
-
-
-def decoded(headers: Mapping[str, str], body: bytes) -> bytes:
-    """Raises NetworkError for an unknown encoding or a damaged body."""
-    encoding = encoding_of(headers)
-    if encoding is None or not body:
-        return body
-    try:
-        if encoding in ("gzip", "x-gzip"):
-            return gzip.decompress(body)
-        if encoding == "deflate":
-            return zlib.decompress(body)
-    except (OSError, EOFError, zlib.error) as error:
-        raise unreadable(encoding) from error
-    raise unreadable(encoding)

@@ -1,12 +1,12 @@
 """A lease as its holder has it: how long it lasts by the holder's own clock, and the writes that depend on it."""
 
 import re
+import threading
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from os import getpid
-from threading import Lock
 from typing import TypeVar
 
 from ._clock import now
@@ -50,7 +50,7 @@ class Lease(Claim):
         """True while a write is under way that ends it."""
         self._has_ended = False
         """True once such a write was done."""
-        self._lock = Lock()
+        self._lock = threading.Lock()
         self._process: int | None = getpid()
         """The one that renews it."""
 
@@ -144,7 +144,7 @@ class Lease(Claim):
         """An answer that comes too late does not count: what was lost stays lost."""
         with self._lock:
             if self.seconds_left > 0.0:
-                self._end = asked_at + self.ttl
+                self._end = max(self._end, asked_at + self.ttl)
                 self._reason = None
 
     def _was_refused(self, reason: Exception) -> None:

@@ -8,6 +8,9 @@ from typing import Any
 from ._messages import Answer, Call, Page, Request, json_request, query, segment, thing
 from ._queues import Lane
 
+MAX_RENEWED = 1000
+"""The leases of one request."""
+
 
 def this_process() -> str:
     """The owner of a lease, unless the program names one. A forked process has another name."""
@@ -52,6 +55,13 @@ def renew(lease: str, token: int, time_limit: float) -> Call[int]:
     return Call(replace(request, lane=Lane.RENEWAL), lambda answer: int(answer.json()["token"]), time_limit=time_limit)
 
 
+def renew_all(held: list[tuple[str, int]], time_limit: float) -> Call[set[str]]:
+    """Takes names and tokens. Returns the names of those that are no longer held."""
+    document = {"renew": [{"name": text_of(name), "token": token} for name, token in held]}
+    request = replace(json_request("renew leases", "POST", "/v1/leases", document), lane=Lane.RENEWAL)
+    return Call(request, lambda answer: set(answer.json()["lost"]), time_limit=time_limit)
+
+
 def release(lease: str, token: int, time_limit: float) -> Call[None]:
     request = Request(f"release lease {lease}", "DELETE", _path(lease) + query(token=token))
     return Call(request, lambda answer: None, time_limit=time_limit)
@@ -80,6 +90,10 @@ def holders(prefix: str, start_after: str | None = None) -> Call[Page[Holder]]:
 
 def _holder(lease: str, members: dict[str, Any]) -> Holder:
     return Holder(lease, members["owner"], members["value"], members["token"], members["ttl"])
+
+
+def text_of(lease: str | bytes) -> str:
+    return lease if isinstance(lease, str) else lease.decode()
 
 
 def _path(lease: str) -> str:

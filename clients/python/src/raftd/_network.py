@@ -1,9 +1,12 @@
 """What the blocking and the asyncio sockets share."""
 
-import select
-from collections.abc import Callable
-from typing import NamedTuple
+from collections.abc import Iterable
+from ipaddress import ip_address
+from itertools import zip_longest
+from typing import Any, NamedTuple
 
+NEXT_ADDRESS_SECONDS = 0.25
+"""The delay before the next address of a host is tried as well."""
 HINTS = {
     "WRONG_VERSION_NUMBER": "this port does not use TLS: use http://",
     "CERTIFICATE_VERIFY_FAILED": "if the cluster has its own CA, pass the CA certificate as authority=",
@@ -30,11 +33,22 @@ def network_error(error: Exception, activity: str, was_sent: bool = True) -> Net
     return NetworkError(reason + hint, was_sent)
 
 
-def input_check(descriptor: int) -> Callable[[float], object]:
-    """A function that waits up to so many milliseconds for data or an EOF. Its result is true if there is any."""
-    # Only a fallback, since select() rejects descriptors from 1024 on.
-    if not hasattr(select, "poll"):
-        return lambda milliseconds: select.select([descriptor], [], [], milliseconds / 1000)[0]
-    poller = select.poll()
-    poller.register(descriptor, select.POLLIN)
-    return poller.poll
+def is_ip_address(host: str) -> bool:
+    try:
+        ip_address(host)
+    except ValueError:
+        return False
+    return True
+
+
+def addresses_in(results: Iterable[tuple[Any, ...]]) -> list[str]:
+    """The addresses that `getaddrinfo` has returned. IPv4 and IPv6 alternate, in case one does not work at all."""
+    families: dict[int, dict[str, None]] = {}
+    for family, _, _, _, (address, _, *more) in results:
+        scope = f"%{more[1]}" if more and more[1] and "%" not in address else ""
+        families.setdefault(family, {})[address + scope] = None
+    return [address for row in zip_longest(*families.values()) for address in row if address]
+
+
+def lookup_failure(host: str, error: Exception) -> OSError:
+    return OSError(f"{host} was not found: {getattr(error, 'strerror', None) or error}")

@@ -1,7 +1,7 @@
 """The connections and queues of one process and event loop."""
 
+import threading
 from collections.abc import Callable
-from threading import RLock
 from typing import Generic, Protocol, TypeVar
 from weakref import WeakSet
 
@@ -31,7 +31,7 @@ class Pool(Generic[C]):
     def __init__(self, connect: Callable[[Origin], C]):
         self.queues = {lane: Queue(limit, now) for lane, limit in LIMITS.items()}
         self._connect = connect
-        self._lock = RLock()
+        self._lock = threading.RLock()
         self._all: WeakSet[C] = WeakSet()
         self._idle: list[tuple[C, float]] = []
         """Each with the time at which it expires. The most recently used one is last."""

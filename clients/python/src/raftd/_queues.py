@@ -1,11 +1,11 @@
 """Limits the calls in flight. Each kind of call has its own queue, so a slow kind cannot hold up another."""
 
+import threading
 from collections import OrderedDict
 from collections.abc import Callable
 from enum import IntEnum, auto
 from functools import partial
 from math import inf
-from threading import RLock
 from typing import Protocol
 
 from ._errors import RaftdError, Unavailable
@@ -52,7 +52,7 @@ class Queue:
         self._limit = limit
         self.clock = clock
         # Reentrant, since finalizers and signal handlers may use the client.
-        self._lock = RLock()
+        self._lock = threading.RLock()
         self._admitted: set[Ticket] = set()
         self._waiting: OrderedDict[Ticket, None] = OrderedDict()
         self._last_response = -inf

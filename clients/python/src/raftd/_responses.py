@@ -1,14 +1,29 @@
-"""Parses HTTP/1.1 responses. It adds what httptools lacks: HEAD, interim responses, EOF and a limit on the head."""
+"""Parses HTTP/1.1 responses as RFC 9112 tells a client to. Section numbers refer to it."""
 
+import re
 from collections.abc import Iterator, Mapping
-from functools import partial
-from types import SimpleNamespace
-
-from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
 
 from ._network import NetworkError
 
 MAX_HEAD_BYTES = 100 * 1024
+"""It also limits a chunk's size line and a trailer field."""
+
+_BLANK_LINE = re.compile(rb"\n\r?\n")
+_FOLD = re.compile(rb"\r?\n[ \t]+")
+_HEAD = re.compile(rb"HTTP/1\.(\d) (\d{3})(?: .*|\r)?(?:\n[-\w!#$%&'*+.^`|~]+:.*)*")
+_CHUNK_SIZE = re.compile(rb"([0-9a-fA-F]+)[ \t]*(?:;.*|\r)?")
+
+
+class _Part:
+    """The parts of a response. An Enum would be slower."""
+
+    HEAD = "head"
+    BODY = "body"
+    REST = "all bytes up to the EOF"
+    CHUNK_SIZE = "chunk size"
+    CHUNK = "chunk"
+    CHUNK_END = "line break after a chunk"
+    TRAILER = "trailer"
 
 
 class Headers(Mapping[str, str]):
@@ -24,37 +39,41 @@ class Headers(Mapping[str, str]):
     def __getitem__(self, name: str) -> str:
         if (start := self._lowered.rfind(f"\n{name}:".encode())) < 0:
             raise KeyError(name)
-        return self._head[start + len(name) + 2 :].partition(b"\r")[0].strip().decode("latin-1")
+        return self._head[start + len(name) + 2 :].partition(b"\n")[0].strip().decode("latin-1")
 
     def __iter__(self) -> Iterator[str]:
-        return iter({line.partition(b":")[0].decode() for line in self._lowered.splitlines()[1:]})
+        return iter({line.partition(b":")[0].decode() for line in self._lowered.split(b"\n")[1:]})
 
     def __len__(self) -> int:
         return sum(1 for _ in self)
+
+    def members(self, name: bytes) -> list[bytes]:
+        """The elements of a list in all fields with this name, in lower case."""
+        found: list[bytes] = []
+        for rest in self._lowered.split(b"\n%b:" % name)[1:]:
+            found += filter(None, map(bytes.strip, rest.partition(b"\n")[0].split(b",")))
+        return found
 
 
 class ResponseParser:
     """The current response of one connection."""
 
     def __init__(self) -> None:
-        self._events: list[bytes | None] = []
-        """Parts of a body, and None where a message begins or ends."""
-        boundary = partial(self._events.append, None)
-        # No callback is Python code: a signal handler could run in it, and httptools would swallow its exception.
-        self._callbacks = SimpleNamespace(
-            on_body=self._events.append,
-            on_message_begin=boundary,
-            on_message_complete=boundary,
-        )
-        self._parser = HttpResponseParser(self._callbacks)
-        self._head = b""
         self.parts: list[bytes] = []
         """Of the body, since `take_body`."""
+        self.codings: list[bytes] = []
+        """The content and transfer codings that the body still has, in the order in which they were applied."""
+        self._unparsed = b""
+        """The start of a head or a line."""
+        self._remaining = 0
+        """The bytes that are missing of the body, or of the current chunk."""
+        self._keeps_alive = False
         self.expect("GET")
 
     def expect(self, method: str) -> None:
         """Begins the response to a new request."""
         self._method = method
+        self._expected = _Part.HEAD
         self.parts.clear()
         self.status = 0
         """0 until the head of the final response is complete."""
@@ -65,58 +84,116 @@ class ResponseParser:
         """Empty data is the EOF. Raises NetworkError."""
         if not data:
             return self._end()
-        try:
-            while data and not self.status:
-                data = self._feed_head(data)
-            self._parser.feed_data(data)
-        except (HttpParserError, HttpParserUpgrade) as error:
-            if not self.status or not (self.is_complete or None in self._events):
-                raise NetworkError(f"the response is not valid HTTP/1.1: {error}") from error
-            self._events.append(None)
-        if self.status:
-            for event in self._events:
-                if self.is_complete:
-                    self.allows_reuse = False
-                elif event is None:
-                    self.is_complete = True
-                    self.allows_reuse = self._keeps_alive
-                else:
-                    self.parts.append(event)
-            self._events.clear()
+        if self._unparsed:
+            data, self._unparsed = self._unparsed + data, b""
+        position = 0
+        while position < len(data) and not self.is_complete:
+            if self._expected is _Part.HEAD:
+                position = self._head(data, position)
+            elif self._expected in (_Part.BODY, _Part.CHUNK, _Part.REST):
+                position = self._take(data, position)
+            else:
+                position = self._chunk_line(data, position)
+        if position < len(data):
+            self.allows_reuse = False
 
     def take_body(self) -> bytes:
         body = b"".join(self.parts)
         self.parts.clear()
         return body
 
-    def _feed_head(self, data: bytes) -> bytes:
-        """Returns the bytes after the head."""
-        head, blank_line, rest = (self._head + data).partition(b"\r\n\r\n")
-        if len(head) > MAX_HEAD_BYTES:
-            raise NetworkError(f"the headers of the response exceed {MAX_HEAD_BYTES} bytes")
-        self._parser.feed_data(data[: len(data) - len(rest)])
-        if not blank_line:
-            self._head = head
-            return b""
-        self._head = b""
-        status = self._parser.get_status_code()
-        if status < 200 or not self._events:
-            self._events.clear()
-            return rest
-        self.status = status
-        self.headers = headers = Headers(head)
-        # `should_keep_alive` is valid only during a callback.
-        is_last = "connection" in headers and "close" in headers["connection"].lower()
-        self._keeps_alive = head[:8] == b"HTTP/1.1" and not is_last
-        del self._events[0]
-        if self._method == "HEAD":
-            self._events[:] = [None]
-            self._parser = HttpResponseParser(self._callbacks)
-        return rest
-
     def _end(self) -> None:
         if not self.status:
             raise NetworkError("the server disconnected without sending a response")
-        if "content-length" in self.headers or "transfer-encoding" in self.headers:
+        if self._expected is not _Part.REST:
             raise NetworkError("the server disconnected before the end of its response")
         self.is_complete = True
+
+    def _complete(self) -> None:
+        self.is_complete = True
+        self.allows_reuse = self._keeps_alive
+
+    def _keep(self, data: bytes, start: int) -> int:
+        """Saves the rest of the data until more arrives."""
+        if len(data) - start > MAX_HEAD_BYTES:
+            raise NetworkError(f"the headers of the response exceed {MAX_HEAD_BYTES} bytes")
+        self._unparsed = data[start:]
+        return len(data)
+
+    # These consume data from `start` on, and return the position after it.
+
+    def _head(self, data: bytes, start: int) -> int:
+        if data[start] in b"\r\n":
+            return start + 1
+        if (end := _BLANK_LINE.search(data, start, start + MAX_HEAD_BYTES)) is None:
+            if not b"HTTP/1.".startswith(data[start : start + 7]):
+                raise _invalid("it has no status line")
+            return self._keep(data, start)
+        head = data[start : end.start()]
+        # Folded lines (5.2) are rare, so they are looked for only after a failure.
+        if not (match := _HEAD.fullmatch(head) or _HEAD.fullmatch(head := _FOLD.sub(b" ", head))):
+            raise _invalid("its status line or a header is malformed")
+        status = int(match[2])
+        if status == 101:
+            raise _invalid("it switches to another protocol")
+        if status >= 200:
+            self.headers = Headers(head)
+            self._keeps_alive = match[1] != b"0" and b"close" not in self.headers.members(b"connection")
+            self._begin_body(has_body=self._method != "HEAD" and status not in (204, 304))
+            self.status = status
+        return end.end()
+
+    def _begin_body(self, has_body: bool) -> None:
+        """Determines its length (6.3)."""
+        lengths = self.headers.members(b"content-length")
+        transfer = self.headers.members(b"transfer-encoding")
+        is_chunked = transfer[-1:] == [b"chunked"]
+        self.codings = self.headers.members(b"content-encoding") + (transfer[:-1] if is_chunked else transfer)
+        if not has_body:
+            self._complete()
+        elif transfer:
+            self._keeps_alive &= not lengths
+            self._expected = _Part.CHUNK_SIZE if is_chunked else _Part.REST
+        elif lengths or "content-length" in self.headers:
+            if len(set(lengths)) != 1 or not lengths[0].isdigit() or len(lengths[0]) > 100:
+                raise _invalid("its Content-Length is not one number")
+            self._expected = _Part.BODY
+            self._remaining = int(lengths[0])
+            if not self._remaining:
+                self._complete()
+        else:
+            self._expected = _Part.REST
+
+    def _take(self, data: bytes, start: int) -> int:
+        """Takes the data of the body or of a chunk."""
+        part = data[start:] if self._expected is _Part.REST else data[start : start + self._remaining]
+        self.parts.append(part)
+        self._remaining -= len(part)
+        if self._remaining == 0 and self._expected is _Part.BODY:
+            self._complete()
+        elif self._remaining == 0 and self._expected is _Part.CHUNK:
+            self._expected = _Part.CHUNK_END
+        return start + len(part)
+
+    def _chunk_line(self, data: bytes, start: int) -> int:
+        """Takes a line of the chunked coding (7.1). Extensions and trailer fields are ignored."""
+        if (end := data.find(b"\n", start)) < 0:
+            return self._keep(data, start)
+        is_blank = data[start:end] in (b"", b"\r")
+        if self._expected is _Part.TRAILER:
+            if is_blank:
+                self._complete()
+        elif self._expected is _Part.CHUNK_END:
+            if not is_blank:
+                raise _invalid("a chunk is longer than its size")
+            self._expected = _Part.CHUNK_SIZE
+        elif size := _CHUNK_SIZE.fullmatch(data, start, end):
+            self._remaining = int(size[1], 16)
+            self._expected = _Part.CHUNK if self._remaining else _Part.TRAILER
+        else:
+            raise _invalid("the size of a chunk is malformed")
+        return end + 1
+
+
+def _invalid(reason: str) -> NetworkError:
+    return NetworkError(f"the response is not valid HTTP/1.1: {reason}")

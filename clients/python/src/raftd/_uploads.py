@@ -2,6 +2,7 @@
 
 import os
 import stat
+import threading
 import warnings
 from collections.abc import AsyncIterable, Iterable, Iterator, Mapping, MutableMapping, Set
 from contextlib import ExitStack, suppress
@@ -9,7 +10,6 @@ from http.client import HTTPResponse
 from inspect import iscoroutinefunction
 from io import BytesIO, TextIOBase
 from tempfile import SpooledTemporaryFile
-from threading import Lock, RLock
 from typing import IO, Any, Self
 from weakref import WeakValueDictionary
 
@@ -146,7 +146,7 @@ class _Revocable:
 
     def __init__(self, file: IO[bytes]):
         self._file = file
-        self._lock = Lock()
+        self._lock = threading.Lock()
         self._is_revoked = False
         self.start = file.tell()
         # Pending writes would otherwise change the file during the upload.
@@ -190,7 +190,7 @@ class _Claims:
     """The files and streams that an upload is reading, or that a failed one has consumed."""
 
     def __init__(self) -> None:
-        self._lock = RLock()
+        self._lock = threading.RLock()
         self._weak: MutableMapping[int, object] = WeakValueDictionary()
         self._strong: dict[int, object] = {}
         """Built-in iterators have no weak references."""
@@ -213,7 +213,7 @@ class _Claims:
             self._strong.pop(id(source), None)
 
     def renew_lock(self) -> None:
-        self._lock = RLock()
+        self._lock = threading.RLock()
 
 
 _claims = _Claims()

@@ -1,6 +1,7 @@
 """Waits for leases, whichever client waits. A node is asked for a short wait at a time, so that one that has fallen
 silent costs no more than that."""
 
+from contextlib import suppress
 from dataclasses import replace
 
 from . import _leases as leases
@@ -69,6 +70,11 @@ class Asking:
             if not error.outcome_unknown:
                 self._open = None
             raise
+        if (granted_at := cluster.clock()) - asked_at > terms.ttl * 2 / 3:
+            # The call was slow, so too little of the TTL is certain. If this fails, the lease is lost in due course.
+            with suppress(RaftdError):
+                yield from cluster.attempts(leases.renew(terms.lease, token, terms.ttl))
+                asked_at = granted_at
         self.lease = Lease(terms.lease, token, terms.ttl, asked_at, cluster.clock)
         return self.lease
 

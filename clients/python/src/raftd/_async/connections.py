@@ -2,7 +2,7 @@
 
 import ssl
 
-from .._deadlines import Deadline
+from .._deadlines import LoopDeadline, Pauses
 from .._encodings import decoded
 from .._files import Source
 from .._messages import Answer, Request
@@ -10,6 +10,7 @@ from .._network import NetworkError, Origin, network_error
 from .._responses import ResponseParser
 from .blocking import run_blocking
 from .sockets import Socket
+from .tls import TlsSocket
 
 WRITE_SIZE = 64 * 1024
 """The bytes of a body that are written between two checks of the deadline."""
@@ -22,7 +23,7 @@ class Connection:
         self.origin = origin
         self.response = ResponseParser()
         self._certificates = certificates
-        self._socket: Socket | None = None
+        self._socket: Socket | TlsSocket | None = None
         self._is_closed = False
         self._is_request_sent = False
 
@@ -40,7 +41,7 @@ class Connection:
         if self._socket is not None:
             self._socket.close()
 
-    async def send(self, head: bytes, request: Request, deadline: Deadline) -> None:
+    async def send(self, head: bytes, request: Request, deadline: LoopDeadline) -> None:
         """Sends the request, and waits for the head of the response."""
         self._is_request_sent = False
         self.response.expect(request.method)
@@ -54,7 +55,7 @@ class Connection:
         while not self.response.status:
             await self._receive(deadline)
 
-    async def read_all(self, deadline: Deadline, is_transfer: bool = False) -> Answer:
+    async def read_all(self, deadline: LoopDeadline, is_transfer: bool = False) -> Answer:
         """A successful transfer may take any time while its bytes move."""
         response = self.response
         count = 0
@@ -63,26 +64,29 @@ class Connection:
                 count = len(response.parts)
                 deadline.extend()
             if response.is_complete:
-                body = decoded(response.headers, response.take_body())
+                body = decoded(response.codings, response.take_body())
                 return Answer(response.status, response.headers, body, deadline.moving_seconds)
             await self._receive(deadline)
 
     async def read_part(self, timeout: float) -> bytes:
         """The next bytes of the body. Empty at its end."""
         while not (self.response.parts or self.response.is_complete):
-            await self._receive(Deadline(timeout))
+            await self._receive(LoopDeadline(timeout, Pauses()))
         return self.response.take_body()
 
-    async def _connect(self, deadline: Deadline) -> None:
+    async def _connect(self, deadline: LoopDeadline) -> None:
         try:
-            self._socket = await Socket.connect(self.origin, self._certificates, deadline)
+            self._socket = await Socket.connect(self.origin, deadline)
+            if self.origin.uses_tls and not self._is_closed:
+                self._socket = TlsSocket(self._socket, self._certificates, self.origin.host)
+                await self._socket.handshake(deadline)
         # RuntimeError: no thread can start for the DNS lookup, because the program is exiting.
         except (OSError, RuntimeError) as error:
             raise network_error(error, "connecting", was_sent=False) from error
         if self._is_closed:
             raise NetworkError("the client is closed", was_sent=False)
 
-    async def _write_body(self, body: bytes | Source, deadline: Deadline) -> bool:
+    async def _write_body(self, body: bytes | Source, deadline: LoopDeadline) -> bool:
         offset = 0
         while offset < len(body):
             piece = await run_blocking(body.piece, offset) if isinstance(body, Source) else body
@@ -94,7 +98,7 @@ class Connection:
                     return False
         return True
 
-    async def _write(self, data: bytes, deadline: Deadline) -> bool:
+    async def _write(self, data: bytes, deadline: LoopDeadline) -> bool:
         """False if the server has disconnected. It may have responded first, to reject the request."""
         assert self._socket is not None
         try:
@@ -108,7 +112,7 @@ class Connection:
             return False
         return True
 
-    async def _receive(self, deadline: Deadline) -> None:
+    async def _receive(self, deadline: LoopDeadline) -> None:
         assert self._socket is not None
         try:
             data = await self._socket.read(deadline)

@@ -45,7 +45,7 @@ async def holding(
         async with asyncio.timeout(None) as work:
             keeper = asyncio.create_task(_keep(transport, lease, work, on_lost), name=repr(lease))
             try:
-                with _tied_to_task(transport, lease):
+                with transport.pools.rescuer(transport.cluster).watching(lease), _tied_to_task(transport, lease):
                     yield lease
                 lease.check()
             finally:

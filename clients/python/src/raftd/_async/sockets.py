@@ -1,19 +1,21 @@
-"""A TCP or TLS socket on asyncio. Its methods raise OSError, which includes TimeoutError."""
+"""A TCP socket on asyncio. Its methods raise OSError, which includes TimeoutError."""
 
 import asyncio
-import ssl
+import select
+from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from os import getpid
 from threading import local
-from typing import Any, Self, cast
+from typing import Self, cast
 
 from .._deadlines import Deadline
-from .._network import Origin, input_check
+from .._network import Origin
+from .connecting import connect
 
 MAX_BUFFERED_BYTES = 256 * 1024
 """Beyond this, a slow consumer makes the server wait."""
 LARGE_WRITE_BYTES = 32 * 1024
-HAPPY_EYEBALLS_SECONDS = 0.25
 
 
 class Socket:
@@ -30,20 +32,17 @@ class Socket:
                 self._protocol.loop.call_soon_threadsafe(self._protocol.abort)
 
     @classmethod
-    async def connect(cls, origin: Origin, certificates: ssl.SSLContext, deadline: Deadline) -> Self:
-        loop = asyncio.get_running_loop()
-        options: dict[str, Any] = {"ssl": certificates if origin.uses_tls else None}
-        # uvloop lacks this option.
-        if isinstance(loop, asyncio.BaseEventLoop):
-            options["happy_eyeballs_delay"] = HAPPY_EYEBALLS_SECONDS
-        async with asyncio.timeout(deadline.timeout()):
-            _, protocol = await loop.create_connection(_Protocol, origin.host, origin.port, **options)
-        return cls(protocol)
+    async def connect(cls, origin: Origin, deadline: Deadline) -> Self:
+        async def attempt(address: str) -> Self:
+            _, protocol = await asyncio.get_running_loop().create_connection(_Protocol, address, origin.port)
+            return cls(protocol)
+
+        return await connect(origin, attempt, deadline)
 
     def has_input(self) -> bool:
         """It also asks the kernel, since the loop may not have run for a while."""
         protocol = self._protocol
-        return bool(protocol.received or protocol.has_ended or protocol.transport.is_closing() or protocol.poll(0))
+        return bool(protocol.received or protocol.has_ended or protocol.transport.is_closing() or protocol.poll())
 
     async def write(self, data: bytes, deadline: Deadline) -> None:
         protocol = self._protocol
@@ -122,7 +121,7 @@ class _Protocol(asyncio.BufferedProtocol):
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast(asyncio.Transport, transport)
-        self.poll = input_check(transport.get_extra_info("socket").fileno())
+        self.poll = _input_check(transport.get_extra_info("socket").fileno())
 
     def get_buffer(self, size_hint: int) -> memoryview:
         return _read_buffer.view
@@ -163,3 +162,13 @@ class _Protocol(asyncio.BufferedProtocol):
     def _wake(self) -> None:
         if not self._waiter.done():
             self._waiter.set_result(None)
+
+
+def _input_check(descriptor: int) -> Callable[[], object]:
+    """A function whose result is true if the kernel has data or an EOF."""
+    # Only a fallback, since select() rejects descriptors from 1024 on.
+    if not hasattr(select, "poll"):
+        return lambda: select.select([descriptor], [], [], 0)[0]
+    poller = select.poll()
+    poller.register(descriptor, select.POLLIN)
+    return partial(poller.poll, 0)

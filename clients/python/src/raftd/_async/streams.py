@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 from .._attempts import Failure, Reply, Send
 from .._changes import SILENCE_SECONDS
-from .._deadlines import Deadline
-from .._encodings import encoding_of, unreadable
+from .._deadlines import LoopDeadline
+from .._encodings import check_streamable
 from .._messages import Answer
 from .._network import NetworkError
 from .._nodes import Node
@@ -36,7 +36,7 @@ class Stream:
     async def open(self, step: Send) -> Reply:
         """Returns only the head of a response with status 200."""
         pool = self._transport.pools.get()
-        deadline = Deadline(min(step.timeout, SILENCE_SECONDS))
+        deadline = LoopDeadline(min(step.timeout, SILENCE_SECONDS), step.pauses)
         endpoint = endpoint_of(step.node.url)
         head = endpoint.head(step.request, self._transport.cluster.access.headers)
         connection = pool.take(endpoint.origin)
@@ -45,8 +45,7 @@ class Stream:
             response = connection.response
             if response.status != 200:
                 return await connection.read_all(deadline)
-            if encoding := encoding_of(response.headers):
-                raise unreadable(encoding)
+            check_streamable(response.codings)
             self._open = _Open(step.node, pool, connection)
             return Answer(response.status, response.headers)
         except NetworkError as error:

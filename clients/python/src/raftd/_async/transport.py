@@ -8,7 +8,7 @@ from typing import TypeVar
 from .._arguments import check
 from .._attempts import Attempts, Failure, Reply, Send, Wait
 from .._cluster import Cluster
-from .._deadlines import Deadline
+from .._deadlines import LoopDeadline
 from .._errors import RaftdError
 from .._lease import Claim, Lease, claim_of
 from .._messages import Call, Page, named
@@ -112,7 +112,7 @@ class AsyncTransport:
 
     async def send(self, step: Send) -> Reply:
         pool = self.pools.get()
-        deadline = Deadline(step.timeout)
+        deadline = LoopDeadline(step.timeout, step.pauses)
         endpoint = endpoint_of(step.node.url)
         head = endpoint.head(step.request, self.cluster.access.headers)
         connection = pool.take(endpoint.origin)

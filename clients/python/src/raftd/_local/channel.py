@@ -6,10 +6,10 @@ import shutil
 import socket
 import subprocess
 import sys
+import threading
 from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
-from threading import Lock
 from typing import Any, Literal
 
 from .._errors import LocalClusterError
@@ -37,7 +37,7 @@ class Channel:
 
     def __init__(self, binary: Path, nodes: int, data_dir: str | None, flags: list[str]):
         self._owner = os.getpid()
-        self._lock = Lock()
+        self._lock = threading.Lock()
         self._ids = count()
         self._is_temporary = data_dir is None
         self._status: Status | None = None

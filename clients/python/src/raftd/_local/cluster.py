@@ -2,11 +2,11 @@
 
 import atexit
 import os
+import threading
 import time
 from asyncio import to_thread
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from threading import Lock
 from typing import Self, TypeVar
 
 from .._async.client import AsyncClient
@@ -56,7 +56,7 @@ class LocalCluster:
     def __init__(self, channel: Channel, timeout: float):
         self._channel = channel
         self._timeout = timeout
-        self._starting = Lock()
+        self._starting = threading.Lock()
         self._started: tuple[Status, Client] | None = None
         self._async: AsyncLocalCluster | None = None
         # Also keeps the cluster alive for a program that holds only its client.

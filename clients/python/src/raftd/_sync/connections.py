@@ -4,7 +4,7 @@
 
 import ssl
 
-from .._deadlines import Deadline
+from .._deadlines import Deadline, Pauses
 from .._encodings import decoded
 from .._files import Source
 from .._messages import Answer, Request
@@ -12,6 +12,7 @@ from .._network import NetworkError, Origin, network_error
 from .._responses import ResponseParser
 from .blocking import run_blocking
 from .sockets import Socket
+from .tls import TlsSocket
 
 WRITE_SIZE = 64 * 1024
 """The bytes of a body that are written between two checks of the deadline."""
@@ -24,7 +25,7 @@ class Connection:
         self.origin = origin
         self.response = ResponseParser()
         self._certificates = certificates
-        self._socket: Socket | None = None
+        self._socket: Socket | TlsSocket | None = None
         self._is_closed = False
         self._is_request_sent = False
 
@@ -65,19 +66,22 @@ class Connection:
                 count = len(response.parts)
                 deadline.extend()
             if response.is_complete:
-                body = decoded(response.headers, response.take_body())
+                body = decoded(response.codings, response.take_body())
                 return Answer(response.status, response.headers, body, deadline.moving_seconds)
             self._receive(deadline)
 
     def read_part(self, timeout: float) -> bytes:
         """The next bytes of the body. Empty at its end."""
         while not (self.response.parts or self.response.is_complete):
-            self._receive(Deadline(timeout))
+            self._receive(Deadline(timeout, Pauses()))
         return self.response.take_body()
 
     def _connect(self, deadline: Deadline) -> None:
         try:
-            self._socket = Socket.connect(self.origin, self._certificates, deadline)
+            self._socket = Socket.connect(self.origin, deadline)
+            if self.origin.uses_tls and not self._is_closed:
+                self._socket = TlsSocket(self._socket, self._certificates, self.origin.host)
+                self._socket.handshake(deadline)
         # RuntimeError: no thread can start for the DNS lookup, because the program is exiting.
         except (OSError, RuntimeError) as error:
             raise network_error(error, "connecting", was_sent=False) from error

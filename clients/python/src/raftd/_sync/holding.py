@@ -1,9 +1,9 @@
 """Holds a lease while the body of a `with` runs, for programs without asyncio."""
 
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from os import getpid
-from threading import Event, Thread
 
 from .. import _leases as leases
 from .._errors import RaftdError, Unavailable
@@ -21,12 +21,14 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
     """Whatever was granted, or may have been, is given back, however this ends, also by Ctrl-C."""
     asking = Asking(transport.cluster, terms)
     process = getpid()
-    is_over = Event()
-    keeper: Thread | None = None
+    is_over = threading.Event()
+    keeper: threading.Thread | None = None
     try:
         lease = transport.acquire(asking)
         # A program that ends within the body does not wait for this thread.
-        keeper = Thread(target=_keep, args=(transport, lease, is_over, on_lost), name=repr(lease), daemon=True)
+        keeper = threading.Thread(
+            target=_keep, args=(transport, lease, is_over, on_lost), name=repr(lease), daemon=True
+        )
         keeper.start()
         yield lease
         lease.check()
@@ -34,7 +36,7 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
         if asking.lease is None:
             # The time of the call is over, so nobody waits for this.
             ending, asking = asking, Asking(transport.cluster, terms)
-            Thread(target=transport.release, args=(ending,), daemon=True).start()
+            threading.Thread(target=transport.release, args=(ending,), daemon=True).start()
         raise
     finally:
         if getpid() == process:
@@ -45,7 +47,9 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
             transport.release(asking)
 
 
-def _keep(transport: Transport, lease: Lease, is_over: Event, on_lost: Callable[[Lease], object] | None) -> None:
+def _keep(
+    transport: Transport, lease: Lease, is_over: threading.Event, on_lost: Callable[[Lease], object] | None
+) -> None:
     """Renews the lease until the body is over, or the lease is lost."""
     clock = transport.cluster.clock
     due = clock() + lease._pause

@@ -1,22 +1,33 @@
 """The connections of a client for programs without asyncio."""
 
 import ssl
+import threading
+import time
 from functools import partial
 from os import getpid
-from threading import Lock
 
 from .._pool import Pool
 from .connections import Connection
+from .patching import has_green_sockets
+
+POLL_SECONDS = 0.005
 
 
 class Ticket:
     """An event that is set and awaited once. It is much cheaper than `threading.Event`."""
 
     def __init__(self) -> None:
-        lock = Lock()
-        lock.acquire()
-        self.set = lock.release
-        self.wait = lock.acquire
+        self._lock = threading.Lock()
+        self._lock.acquire()
+        self.set = self._lock.release
+
+    def wait(self) -> None:
+        while not self._lock.acquire(False):
+            if not (has_green_sockets() and type(self._lock).__module__ == "_thread"):
+                self._lock.acquire()
+                return
+            # Sockets are patched but locks are not, so the lock would block the calls that can release it.
+            time.sleep(POLL_SECONDS)
 
 
 class Pools:

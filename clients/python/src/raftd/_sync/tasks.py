@@ -1,11 +1,13 @@
 """Background work as a thread."""
 
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
-from threading import Condition as Monitor
-from threading import Thread
 
-__all__ = ["Interrupter", "Monitor", "let_others_run", "running"]
+
+class Monitor(threading.Condition):
+    def __init__(self) -> None:
+        super().__init__(threading.RLock())
 
 
 class Interrupter:
@@ -23,7 +25,7 @@ def let_others_run() -> None:
 @contextmanager
 def running(work: Callable[[], None], name: str) -> Iterator[None]:
     """Starts `work`, which the block must tell to end. After an exception such as Ctrl-C, nobody waits for it."""
-    thread = Thread(target=work, name=name, daemon=True)
+    thread = threading.Thread(target=work, name=name, daemon=True)
     thread.start()
     yield
     thread.join()

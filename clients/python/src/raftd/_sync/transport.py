@@ -109,7 +109,7 @@ class Transport:
 
     def send(self, step: Send) -> Reply:
         pool = self.pools.get()
-        deadline = Deadline(step.timeout)
+        deadline = Deadline(step.timeout, step.pauses)
         endpoint = endpoint_of(step.node.url)
         head = endpoint.head(step.request, self.cluster.access.headers)
         connection = pool.take(endpoint.origin)

@@ -77,7 +77,7 @@ class Watch(Generic[E]):
     def _open(self, step: Send) -> Reply:
         if step.request.lane is not Lane.WATCH:
             return self._transport.send(step)
-        deadline = Deadline(step.timeout)
+        deadline = Deadline(step.timeout, step.pauses)
         # A silent node would take too long, and one without a majority would have nothing to tell.
         readiness = self._transport.send(replace(step, request=READINESS))
         if not isinstance(readiness, Answer) or readiness.status != 200:

@@ -1,11 +1,11 @@
 """Deletes what has expired, from time to time."""
 
 import logging
+import threading
 import time
 from collections.abc import Callable
 from math import inf
 from os import getpid
-from threading import Thread
 from weakref import ref
 
 from langgraph.store.base import TTLConfig
@@ -31,7 +31,7 @@ class Sweeper:
         self._runner = runner
         self._interval = seconds("sweep_interval_minutes", config.get("sweep_interval_minutes"))
         self._steps = steps
-        self._threads: dict[int, Thread] = {}
+        self._threads: dict[int, threading.Thread] = {}
 
     def sweep(self) -> int:
         return self._runner.run(self._steps(time.time()))
@@ -43,7 +43,9 @@ class Sweeper:
         """Starts the thread of this process, if there is an interval and it does not run yet."""
         if self._interval is None or getpid() in self._threads:
             return
-        thread = Thread(target=_keep_sweeping, args=(ref(self), self._interval), name="raftd sweeper", daemon=True)
+        thread = threading.Thread(
+            target=_keep_sweeping, args=(ref(self), self._interval), name="raftd sweeper", daemon=True
+        )
         if self._threads.setdefault(getpid(), thread) is thread:
             thread.start()
 
