@@ -149,8 +149,9 @@ def test_a_backup_of_release_0_4_restores_with_and_without_its_contents(raftctl,
     check_recorded(spare, "0.4")
 
 
-def test_a_repository_of_release_0_5_restores(raftctl, spare, tmp_path):
-    shutil.unpack_archive(RELEASED / "0.5" / "repository.tar.xz", tmp_path / "repo")
+@pytest.mark.parametrize("release", ["0.5", "0.6"])
+def test_a_repository_of_a_release_restores(raftctl, spare, tmp_path, release):
+    shutil.unpack_archive(RELEASED / release / "repository.tar.xz", tmp_path / "repo")
     assert raftctl.json("verify", "--repo", "repo")["ok"]
     raftctl.restore(spare, "--repo", "repo")
-    check_recorded(spare, "0.5")
+    check_recorded(spare, release)

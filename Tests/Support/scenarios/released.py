@@ -123,7 +123,7 @@ def record(programs: Programs, folder: Path, target: Path) -> None:
     requests = json.loads((target / "requests.json").read_text())
     plain = [{key: value for key, value in request.items() if key not in {"status", "answer"}} for request in requests]
     last = [request for request in plain if request.get("is_last")]
-    recorder = node(programs, folder / "data", f"--snapshot-entries={SNAPSHOT_ENTRIES}")
+    recorder = node(programs, folder / "data", f"--snapshot-entries={SNAPSHOT_ENTRIES}", "--archive-after=0")
     found = answers(recorder, plain[: -len(last)], then=[programs.raftctl, "backup", "--repo", folder / "repository"])
     for name in ("data", "repository"):
         with tarfile.open(target / f"{name}.tar.xz", "w:xz") as archive:
