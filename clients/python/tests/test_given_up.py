@@ -3,7 +3,7 @@
 import _thread
 import asyncio
 import signal
-from threading import Event, Thread
+from threading import Event, Thread, Timer
 from types import SimpleNamespace
 
 import pytest
