@@ -75,6 +75,7 @@ extension StateMachine {
         position = next
         guard let time else { return }
         lastTimestamp = time.following(lastTimestamp)
+        if logContents >= .format9 { changeOrder.advance(to: lastTimestamp) }
         clock.advance(to: time.milliseconds)
         retries.expire(at: clock.now)
         idempotencyTable.expire(at: clock.now, mayExceedLimits: logContents >= .format8)

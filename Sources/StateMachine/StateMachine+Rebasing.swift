@@ -29,4 +29,12 @@ extension StateMachine {
         state.purges = PurgeState(at: purges.mark)
         return state
     }
+
+    /// This state for a backup that release 0.6 can read. It lacks only the ``ChangeOrder``.
+    public var inFormat8: StateMachine {
+        var state: StateMachine = self
+        state.logContents = min(logContents, .format8)
+        state.changeOrder = ChangeOrder()
+        return state
+    }
 }

@@ -126,7 +126,7 @@ extension StateMachine {
     func sessionMoment(_ index: LogIndex) -> SessionMoment {
         SessionMoment(
             revision: index, timestamp: lastTimestamp, clock: clock.now, keepsHeaders: logContents >= .backups,
-            ordersByTime: logContents >= .format8)
+            ordersByTime: logContents >= .format8, lead: changeOrder.lead(over: lastTimestamp))
     }
 
     /// Like ``Operation/mayGrowState``, but a write to an existing log does not count as its creation.

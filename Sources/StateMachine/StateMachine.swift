@@ -44,6 +44,7 @@ public struct StateMachine: Sendable {
     var history: ChangeHistory
     var sessionLogs = SessionLogs()
     var sessionStages: SessionStages = SessionStages()
+    var changeOrder: ChangeOrder = ChangeOrder()
     var heapTags = HeapTags()
     public internal(set) var contents = HeapContents()
     var mcpSessions: MCPSessions
@@ -104,6 +105,7 @@ extension StateMachine {
         case settings = 21
         case sessionStages = 22
         case purges = 23
+        case changeOrder = 24
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -122,7 +124,7 @@ extension StateMachine {
         case .mcpSessions: mcpSessions.bytes
         case .tokens: tokens.bytes
         case .leases: leases.bytes
-        case .logContents, .alarms, .backups, .settings, .purges: 0
+        case .logContents, .alarms, .backups, .settings, .purges, .changeOrder: 0
         case .keyLives: 0  // Counted with their keys.
         case .keyRevisions: history.revisions.bytes
         case .heapContents: contents.bytes
@@ -153,6 +155,7 @@ extension StateMachine {
         case .backups: backups.hash
         case .settings: settings.hash
         case .purges: purges.hash
+        case .changeOrder: changeOrder.hash
         }
     }
 
@@ -170,7 +173,7 @@ extension StateMachine {
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
         case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings,
-            .sessionStages, .purges:
+            .sessionStages, .purges, .changeOrder:
             []
         }
     }
@@ -185,8 +188,8 @@ extension StateMachine {
         case .retryOutcomes: return retries.encodeOutcomes(from: &cursor, into: &writer)
         case .idempotencyTable: return idempotencyTable.encode(from: &cursor, into: &writer)
         case .keyEvents: return history.encodeKeyEvents(from: &cursor, into: &writer, keys)
-        case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer, sharing: logContents >= .format8)
-        case .sessionStages: return sessionStages.logs.encode(from: &cursor, into: &writer, sharing: true)
+        case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer, format: logContents)
+        case .sessionStages: return sessionStages.logs.encode(from: &cursor, into: &writer, format: logContents)
         case .heapTags: return heapTags.encode(from: &cursor, into: &writer)
         case .resourceChanges:
             return history.encodeResourceChanges(from: &cursor, into: &writer, withDetails: !hasOldMembers)
@@ -204,6 +207,9 @@ extension StateMachine {
             return true
         case .purges:
             purges.encode(into: &writer)
+            return true
+        case .changeOrder:
+            changeOrder.encode(into: &writer)
             return true
         case .settings:
             settings.encode(into: &writer)

@@ -203,4 +203,4 @@ def test_the_format_is_held_until_the_upgrade_is_finished(machines, tmp_path, mo
     restart_after(hold)
     type_until_shown(tmp_path, status)
     restart_after(finish)
-    eventually("format 8", lambda: all((node.status() or {}).get("log_format") == 8 for node in machines.nodes))
+    eventually("format 9", lambda: all((node.status() or {}).get("log_format") == 9 for node in machines.nodes))

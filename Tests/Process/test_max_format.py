@@ -39,9 +39,9 @@ def test_a_held_cluster_is_healthy_and_upgrades_once_the_setting_is_removed(new_
     restart(holder)
     for node in cluster.nodes:
         wait_status(
-            node, "to reach format 8", lambda status: (status["log_format"], status["format_hold"]) == (8, None)
+            node, "to reach format 9", lambda status: (status["log_format"], status["format_hold"]) == (9, None)
         )
-        assert directory_format(node) == 8
+        assert directory_format(node) == 9
 
 
 def test_a_lone_node_rejects_what_needs_a_newer_format_and_never_lowers_it(new_node):

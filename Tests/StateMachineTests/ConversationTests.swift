@@ -83,6 +83,38 @@ import Testing
         #expect(names(after: Array("999:x".utf8)) == [4, 3, 2, 1])
     }
 
+    @Test mutating func theLastWrittenLogIsListedFirstAfterTheClockStepsBack() throws {
+        func names(in state: StateMachine, after start: SessionCursor? = nil) -> [UInt8] {
+            let answer = state.answer(.recent(prefix: [], startAfter: start, limit: 1, maxBytes: .max))
+            guard case .summaries(let logs, let next) = answer else { return [] }
+            return logs.flatMap(\.name) + (next.map { names(in: state, after: SessionCursor(text: $0)) } ?? [])
+        }
+        func run(_ name: UInt8, _ action: SessionCommand.Action, at time: UInt64) {
+            let command = Command(.session(SessionCommand([name], action))).encode()
+            let payload = Command.payload(timestamp: time, mayFall: true, commandBytes: command)
+            _ = state.apply(LogEntry(term: 1, index: state.lastApplied + 1, kind: .command, payload: payload))
+        }
+        var write = SessionWrite()
+        write.messages = [SessionMessage(data: [0x31])]
+        var imported = SessionWrite()
+        let stage = StageReference(id: [0x73], count: 0)
+        imported.staged = stage
+        imported.changedAt = 5000
+        apply(.upgrade(to: .format9))
+        run(1, .write(write), at: 9000)
+        run(2, .write(write), at: 9_000_000)
+        state = try state.restored()
+        run(0x61, .write(write), at: 8000)
+        run(0x61, .fork(to: [4], through: nil), at: 7000)
+        run(5, .stage(StageBatch(to: stage, firstIndex: 0, entries: [])), at: 7000)
+        run(5, .write(imported), at: 7000)
+        run(1, .trim(before: 1), at: 6000)
+        #expect(summary?.changedAt == 8000)
+        #expect(names(in: state) == [1, 4, 0x61, 2, 5])
+        #expect(names(in: try state.restored()) == [1, 4, 0x61, 2, 5])
+        #expect(names(in: try state.inFormat8.restored()) == [2, 0x61, 4, 1, 5])
+    }
+
     @Test mutating func aStateBeyondItsLimitRejectsTheWholeWrite() {
         let half = [UInt8](repeating: 0x31, count: SessionState.maximumBytes / 2)
         apply(Self.write { $0.stateChanges = [.init(name: [1], value: half)] })

@@ -42,9 +42,11 @@ public struct FormatFile: Sendable, Equatable {
         case backups = 7
         /// The format of release 0.6.
         case format8 = 8
+        /// The format of release 0.7.
+        case format9 = 9
 
-        public static let newest = LogContents.format8
-        /// The format of the previous release. A directory starts with it if its cluster may still return to that release.
+        public static let newest = LogContents.format9
+        /// The format that a directory starts with if its cluster may still return to an earlier release.
         public static let previous: LogContents = .backups
         /// The values of `--max-format`. Earlier formats have no upgrade entry that could be withheld.
         public static let holdable: [LogContents] = allCases.filter { $0 >= .upgrades }

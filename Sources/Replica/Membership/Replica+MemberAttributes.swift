@@ -79,7 +79,9 @@ extension Replica {
                 && raft.configuration.members.contains { stateMachine.mayRun($0, before: release) }
         }
         // A joining node replays configurations from before its time, which say nothing about the present members.
-        if raft.configuration.isMember(identity.instance), !old(.withFormat8) { return .format8 }
+        if raft.configuration.isMember(identity.instance), !old(.withFormat8) {
+            return old(.withFormat9) ? .format8 : .format9
+        }
         if !old(.withBackups) { return .backups }
         if !old(.withUpgrades) { return .upgrades }
         if stateMachine.tokenRevision > 0 || !old(.withTokens) { return .tokens }

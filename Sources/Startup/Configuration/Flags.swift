@@ -242,7 +242,7 @@ struct StorageFlags: ParsableArguments {
 
     @Option(
         help:
-            "Hold the disk format at this version, so that an upgrade can be rolled back: 7 for release 0.5. (default: the newest that all members support)",
+            "Hold the disk format at this version, so that an upgrade can be rolled back: 8 for release 0.6. (default: the newest that all members support)",
         value: "n")
     var maxFormat: String?
 }

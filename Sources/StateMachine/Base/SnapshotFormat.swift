@@ -1,9 +1,10 @@
 import Bytes
+import Raft
 
 // A snapshot as bytes. Integers are little-endian; a count, a length, a revision and a number is a varint.
 //
 //     magic        8   RAFTDSNP
-//     version      4   4, or 8 from disk format 8 on
+//     version      4   4, or the disk format from 8 on
 //     frames
 //
 //     frame
@@ -22,8 +23,6 @@ enum SnapshotFormat {
     static let magic = Array("RAFTDSNP".utf8)
     /// Versions 1 to 3 were never released; no number is used twice.
     static let version: UInt32 = 4
-    /// The same layout from disk format 8 on. An older raftctl then asks for an upgrade instead of reporting corruption.
-    static let versionOfFormat8: UInt32 = 8
     /// Magic and version.
     static let prologueSize = 12
     /// Length and checksum.
@@ -35,12 +34,18 @@ enum SnapshotFormat {
     static let head: UInt8 = 1
     static let end: UInt8 = 8
 
+    /// The layout is always the same. With a later number, an older raftctl asks for an upgrade instead of reporting
+    /// corruption.
+    static func version(for format: FormatFile.LogContents) -> UInt32 {
+        format >= .format8 ? UInt32(format.rawValue) : version
+    }
+
     static func checkPrologue(_ bytes: ArraySlice<UInt8>) throws(SnapshotFailure) {
         guard bytes.starts(with: magic) else {
             throw SnapshotFailure(offset: 0, reason: "this is not a raftd snapshot")
         }
         let found = bytes.suffix(4).reversed().reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
-        guard found == version || found == versionOfFormat8 else {
+        guard FormatFile.LogContents.allCases.contains(where: { version(for: $0) == found }) else {
             throw SnapshotFailure(
                 offset: UInt64(magic.count), reason: "unknown format version \(found): upgrade this binary")
         }

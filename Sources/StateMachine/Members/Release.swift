@@ -50,6 +50,9 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
     /// The first whose nodes know disk format 8.
     public static let withFormat8: Release = Release(0, 6)
 
+    /// The first whose nodes know disk format 9.
+    public static let withFormat9: Release = Release(0, 7)
+
     public var description: String { "\(major).\(minor).\(patch)" }
 
     /// The text of a node whose directory an earlier program could still use: without the patch number. All releases read it as the same one.
@@ -73,6 +76,7 @@ extension FormatFile.LogContents {
         case .upgrades: .withUpgrades
         case .backups: .withBackups
         case .format8: .withFormat8
+        case .format9: .withFormat9
         }
     }
 }

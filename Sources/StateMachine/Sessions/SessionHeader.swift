@@ -11,6 +11,8 @@ struct SessionMoment {
     let keepsHeaders: Bool
     /// True from disk format 8 on, where an imported log has a new revision but an old time of change.
     let ordersByTime: Bool
+    /// ``ChangeOrder/lead(over:)`` of the timestamp.
+    let lead: UInt64
 }
 
 /// The revision, state and TTL of a session log.
@@ -24,6 +26,9 @@ struct SessionHeader: Sendable, Equatable {
     var epoch: UInt64
     /// Unix time of the last change, in milliseconds.
     var changedAt: UInt64
+    /// The milliseconds that a list by last change adds to `changedAt`. It is not hashed, so that a backup for an older
+    /// release can omit it.
+    var lead: UInt64 = 0
     /// True if the log was ever truncated, so that an index may have been used twice.
     var isTruncated: Bool = false
     /// In milliseconds; 0 for none.
@@ -43,12 +48,17 @@ struct SessionHeader: Sendable, Equatable {
     /// - Parameter source: that of the log which it is forked from.
     init(at moment: SessionMoment, forkOf source: SessionHeader? = nil) {
         self.init(revision: moment.revision, epoch: moment.revision, changedAt: moment.timestamp)
+        lead = moment.lead
         if let source { (ttl, state) = (source.ttl, source.state) }
         renew(at: moment)
     }
 
+    /// The time by which lists order the log.
+    var listedAt: UInt64 { changedAt &+ lead }
+
     mutating func noteChange(at moment: SessionMoment) {
         (revision, changedAt) = (moment.revision, moment.timestamp)
+        lead = moment.lead
         renew(at: moment)
     }
 
@@ -76,12 +86,14 @@ struct SessionHeader: Sendable, Equatable {
 }
 
 // The bytes of a header: revision, epoch, time of change, TTL and deadline as varints; flags u8 (1: truncated,
-// 2: bound, 4: closed, 8: the state is hashed by pairs); state (length, bytes);
+// 2: bound, 4: closed, 8: the state is hashed by pairs, 16: a lead follows as a varint); state (length, bytes);
 // then the writer's lease or the closure, if there is one.
-extension SessionHeader: ByteEncodable {
-    func encode(into writer: inout ByteWriter) {
+extension SessionHeader {
+    func encode(into writer: inout ByteWriter, withLead: Bool) {
         for number in [revision, epoch, changedAt, ttl, deadline] { writer.appendVarint(number) }
-        writer.append(flags)
+        let hasLead: Bool = withLead && lead > 0
+        writer.append(flags | (hasLead ? 16 : 0))
+        if hasLead { writer.appendVarint(lead) }
         state.encode(into: &writer)
         status.writer?.encode(into: &writer)
         status.closure?.encode(into: &writer)
@@ -93,8 +105,9 @@ extension SessionHeader: ByteEncodable {
         (ttl, deadline) = (try reader.readVarint(), try reader.readVarint())
         let flags = try reader.readUInt8()
         isTruncated = flags & 1 != 0
+        if flags & 16 != 0 { lead = try reader.readVarint() }
         state = try SessionState(reading: &reader, hashesPairs: flags & 8 != 0)
-        switch flags & ~9 {
+        switch flags & ~25 {
         case 0: break
         case 2: status = .bound(try LeaseClaim(reading: &reader))
         case 4: status = .closed(try SessionClosure(reading: &reader))

@@ -76,7 +76,10 @@ extension SessionLogs {
                 details.append(.update)
             }
             if details.isEmpty, entries.isEmpty { header.renew(at: moment) } else { header.noteChange(at: moment) }
-            if let changedAt = write.changedAt { header.changedAt = changedAt }
+            if let changedAt = write.changedAt {
+                header.changedAt = changedAt
+                header.lead = 0
+            }
             log.header = header
             for (place, detail) in details.enumerated() {
                 let kind: ResourceChange.Kind = isCreated && place == 0 ? .created : .updated

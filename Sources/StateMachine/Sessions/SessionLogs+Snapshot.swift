@@ -1,4 +1,5 @@
 public import Bytes
+import Raft
 
 // An item is a log: 1, name (length, bytes), first index, next index; one that knows its origin: 3, the same, then the other log's name and
 // the last entry that came from it; or the next entry of the log that came last: 2, length, bytes as in SessionEntry.swift. A log with a header:
@@ -22,7 +23,10 @@ extension SessionLogs {
         static let blockReference: UInt8 = 9
     }
 
-    func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter, sharing: Bool) -> Bool {
+    func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter, format: FormatFile.LogContents)
+        -> Bool
+    {
+        let sharing: Bool = format >= .format8
         var isOver = true
         var next = SnapshotCursor()
         swap(&next.numbers, &cursor.numbers)
@@ -42,7 +46,7 @@ extension SessionLogs {
                 writer.appendVarint(log.next)
                 if log.header != nil { writer.append(flag: log.origin != nil) }
                 log.origin?.encode(into: &writer)
-                log.header?.encode(into: &writer)
+                log.header?.encode(into: &writer, withLead: format >= .format9)
             }
             next.innerPlace =
                 encodeSpans(of: log, from: start ?? log.first, into: &writer, &next.written)

@@ -67,7 +67,7 @@ public struct SnapshotEncoder: Sendable {
     private var prologue: [UInt8] {
         var writer = ByteWriter(reserving: SnapshotFormat.prologueSize)
         writer.append(bytes: SnapshotFormat.magic)
-        writer.append(state.logContents >= .format8 ? SnapshotFormat.versionOfFormat8 : SnapshotFormat.version)
+        writer.append(SnapshotFormat.version(for: state.logContents))
         return writer.bytes
     }
 

@@ -64,6 +64,7 @@ struct StateLoader: Sendable {
         case .backups: try state.backups.restore(from: &reader)
         case .settings: try state.settings.restore(from: &reader)
         case .purges: state.purges = try PurgeState(reading: &reader, end: end)
+        case .changeOrder: state.changeOrder.advance(to: try reader.readUInt64())
         case .logContents: state.logContents = try FormatFile.LogContents(reading: &reader)
         }
     }

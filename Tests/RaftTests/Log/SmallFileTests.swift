@@ -210,10 +210,10 @@ struct SmallFileTests {
 
     @Test("A newer FORMAT is refused by its version, whatever else it holds; any damage is corruption")
     func formatRefusals() {
-        #expect(throws: FormatFile.Failure.newer(version: 9)) {
-            try FormatFile.decode(Array(#"{"format_version":9,"shape":"new"}"#.utf8))
+        #expect(throws: FormatFile.Failure.newer(version: 10)) {
+            try FormatFile.decode(Array(#"{"format_version":10,"shape":"new"}"#.utf8))
         }
-        #expect(FormatFile.Failure.newer(version: 9).description.contains("newer raftd"))
+        #expect(FormatFile.Failure.newer(version: 10).description.contains("newer raftd"))
         let bytes = FormatFile(nodeID: "n1", instance: instance, clusterID: cluster).encode()
         for place in 0..<bytes.count * 8 {
             var damaged = bytes

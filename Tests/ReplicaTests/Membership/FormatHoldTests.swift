@@ -46,24 +46,25 @@ import Testing
         }
     }
 
-    @Test func oneMemberHoldsTheFormatForAll() throws {
-        let simulation: Simulation = try cluster(of: 3, heldAt: .backups)
+    @Test(arguments: [FormatFile.LogContents.backups, .format8])
+    func oneMemberHoldsTheFormatForAll(format: FormatFile.LogContents) throws {
+        let simulation: Simulation = try cluster(of: 3, heldAt: format)
         for place in 0..<2 {
             restart(place, in: simulation)
-            try expect(.backups, in: simulation)
+            try expect(format, in: simulation)
         }
         let status: ReplicaStatus = try simulation.replica(0).status(now: simulation.now)
         #expect(status.heldFormat == nil && status.upgradeNeed == nil)
-        #expect(status.formatHold?.contains("held at 7 by --max-format") == true)
+        #expect(status.formatHold?.contains("held at \(format.rawValue) by --max-format") == true)
         #expect(status.formatHold?.contains("on \(simulation.nodes[2].nodeID).") == true)
         #expect(simulation.nodes.allSatisfy { $0.replica?.troubles.isEmpty ?? true })
 
         simulation.kill(2)
         restart(0, in: simulation)
-        try expect(.backups, in: simulation)
+        try expect(format, in: simulation)
 
         restart(2, in: simulation)
-        try expect(.format8, in: simulation)
+        try expect(.newest, in: simulation)
         #expect(try simulation.replica(0).status(now: simulation.now).formatHold == nil)
     }
 
@@ -83,19 +84,20 @@ import Testing
     }
 
     /// The new node replays the time when the founder was alone.
-    @Test(arguments: [1, 3])
-    func aNodeWithoutTheSettingJoinsInTheHeldFormat(founders: Int) throws {
-        let simulation: Simulation = try cluster(of: founders, heldAt: .backups)
+    @Test(arguments: [1, 3], [FormatFile.LogContents.backups, .format8])
+    func aNodeWithoutTheSettingJoinsInTheHeldFormat(founders: Int, format: FormatFile.LogContents) throws {
+        let simulation: Simulation = try cluster(of: founders, heldAt: format)
         simulation.start(founders)
         simulation.run(forMilliseconds: 10_000)
         try #require(simulation.committed.members.count == founders + 1)
-        try expect(.backups, in: simulation)
+        try expect(format, in: simulation)
     }
 
-    @Test func thePreviousReleaseCanJoinAHeldCluster() throws {
-        let simulation: Simulation = try cluster(of: 3, heldAt: .backups)
+    @Test(arguments: [FormatFile.LogContents.backups, .format8])
+    func aPreviousReleaseCanJoinAHeldCluster(format: FormatFile.LogContents) throws {
+        let simulation: Simulation = try cluster(of: 3, heldAt: format)
         let node: SimulatedNode = simulation.nodes[3]
-        node.version = "0.5.0"
+        node.version = format.firstRelease.description
         node.joinSettings = JoinSettings(target: "nowhere:1", asLearner: false)
         simulation.start(3)
         try simulation.change(.join(node, asLearner: false), at: 1)
@@ -107,7 +109,7 @@ import Testing
         simulation.start(3)
         restart(0, in: simulation, maxFormat: .backups)
         try #require(simulation.committed.members.count == 4)
-        try expect(.format8, in: simulation)
+        try expect(.newest, in: simulation)
         let replica: Replica = try simulation.replica(1)
         #expect(replica.stateMachine.memberAttributes.allSatisfy { $0.version == Version.current })
     }
@@ -118,9 +120,9 @@ import Testing
         restart(0, in: simulation, maxFormat: .backups)
         #expect(try directoryFormat(of: node) == .backups)
         restart(0, in: simulation)
-        #expect(try directoryFormat(of: node) == .format8)
+        #expect(try directoryFormat(of: node) == .newest)
         restart(0, in: simulation, maxFormat: .backups)
-        #expect(try directoryFormat(of: node) == .format8)
+        #expect(try directoryFormat(of: node) == .newest)
         #expect(node.replica?.heldFormat == nil)
     }
 }

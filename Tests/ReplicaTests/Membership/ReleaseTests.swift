@@ -37,7 +37,7 @@ import Testing
         simulation.run(forMilliseconds: 6000)
         let states = try simulation.nodes.map { try simulation.replica($0.place) }
         #expect(states[1].storage.logContents == .first)
-        #expect(states[0].stateMachine.memberAttributes.contains { $0.version == "0.6" })
+        #expect(states[0].stateMachine.memberAttributes.contains { $0.version == "0.7" })
         #expect(try ask().isUnavailable)
         #expect(states.allSatisfy { !$0.mayTimeFall })
         simulation.nodes[1].hasNoSpace = false
@@ -60,7 +60,7 @@ import Testing
         simulation.start(3)
         let refusal = try simulation.refusal(of: .join(node, asLearner: asLearner), at: 1)
         #expect(
-            refusal.code == .conflict && refusal.message.contains("0.2.9") && refusal.message.contains("0.6"),
+            refusal.code == .conflict && refusal.message.contains("0.2.9") && refusal.message.contains("0.7"),
             "\(refusal)")
         #expect(simulation.committed.members.count == 3)
         simulation.kill(3)

@@ -25,10 +25,10 @@ import Testing
         #expect(try options("\(line) --max-format 6").initialFormat == .upgrades)
     }
 
-    @Test(arguments: ["0", "3", "5", "9", "0.5", "seven", "99999999999999999999"])
+    @Test(arguments: ["0", "3", "5", "10", "0.5", "seven", "99999999999999999999"])
     func otherValuesAreRejectedWithTheChoices(value: String) {
         let result: String = "\(parse("--http-port 1 --max-format \(value)"))"
         #expect(result.contains("--max-format \(value) is not a disk format"), "\(result)")
-        #expect(result.contains("6 (release 0.4), 7 (release 0.5), 8 (release 0.6)"), "\(result)")
+        #expect(result.contains("6 (release 0.4), 7 (release 0.5), 8 (release 0.6), 9 (release 0.7)"), "\(result)")
     }
 }

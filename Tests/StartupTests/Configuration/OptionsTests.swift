@@ -294,7 +294,7 @@ import Testing
     }
 
     @Test func theVersionIsPrinted() {
-        #expect(parse("--version") == .print("raftd 0.6.0"))
+        #expect(parse("--version") == .print("raftd 0.7.0"))
     }
 
     @Test func whatTheDescriptorsAllowLimitsTheConnections() throws {

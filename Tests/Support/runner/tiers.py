@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from .builds import SWIFT_OPTIONS, WITH_TESTS
 
-LAST_RELEASE = "0.5"
+LAST_RELEASE = "0.6"
 SLOW_SWIFT_TESTS = (
     "CrashPointTests/everyCrash|CrashTests/crashes(UnderLoad|OfAGroupOfOne)?LoseNothing|partitionsAndLossBreakNoPromise"
     "|disksThatFillAndEmptyLoseNothing|TrialTests/(promisesHold|aSeedGoesOneWay)|manyRacesLoseNothing"
