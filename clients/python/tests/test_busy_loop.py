@@ -52,18 +52,14 @@ def test_a_reply_survives_pauses(node: Node, pause: float) -> None:
 
 
 @pytest.mark.extended
-def test_replies_survive_an_iteration_that_is_longer_than_their_ttl(node: Node) -> None:
-    async def answer(client: AsyncClient, start: asyncio.Barrier) -> None:
-        async with client.session(uuid4().hex).writer(lease_ttl=TTL) as reply:
-            await start.wait()
-            for _ in range(2):
-                time.sleep(TTL / 8)
-                await reply.write("word")
+def test_a_lease_survives_an_iteration_that_is_longer_than_its_ttl(node: Node) -> None:
+    async def block() -> None:
+        time.sleep(TTL / 8)
 
     async def story() -> None:
-        start = asyncio.Barrier(10)
-        async with AsyncClient(node.url) as client:
-            await asyncio.gather(*(answer(client, start) for _ in range(start.parties)))
+        async with AsyncClient(node.url) as client, client.lease(uuid4().hex, ttl=TTL) as lease:
+            await asyncio.gather(*(block() for _ in range(12)))
+            assert await client.put("busy", "", lease=lease)
 
     asyncio.run(story())
 
@@ -72,7 +68,7 @@ def test_replies_survive_an_iteration_that_is_longer_than_their_ttl(node: Node) 
 def test_a_busy_loop_connects_and_acquires(node: Node) -> None:
     async def story() -> None:
         client = AsyncClient(node.url.replace("127.0.0.1", "localhost"), timeout=2)
-        async with client, blocked(TTL / 8), client.lease(uuid4().hex, ttl=TTL) as lease:
+        async with client, blocked(TTL / 3), client.lease(uuid4().hex, ttl=TTL) as lease:
             assert await client.put("busy", "", lease=lease)
 
     asyncio.run(story())

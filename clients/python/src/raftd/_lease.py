@@ -140,6 +140,10 @@ class Lease(Claim):
         """The seconds until it should be renewed: a third of what is left, so that there is time to try again."""
         return max(self.seconds_left / 3, SHORTEST_PAUSE_SECONDS)
 
+    @property
+    def _is_nearly_over(self) -> bool:
+        return self.seconds_left < self.ttl / 3
+
     def _was_renewed(self, asked_at: float) -> None:
         """An answer that comes too late does not count: what was lost stays lost."""
         with self._lock:

@@ -1,6 +1,6 @@
 """The connections and queues of one process and event loop."""
 
-import threading
+import _thread
 from collections.abc import Callable
 from typing import Generic, Protocol, TypeVar
 from weakref import WeakSet
@@ -31,7 +31,8 @@ class Pool(Generic[C]):
     def __init__(self, connect: Callable[[Origin], C]):
         self.queues = {lane: Queue(limit, now) for lane, limit in LIMITS.items()}
         self._connect = connect
-        self._lock = threading.RLock()
+        # Never green: no green thread yields while it holds this, and native threads may share the client.
+        self._lock = _thread.RLock()
         self._all: WeakSet[C] = WeakSet()
         self._idle: list[tuple[C, float]] = []
         """Each with the time at which it expires. The most recently used one is last."""

@@ -1,6 +1,6 @@
 """Limits the calls in flight. Each kind of call has its own queue, so a slow kind cannot hold up another."""
 
-import threading
+import _thread
 from collections import OrderedDict
 from collections.abc import Callable
 from enum import IntEnum, auto
@@ -51,8 +51,8 @@ class Queue:
     def __init__(self, limit: float, clock: Callable[[], float]):
         self._limit = limit
         self.clock = clock
-        # Reentrant, since finalizers and signal handlers may use the client.
-        self._lock = threading.RLock()
+        # Reentrant, since finalizers and signal handlers may use the client. Never green, as in Pool.
+        self._lock = _thread.RLock()
         self._admitted: set[Ticket] = set()
         self._waiting: OrderedDict[Ticket, None] = OrderedDict()
         self._last_response = -inf

@@ -7,10 +7,13 @@ from dataclasses import replace
 from . import _leases as leases
 from ._attempts import Attempts
 from ._cluster import Cluster
-from ._errors import LeaseHeld, RaftdError
+from ._errors import LeaseHeld, LeaseLost, RaftdError
 from ._lease import Lease
 from ._leases import Holder, Terms
 from ._messages import Call, named, new_key
+
+REFRESH_SECONDS = 3.0
+"""The time limit of each request of `Asking.refreshed`."""
 
 
 class Asking:
@@ -51,6 +54,18 @@ class Asking:
                 if cluster.clock() >= deadline:
                     raise
 
+    def refreshed(self, lease: Lease) -> Attempts[Lease]:
+        """After a slow acquisition: the lease with a whole TTL, or a new one if it has expired. On failure the same."""
+        cluster, limit = self._cluster, min(self._cluster.timeout, REFRESH_SECONDS)
+        asked_at = cluster.clock()
+        with suppress(RaftdError):
+            try:
+                yield from cluster.attempts(leases.renew(lease.name, lease.token, limit))
+            except LeaseLost:
+                return (yield from self._acquire(0.0, spent=cluster.timeout - limit))
+            self.lease = lease = Lease(lease.name, lease.token, lease.ttl, asked_at, cluster.clock)
+        return lease
+
     def ended(self, spent: float) -> Attempts[None]:
         """Gives back what was granted, or may have been, in the time of one call."""
         deadline = self._cluster.clock() + self._cluster.timeout - spent
@@ -70,11 +85,6 @@ class Asking:
             if not error.outcome_unknown:
                 self._open = None
             raise
-        if (granted_at := cluster.clock()) - asked_at > terms.ttl * 2 / 3:
-            # The call was slow, so too little of the TTL is certain. If this fails, the lease is lost in due course.
-            with suppress(RaftdError):
-                yield from cluster.attempts(leases.renew(terms.lease, token, terms.ttl))
-                asked_at = granted_at
         self.lease = Lease(terms.lease, token, terms.ttl, asked_at, cluster.clock)
         return self.lease
 

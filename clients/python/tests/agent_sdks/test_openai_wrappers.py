@@ -283,6 +283,10 @@ class Intercepting(Proxy):
         return Forwarding(self._inner).add_items if name == "add_items" else getattr(self._inner, name)
 
 
+class Aliasing(Forwarding):
+    __getattr__ = lambda self, *name: getattr(self._inner, *name)  # noqa: E731
+
+
 HARMLESS = [Proxy, Tracing, lambda inner: Mock(wraps=inner), lambda inner: Tracing(Proxy(inner))]
 
 
@@ -298,9 +302,19 @@ async def test_a_wrapper_that_only_forwards_keeps_all_methods(client, wrap):
 
 
 @pytest.mark.parametrize("harmless", HARMLESS)
-@pytest.mark.parametrize("transforming", [encrypted, Forwarding, Intercepting])
+@pytest.mark.parametrize("transforming", [encrypted, Forwarding, Intercepting, Aliasing])
 @with_client
 async def test_a_harmless_wrapper_does_not_hide_another(client, harmless, transforming):
     store = RaftdSession(client, "chat")
     for session in (harmless(transforming(store)), transforming(harmless(store))):
         assert not hasattr(session, "exclusive") and not hasattr(session, "replace_items")
+
+
+@with_client
+async def test_a_compaction_does_not_bypass_a_proxy_that_leaves_no_frame(client):
+    store = RaftdSession(client, str(uuid4()))
+    proxy = Forwarding(store)
+    proxy._get_compaction_snapshot = store._get_compaction_snapshot
+    await proxy.add_items(HISTORY)
+    await automatically(compacting(proxy))
+    assert all(item.keys() == {"boxed"} for item in await store.get_items())

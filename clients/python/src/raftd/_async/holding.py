@@ -3,7 +3,7 @@
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
-from contextlib import asynccontextmanager, contextmanager, suppress
+from contextlib import asynccontextmanager, closing, contextmanager, suppress
 from os import getpid
 from typing import Any
 
@@ -14,6 +14,7 @@ from .._errors import LeaseLost, RaftdError, Unavailable
 from .._lease import Lease
 from .._leases import Terms
 from .._messages import Call
+from .._sync.transport import Transport
 from .._waits import Asking
 from .transport import AsyncTransport
 
@@ -33,6 +34,10 @@ async def holding(
     process = getpid()
     try:
         lease = await transport.acquire(asking)
+        if lease._is_nearly_over:
+            # It blocks, since the likely cause is a loop that is too busy to complete a call within the TTL.
+            with closing(Transport(transport.cluster)) as blocking:
+                lease = blocking.carry_out(asking.refreshed(lease))
     except Unavailable:
         # The time of the call is over, so nobody waits for this.
         in_background(transport.release(asking))

@@ -9,7 +9,6 @@ import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from os import getpid
-from weakref import WeakKeyDictionary
 
 from .. import _leases as leases
 from .._clock import now
@@ -22,13 +21,23 @@ POLL_SECONDS = 0.1
 IDLE_POLLS = 10
 """The thread ends after so many without a lease."""
 
-_unanswered: WeakKeyDictionary[asyncio.AbstractEventLoop, float] = WeakKeyDictionary()
-"""For each loop that has not run since: the time at which a callback was sent to it."""
 
+class _Ping:
+    """A callback on an event loop, which shows when the loop runs again."""
 
-def note_progress() -> None:
-    """Shows that the running loop is not blocked."""
-    _unanswered.pop(asyncio.get_running_loop(), None)
+    def __init__(self, loop: asyncio.AbstractEventLoop):
+        self.sent_at = now()
+        self._loop = loop
+        self._task = asyncio.current_task(loop)
+        self._has_run = False
+        # RuntimeError: the loop is closed.
+        with suppress(RuntimeError):
+            loop.call_soon_threadsafe(setattr, self, "_has_run", True)
+
+    @property
+    def is_answered(self) -> bool:
+        """Another running task also counts: many short pauses can make one iteration longer than a lease."""
+        return self._has_run or asyncio.current_task(self._loop) is not self._task
 
 
 class Rescuer:
@@ -39,6 +48,7 @@ class Rescuer:
         self._cluster = cluster
         self._lock = threading.RLock()
         self._leases: dict[Lease, asyncio.AbstractEventLoop] = {}
+        self._pings: dict[asyncio.AbstractEventLoop, _Ping] = {}
         self._is_running = False
 
     @contextmanager
@@ -75,7 +85,9 @@ class Rescuer:
                     self._poll(transport, held)
 
     def _poll(self, transport: Transport, held: dict[Lease, asyncio.AbstractEventLoop]) -> None:
-        blocked = {loop: self._blocked_seconds(loop) for loop in set(held.values())}
+        waiting = {loop: ping for loop, ping in self._pings.items() if not ping.is_answered}
+        self._pings = {loop: waiting.get(loop) or _Ping(loop) for loop in set(held.values())}
+        blocked = {loop: now() - ping.sent_at for loop, ping in self._pings.items()}
         late = [lease for lease in held if 0.0 < lease.seconds_left < lease.ttl / 2 and lease.is_held]
         for start in range(0, len(late), leases.MAX_RENEWED):
             self._renew(transport, late[start : start + leases.MAX_RENEWED])
@@ -97,11 +109,3 @@ class Rescuer:
                 lease._was_refused(LeaseLost(f"lease {lease.name}: it has expired or was released. Stop the work."))
             else:
                 lease._was_renewed(asked_at)
-
-    def _blocked_seconds(self, loop: asyncio.AbstractEventLoop) -> float:
-        if (since := _unanswered.get(loop)) is None:
-            since = _unanswered[loop] = now()
-            # RuntimeError: the loop is closed, so it never answers.
-            with suppress(RuntimeError):
-                loop.call_soon_threadsafe(note_progress)
-        return now() - since

@@ -6,7 +6,6 @@ from contextlib import asynccontextmanager, nullcontext, suppress
 from typing import Any
 
 from .holding import despite_cancellation, in_background
-from .rescue import note_progress
 
 
 class Monitor(nullcontext[None]):
@@ -52,8 +51,6 @@ class Interrupter:
 
 
 async def let_others_run() -> None:
-    # Many tasks that each block briefly can make one iteration of the loop last longer than a lease.
-    note_progress()
     await asyncio.sleep(0)
 
 

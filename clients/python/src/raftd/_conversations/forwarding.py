@@ -2,7 +2,7 @@
 
 import sys
 from collections.abc import Iterator
-from inspect import getattr_static
+from inspect import CO_COROUTINE, getattr_static
 from types import CodeType, FrameType
 from typing import TYPE_CHECKING, Any
 
@@ -10,6 +10,9 @@ BYPASSING = frozenset({"exclusive", "replace_items", "_get_compaction_snapshot"}
 """The methods outside a framework's protocol that read or write entries, or return an object that does."""
 WRITING = ("add_items", "append", "append_event")
 """The methods of the frameworks' protocols that write entries."""
+HOOKS = ("__getattr__", "__getattribute__")
+MAX_FRAMES = 24
+"""The depth of the call stack that is searched for wrappers."""
 
 
 class GuardedAdapter:
@@ -22,7 +25,7 @@ class GuardedAdapter:
         def __getattribute__(self, name: str) -> Any:
             value = super().__getattribute__(name)
             if name in BYPASSING:
-                for wrapper, lookup in _wrappers(sys._getframe(1), name):
+                for wrapper, lookup in _wrappers(sys._getframe(1)):
                     if wrapper is not self and (name.startswith("_") or _intercepts_writes(wrapper, lookup, self)):
                         raise AttributeError(
                             f"{name}() of {type(self).__name__} would bypass {type(wrapper).__name__}, which wraps it. "
@@ -32,13 +35,17 @@ class GuardedAdapter:
             return value
 
 
-def _wrappers(frame: FrameType | None, name: str) -> Iterator[tuple[object, CodeType]]:
-    """The objects that are forwarding the lookup of this name, each with the code that does it."""
-    while frame is not None:
+def _wrappers(frame: FrameType | None) -> Iterator[tuple[object, CodeType]]:
+    """The objects that are forwarding the lookup, each with the code that does it."""
+    for _ in range(MAX_FRAMES):
+        if frame is None:
+            return
         code = frame.f_code
-        if code.co_name in ("__getattr__", "__getattribute__") and code.co_argcount >= 2:
-            wrapper, looked_up = map(frame.f_locals.get, code.co_varnames[:2])
-            if isinstance(looked_up, str) and looked_up == name:
+        may_be_hook = code.co_name in HOOKS or (code.co_argcount <= 2 and not code.co_flags & CO_COROUTINE)
+        if code.co_argcount and may_be_hook:
+            wrapper = frame.f_locals.get(code.co_varnames[0])
+            hooks = [getattr(getattr(type(wrapper), hook, None), "__code__", None) for hook in HOOKS]
+            if code.co_name in HOOKS or code in hooks:
                 yield wrapper, code
         frame = frame.f_back
 

@@ -25,6 +25,8 @@ def holding(transport: Transport, terms: Terms, on_lost: Callable[[Lease], objec
     keeper: threading.Thread | None = None
     try:
         lease = transport.acquire(asking)
+        if lease._is_nearly_over:
+            lease = transport.carry_out(asking.refreshed(lease))
         # A program that ends within the body does not wait for this thread.
         keeper = threading.Thread(
             target=_keep, args=(transport, lease, is_over, on_lost), name=repr(lease), daemon=True

@@ -2,13 +2,12 @@
 
 import ssl
 import threading
-import time
 from functools import partial
 from os import getpid
 
 from .._pool import Pool
 from .connections import Connection
-from .patching import has_green_sockets
+from .patching import green_sleep, has_green_sockets
 
 POLL_SECONDS = 0.005
 
@@ -27,7 +26,7 @@ class Ticket:
                 self._lock.acquire()
                 return
             # Sockets are patched but locks are not, so the lock would block the calls that can release it.
-            time.sleep(POLL_SECONDS)
+            green_sleep(POLL_SECONDS)
 
 
 class Pools:

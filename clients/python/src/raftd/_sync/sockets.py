@@ -59,6 +59,9 @@ class Socket:
         except EOFError:
             # eventlet raises this if another thread closes the socket.
             raise ConnectionAbortedError("the connection was closed") from None
+        if not data and self._scope is not None:
+            # eventlet reports a reset as the EOF. This raises after a reset.
+            self._socket.getpeername()
         self._socket.setblocking(False)
         return data
 

@@ -28,6 +28,12 @@ def is_result_empty() -> bool:
     return any(frame.f_locals.get("output_items") == [] for frame in _stack() if _compacts(frame))
 
 
+def is_behind_proxy(store: object) -> bool:
+    """Whether the calling compaction knows the store only through another object. A proxy in C leaves no frame."""
+    compaction = next((frame.f_locals.get("self") for frame in _stack() if _compacts(frame)), None)
+    return getattr(compaction, "underlying_session", store) is not store
+
+
 def is_rollback_read() -> bool:
     """Within `get_items`: whether a compaction reads the items only to restore them, and does not summarize them."""
     return any(_compacts(frame) and frame.f_code.co_name == "_get_all_underlying_session_items" for frame in _stack())

@@ -158,7 +158,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
     ) -> Any:
         """The last `limit` items, and a function that replaces those from a position on unless the log has changed.
         It also drops the oldest items while `prune_prefix` is true of them."""
-        if unknown or self._is_customized:
+        if unknown or self._is_customized or callers.is_behind_proxy(self):
             return None
         view = await self._in_turn(lambda log: log.load(limit + 1))
         if view is None:
@@ -189,9 +189,11 @@ class RaftdSession(GuardedAdapter, SessionABC):
 
     @property
     def _is_customized(self) -> bool:
-        """True if a subclass may transform the items, which the hooks would bypass."""
+        """True if a subclass or a patch may transform the items, which the hooks would bypass."""
         methods = ("get_items", "add_items", "clear_session")
-        return any(getattr(type(self), name) is not getattr(RaftdSession, name) for name in methods)
+        return any(
+            name in vars(self) or getattr(type(self), name) is not getattr(RaftdSession, name) for name in methods
+        )
 
     async def _replace(
         self, operation: Callable[[Conversation, Checkpoint], Awaitable[T]], run: asyncio.Task[Any] | None = None
