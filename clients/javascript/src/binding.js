@@ -2,8 +2,8 @@
 
 import { isMismatch, retryOnMismatch } from "./conversation.js";
 import { writeBody } from "./entries.js";
-import { Conflict, LeaseLost, LogHasWriter, LogReset, NotFound, Unavailable } from "./errors.js";
-import { stopped } from "./refusals.js";
+import { Conflict, LeaseLost, LogHasWriter, LogReset, Unavailable } from "./errors.js";
+import { logAbsent, stopped } from "./refusals.js";
 import { ifRevision, segment } from "./wire.js";
 
 /** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
@@ -34,7 +34,7 @@ export class Binding {
   bind(ttl, takeOver, ifExists) {
     const attempt = async () => {
       const info = await this.#log.info({ signal: this.#signal });
-      if (!info && ifExists) throw new NotFound(`${this.subject}: it does not exist.`, { code: "not_found" });
+      if (!info && ifExists) throw logAbsent(`${this.subject}: it does not exist.`, "not_found");
       if (info?.closed?.stopped) throw stopped(this.subject, info.closed.reason);
       if (info?.writer && !takeOver) {
         const message = `${this.subject}: another writer has begun it. Pass takeOver to continue its work.`;
@@ -114,14 +114,15 @@ export class Binding {
   async #hasLanded(count) {
     const { subject, head } = this;
     const info = await this.#log.info({ signal: this.#signal });
-    if (!info) throw new NotFound(`${subject}: it was deleted or has expired. Stop the work.`, { code: "not_found" });
+    if (!info) throw logAbsent(`${subject}: it was deleted or has expired. Stop the work.`, "not_found");
     if (info.closed?.stopped) throw stopped(subject, info.closed.reason);
     const added = info.nextIndex - head.nextIndex;
     if (info.epoch === head.epoch && info.writer?.token !== this.lease.token) {
       throw new LeaseLost(`${subject}: it is no longer bound to this writer. Stop the work.`, { code: "lease_lost" });
     }
     if (info.epoch !== head.epoch || (added !== 0 && added !== count)) {
-      throw new LogReset(`${subject}: its entries were replaced. Stop the work.`, { code: "log_reset" });
+      const reset = new LogReset(`${subject}: its entries were replaced. Stop the work.`, { code: "log_reset" });
+      throw Object.assign(reset, { revision: info.revision });
     }
     this.head = info;
     return added > 0;

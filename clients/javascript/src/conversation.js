@@ -1,8 +1,9 @@
 // Operations on a session log that take several requests, and start again if another writer interferes.
 
-import { Conflict, NotFound } from "./errors.js";
+import { Conflict } from "./errors.js";
 import { encodeEntry } from "./entries.js";
 import { encode, parseLeniently } from "./json.js";
+import { logAbsent } from "./refusals.js";
 import { sleep } from "./time.js";
 
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
@@ -19,6 +20,7 @@ import { sleep } from "./time.js";
  *   of state from the entries that will be appended. It is called again after a conflict.
  */
 /** @typedef {import("./entries.js").Changes & { ifRevision: Integer }} GuardedChanges */
+/** @typedef {{ ifExists?: boolean, signal?: AbortSignal }} Options */
 
 export const PAGE_ENTRIES = 1000;
 const MAX_ATTEMPTS = 100;
@@ -100,13 +102,13 @@ export class Deduplicator {
    * Calls take effect in the order in which they were made.
    * @param {NewEntry[]} entries @param {Update} update
    * @param {(entries: import("./entries.js").EncodedEntry[], changes: GuardedChanges) => Promise<Written>} write
-   * @param {AbortSignal} [signal] @returns {Promise<Written & { appended: number }>}
+   * @param {Options} options @returns {Promise<Written & { appended: number }>}
    */
-  append(entries, update, write, signal) {
+  append(entries, update, write, options) {
     const batch = entries.map((entry) => ({ entry, encoded: encodeEntry(entry) }));
     let isStale = false;
     const attempt = async () => {
-      if (isStale) await this.#catchUp(signal);
+      if (isStale || (options.ifExists && this.#known.revision === 0)) await this.#catchUp(options);
       isStale = true;
       const { ids, ...head } = this.#known;
       const added = new Set();
@@ -121,21 +123,25 @@ export class Deduplicator {
       this.#known = { revision: written.revision, epoch: written.epoch, nextIndex: written.nextIndex, state, ids };
       return { ...written, appended: fresh.length };
     };
-    const result = this.#queue.then(() => retryOnMismatch(attempt, signal));
+    const result = this.#queue.then(() => retryOnMismatch(attempt, options.signal));
     this.#queue = result.catch(() => {});
     return result;
   }
 
-  /** @param {AbortSignal} [signal] */
-  async #catchUp(signal) {
+  /** @param {Options} options */
+  async #catchUp({ ifExists, signal }) {
     const known = this.#known;
     const countOf = (/** @type {Head} */ head) =>
       head.epoch === known.epoch ? head.nextIndex - known.nextIndex : Infinity;
     const readPage = (/** @type {object} */ query) => this.#readIds(query, signal);
     const { head, entries } = await readTail(this.#name, readPage, countOf, known.revision === 0 ? PAGE_ENTRIES : 50);
-    if (head.revision === 0 && known.revision !== 0) {
+    if (head.revision === 0 && ifExists) {
+      const what = `append to session ${this.#name}: it does not exist, or was deleted or has expired.`;
+      throw logAbsent(`${what} Nothing was changed: pass ifExists: false to create it.`);
+    }
+    if (head.revision === 0 && known.revision !== 0 && ifExists === undefined) {
       const what = `append to session ${this.#name}: it was deleted or has expired since it was read.`;
-      throw new NotFound(`${what} Nothing was changed: read it again to start a new one.`);
+      throw logAbsent(`${what} Nothing was changed: read it again to start a new one.`);
     }
     const ids = head.epoch === known.epoch ? known.ids : new Set();
     for (const { id } of entries) ids.add(id);

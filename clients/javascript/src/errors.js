@@ -18,6 +18,19 @@ export class Conflict extends RaftdError {
   /** @type {import("./wire.js").Integer | undefined} The log's revision if `ifRevision` failed; 0: no log. */
   revision;
 }
+/**
+ * A log is not at the expected revision, or no longer exists. Use it with `instanceof`: it matches each Conflict, NotFound
+ * and LogReset for which Python raises SessionChanged.
+ */
+export class SessionChanged extends RaftdError {
+  /** @type {import("./wire.js").Integer} The log's current revision; 0: no log. */
+  revision = 0;
+
+  /** @param {any} error */
+  static [Symbol.hasInstance](error) {
+    return error instanceof RaftdError && !(error instanceof Compacted) && Reflect.get(error, "revision") !== undefined;
+  }
+}
 /** Another owner holds the lease. */
 export class LeaseHeld extends Conflict {
   owner = "";
@@ -75,6 +88,7 @@ export class PurgeIncomplete extends RaftdError {
 const CLASSES = {
   RaftdError,
   Conflict,
+  SessionChanged,
   LeaseHeld,
   LogClosed,
   LogHasWriter,

@@ -45,6 +45,14 @@ export function refusal(subject, { status, failure }, outcomeUnknown) {
   return new Kind(`${what} ${advice}${doubt}`, { code, outcomeUnknown });
 }
 
+/**
+ * A NotFound that is also a SessionChanged, for a write that needs an existing log.
+ * @param {string} message @param {string} [code]
+ */
+export function logAbsent(message, code) {
+  return Object.assign(new errors.NotFound(message, { code }), { revision: 0 });
+}
+
 /** @param {string} subject @param {string | null} reason */
 export function stopped(subject, reason) {
   const message = `${subject}: it was stopped${reason === null ? "" : ` (${reason})`}.`;

@@ -142,36 +142,42 @@ export class Session {
   }
 
   /**
-   * Appends the entries whose `id` the log does not have, and those without an `id`, atomically. Throws NotFound if
-   * this object has seen the log and it is gone since.
+   * Appends the entries whose `id` the log does not have, and those without an `id`, atomically. An absent log is
+   * created if `ifExists` is false, and throws NotFound if it is true. By default it throws if this object has read the
+   * log or called `appendNew` on it before.
    * @param {NewEntry[]} entries
-   * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update }} options
+   * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update,
+   *   ifExists?: boolean }} options
    */
   async appendNew(entries, options = {}) {
     check("entries", entries, NEW_ENTRIES);
-    checkChanges(options, "set", "unset", "update");
-    rejectOptions(options, "use write, or rely on the ids", "ifRevision", "ifExists", "truncate", "idempotencyKey");
+    checkChanges(options, "set", "unset", "update", "ifExists");
+    rejectOptions(options, "use write, or rely on the ids", "ifRevision", "truncate", "idempotencyKey");
     if (options.update) rejectOptions(options, "return it from update", "set", "unset");
-    const { set, unset, update = () => ({ set, unset }), signal } = options;
+    const { set, unset, update = () => ({ set, unset }), ifExists, signal } = options;
     const write = this.#writeAnySize.bind(this);
     return await this.#deduplicator.append(
       entries,
       update,
       (fresh, more) => write(fresh, { ...options, ...more }),
-      signal,
+      { ifExists, signal },
     );
   }
 
   /**
-   * The entries, oldest first, with the state and revision that belong to them. `last` limits it to the newest.
-   * @param {CallOptions & { last?: number }} options @returns {Promise<Transcript>}
+   * The entries, oldest first, with the state and revision that belong to them. `last` limits it to the newest. An
+   * absent log has no entries and revision 0, or is null if `emptyIfAbsent` is false.
+   * @template {boolean} [Empty=true] @param {CallOptions & { last?: number, emptyIfAbsent?: Empty }} options
+   * @returns {Promise<Transcript | ([Empty] extends [false] ? null : never)>}
    */
   async read(options = {}) {
-    checkOptions(options, "last");
+    checkOptions(options, "last", "emptyIfAbsent");
     const count = options.last ?? Infinity;
     const read = () => readTail(this.name, (query) => this.#page(query, options.signal), () => count, count);
     const { head, entries, storeRevision } = await retryOnMismatch(read, options.signal);
     if (entries.length < count) this.#deduplicator.remember(head, entries);
+    const isAbsent = head.revision === 0 && head.nextIndex === 0;
+    if (isAbsent && options.emptyIfAbsent === false) return /** @type {never} */ (null);
     return { ...head, entries: entries.map(entryOf), storeRevision };
   }
 
@@ -325,9 +331,21 @@ export class Session {
   async delete(options) {
     checkWriteOptions(options, "ifRevision");
     const request = this.#request("delete", "DELETE", ["deleted", "revision"]);
-    const { json } = await this.#transport.write({ ...request, headers: ifRevision(options?.ifRevision) }, options);
+    const headers = ifRevision(options?.ifRevision);
+    // The server ignores revision 0 on a deletion, and would delete a log that was created meanwhile.
+    const answer = Number(options?.ifRevision) === 0
+      ? await this.#requireAbsent(request.subject, options)
+      : await this.#transport.write({ ...request, headers }, options);
     this.#deduplicator.forget();
-    return Boolean(json.deleted);
+    return Boolean(answer?.json.deleted);
+  }
+
+  /** @param {string} subject @param {CallOptions} [options] @returns {Promise<undefined>} */
+  async #requireAbsent(subject, options) {
+    const info = await this.info(options);
+    if (!info) return undefined;
+    const message = `${subject}: the log is at revision ${info.revision} now. Nothing was changed: read it again.`;
+    throw Object.assign(new Conflict(message, { code: "revision_mismatch" }), { revision: info.revision });
   }
 
   /** @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options */
@@ -377,8 +395,10 @@ function encodeAll(entries) {
 
 /** @param {Guard & { ifExists?: boolean }} options */
 function guardOf(options) {
-  if (options.ifExists) rejectOptions(options, "give either ifExists or ifRevision", "ifRevision");
-  return options.ifExists ? "*" : options.ifRevision;
+  if (options.ifExists && Number(options.ifRevision) === 0) {
+    throw new TypeError("ifExists contradicts ifRevision: 0, which means that the log must not exist");
+  }
+  return options.ifRevision ?? (options.ifExists ? "*" : undefined);
 }
 
 /** @param {any} options @param {...string} names */

@@ -13,7 +13,7 @@ import { Deadline, onAbort, sleep } from "./time.js";
  * @property {number | null} [ttl] The log's TTL: 3600 by default, null for none.
  * @property {number} [leaseTtl] Readers learn of the writer's death after about this time: 10 by default.
  * @property {boolean} [takeOver] Continues a log whose writer was lost.
- * @property {boolean} [ifExists] Throws NotFound instead of creating the log.
+ * @property {boolean} [ifExists] Throws NotFound, which is also a SessionChanged, instead of creating the log.
  * @property {number} [wait] Seconds to wait for another writer's lease.
  * @property {number} [interval] The time between batches that are neither full nor flushed: 0.05 by default.
  * @property {AbortSignal} [signal] Releases the lease, and leaves the log open.

@@ -30,6 +30,7 @@ export function readTail(name: string, readPage: ReadPage, countOf: (head: Head)
  *   of state from the entries that will be appended. It is called again after a conflict.
  */
 /** @typedef {import("./entries.js").Changes & { ifRevision: Integer }} GuardedChanges */
+/** @typedef {{ ifExists?: boolean, signal?: AbortSignal }} Options */
 export const PAGE_ENTRIES: 1000;
 export function isMismatch(error: unknown): boolean;
 /** Appends each id once. It caches the log's ids, and writes only at the revision that the cache describes. */
@@ -45,9 +46,9 @@ export class Deduplicator {
      * Calls take effect in the order in which they were made.
      * @param {NewEntry[]} entries @param {Update} update
      * @param {(entries: import("./entries.js").EncodedEntry[], changes: GuardedChanges) => Promise<Written>} write
-     * @param {AbortSignal} [signal] @returns {Promise<Written & { appended: number }>}
+     * @param {Options} options @returns {Promise<Written & { appended: number }>}
      */
-    append(entries: NewEntry[], update: Update, write: (entries: import("./entries.js").EncodedEntry[], changes: GuardedChanges) => Promise<Written>, signal?: AbortSignal | undefined): Promise<Written & {
+    append(entries: NewEntry[], update: Update, write: (entries: import("./entries.js").EncodedEntry[], changes: GuardedChanges) => Promise<Written>, options: Options): Promise<Written & {
         appended: number;
     }>;
     #private;
@@ -73,4 +74,8 @@ export type ReadPage = (query: Record<string, unknown>) => Promise<any>;
 export type Update = (fresh: NewEntry[], head: Readonly<Head>) => StateChange | Promise<StateChange>;
 export type GuardedChanges = import("./entries.js").Changes & {
     ifRevision: Integer;
+};
+export type Options = {
+    ifExists?: boolean;
+    signal?: AbortSignal;
 };

@@ -16,6 +16,14 @@ export class Conflict extends RaftdError {
     /** @type {import("./wire.js").Integer | undefined} The log's revision if `ifRevision` failed; 0: no log. */
     revision: import("./wire.js").Integer | undefined;
 }
+/**
+ * A log is not at the expected revision, or no longer exists. Use it with `instanceof`: it matches each Conflict, NotFound
+ * and LogReset for which Python raises SessionChanged.
+ */
+export class SessionChanged extends RaftdError {
+    /** @type {import("./wire.js").Integer} The log's current revision; 0: no log. */
+    revision: import("./wire.js").Integer;
+}
 /** Another owner holds the lease. */
 export class LeaseHeld extends Conflict {
     owner: string;

@@ -41,23 +41,29 @@ export class Session {
         ifExists?: boolean | undefined;
     }): Promise<import("./entries.js").Written>;
     /**
-     * Appends the entries whose `id` the log does not have, and those without an `id`, atomically. Throws NotFound if
-     * this object has seen the log and it is gone since.
+     * Appends the entries whose `id` the log does not have, and those without an `id`, atomically. An absent log is
+     * created if `ifExists` is false, and throws NotFound if it is true. By default it throws if this object has read the
+     * log or called `appendNew` on it before.
      * @param {NewEntry[]} entries
-     * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update }} options
+     * @param {RetriedOptions & Omit<Changes, "truncate"> & { update?: import("./conversation.js").Update,
+     *   ifExists?: boolean }} options
      */
     appendNew(entries: NewEntry[], options?: RetriedOptions & Omit<import("./entries.js").Changes, "truncate"> & {
         update?: import("./conversation.js").Update | undefined;
+        ifExists?: boolean | undefined;
     }): Promise<import("./entries.js").Written & {
         appended: number;
     }>;
     /**
-     * The entries, oldest first, with the state and revision that belong to them. `last` limits it to the newest.
-     * @param {CallOptions & { last?: number }} options @returns {Promise<Transcript>}
+     * The entries, oldest first, with the state and revision that belong to them. `last` limits it to the newest. An
+     * absent log has no entries and revision 0, or is null if `emptyIfAbsent` is false.
+     * @template {boolean} [Empty=true] @param {CallOptions & { last?: number, emptyIfAbsent?: Empty }} options
+     * @returns {Promise<Transcript | ([Empty] extends [false] ? null : never)>}
      */
-    read(options?: CallOptions & {
-        last?: number;
-    }): Promise<Transcript>;
+    read<Empty extends boolean = true>(options?: import("./transport.js").CallOptions & {
+        last?: number | undefined;
+        emptyIfAbsent?: Empty | undefined;
+    }): Promise<Transcript | ([Empty] extends [false] ? null : never)>;
     /** For adapters: like `read`, but the client caches the entries. */
     _load(): Promise<{
         entries: import("./entries.js").Entry[];

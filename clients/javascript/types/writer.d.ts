@@ -49,7 +49,7 @@ export type WriterOptions = {
      */
     takeOver?: boolean | undefined;
     /**
-     * Throws NotFound instead of creating the log.
+     * Throws NotFound, which is also a SessionChanged, instead of creating the log.
      */
     ifExists?: boolean | undefined;
     /**

@@ -4,7 +4,7 @@ import warnings
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from math import inf
-from typing import Any, overload
+from typing import Any, Literal, overload
 
 from .. import _json
 from .. import _session_writes as writes
@@ -124,6 +124,7 @@ class AsyncSession:
         *,
         id: str | None = None,
         ttl: float | None | Unset = UNSET,
+        if_revision: int | None = None,
         if_exists: bool = False,
         lease: Claim | str | None = None,
         idempotency_key: str | None = None,
@@ -131,11 +132,16 @@ class AsyncSession:
         """Appends one message and returns its index. It is a JSON value, a Pydantic model, a dataclass or a Message.
 
         `ttl` sets the log's TTL. With `if_exists`, a log that was deleted or has expired raises SessionChanged instead
-        of being created again."""
+        of being created again. So does a log that is not at `if_revision`."""
         message = message_of(message)
         entry = message if id is None else Message(message.data, id)
         result = await self.write(
-            append=[entry], ttl=ttl, if_exists=if_exists, lease=lease, idempotency_key=idempotency_key
+            append=[entry],
+            ttl=ttl,
+            if_revision=if_revision,
+            if_exists=if_exists,
+            lease=lease,
+            idempotency_key=idempotency_key,
         )
         return result.next_index - 1
 
@@ -223,10 +229,11 @@ class AsyncSession:
                 self._known = known.after_write(write, result)
                 return len(write.append)
 
-    async def pop(self, *, lease: Claim | str | None = None) -> Entry | None:
-        """Removes and returns the newest entry. None if there are no entries. A failover never removes a second one."""
-        check(lease=lease)
-        popped = await logs.pop(self._transport, self.name, lease)
+    async def pop(self, *, if_revision: int | None = None, lease: Claim | str | None = None) -> Entry | None:
+        """Removes and returns the newest entry. None if there are no entries. A failover never removes a second one.
+        Raises SessionChanged unless the log is at `if_revision`."""
+        check(if_revision=if_revision, lease=lease)
+        popped = await logs.pop(self._transport, self.name, lease, revision=if_revision)
         return None if popped is None else popped[0]
 
     async def renew(self, *, lease: Claim | str | None = None) -> bool:
@@ -237,13 +244,19 @@ class AsyncSession:
             return False
         return True
 
-    async def read(self, *, last: int | None = None) -> SessionContents | None:
-        """Returns all entries or the `last` ones, with the state, as of one revision. None if the log does not
-        exist."""
+    @overload
+    async def read(self, *, last: int | None = None, empty_if_absent: Literal[True]) -> SessionContents: ...
+
+    @overload
+    async def read(self, *, last: int | None = None, empty_if_absent: bool = False) -> SessionContents | None: ...
+
+    async def read(self, *, last: int | None = None, empty_if_absent: bool = False) -> SessionContents | None:
+        """Returns all entries or the `last` ones, with the state, as of one revision. If the log does not exist,
+        returns None, or with `empty_if_absent` no entries at revision 0."""
         check(last=last)
         if last is not None and last < 0:
             raise ValueError(f"last must be 0 or more, not {last}")
-        view = await logs.read(self._transport, self.name, None, last)
+        view = await logs.read(self._transport, self.name, None, last, empty_if_absent=empty_if_absent)
         return None if view is None else view.contents()
 
     def entries(
@@ -338,6 +351,11 @@ class AsyncSession:
     ) -> bool:
         """Deletes the log and returns whether it existed. Raises SessionChanged unless it is at `if_revision`."""
         check(if_revision=if_revision)
+        if if_revision == 0:
+            # The server ignores this condition on a deletion, and would delete a log that was created meanwhile.
+            if (info := await self.info()) is not None:
+                raise writes.changed(f"delete session {self.name}", info.revision or 0)
+            return False
         return await self._transport.call(writes.delete(self.name, if_revision), lease, idempotency_key)
 
 

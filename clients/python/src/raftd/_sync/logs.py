@@ -4,6 +4,7 @@
 
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from math import inf
 from random import SystemRandom
 
@@ -11,6 +12,7 @@ from .. import _session_views as views
 from .. import _session_writes as writes
 from .._errors import Conflict, SessionChanged
 from .._lease import Claim
+from .._messages import Answer, Call
 from .._session_views import PAGE_ENTRIES, KnownIds, View
 from .._session_writes import Write, WriteResult
 from .._sessions import Entry, entry_of
@@ -43,7 +45,12 @@ class Retries:
 
 
 def read(
-    transport: Transport, name: str, fields: str | None, last: int | None = None, known: KnownIds | None = None
+    transport: Transport,
+    name: str,
+    fields: str | None,
+    last: int | None = None,
+    known: KnownIds | None = None,
+    empty_if_absent: bool = False,
 ) -> View | None:
     """The log, or its `last` entries, as of the first page. Entries that are `known` may be left out.
 
@@ -52,7 +59,8 @@ def read(
     first_limit = CATCH_UP_ENTRIES if known and known.revision else PAGE_ENTRIES
     retries = Retries(transport, f"read session {name}")
     while True:
-        view, has_more = transport.call(views.page(name, fields, int(max(1, min(wanted, first_limit))), None))
+        first_page = views.page(name, fields, int(max(1, min(wanted, first_limit))), None)
+        view, has_more = transport.call(_or_empty(first_page) if empty_if_absent else first_page)
         if view is None:
             return None
         count = int(min(wanted, view.next_index - (known.next_index if known and known.epoch == view.epoch else 0)))
@@ -69,6 +77,17 @@ def read(
         retries.pause()
 
 
+def _or_empty(page: Call[tuple[View | None, bool]]) -> Call[tuple[View | None, bool]]:
+    """Reads an absent log as an empty one at revision 0."""
+
+    def read(answer: Answer) -> tuple[View | None, bool]:
+        view, has_more = page.read(answer)
+        store_revision = int(text) if (text := answer.headers.get("raftd-revision")) else None
+        return view or View([], {}, 0, 0, 0, store_revision, None), has_more
+
+    return replace(page, read=read)
+
+
 def catch_up(transport: Transport, name: str, known: KnownIds) -> KnownIds:
     return known.after_read(read(transport, name, "index,id", known=known))
 
@@ -78,19 +97,25 @@ def pop(
     name: str,
     lease: Claim | str | None,
     check: Callable[[Entry], None] | None = None,
+    revision: int | None = None,
 ) -> tuple[Entry, WriteResult] | None:
     """The truncation depends on the revision that was read, so it removes that entry or nothing.
-    `check` raises to keep the entry."""
-    retries = Retries(transport, f"pop from session {name}")
+    `check` raises to keep the entry. Raises SessionChanged unless the log is at `revision`."""
+    subject = f"pop from session {name}"
+    retries = Retries(transport, subject)
     while True:
         view = read(transport, name, None, last=1)
         if view is None or not view.rows:
+            if revision not in (None, view.revision if view else 0):
+                raise writes.changed(subject, view.revision if view else None)
             return None
         entry = entry_of(view.rows[0])
         if check is not None:
             check(entry)
-        call = writes.write(name, Write(truncate=entry.index).body, view.revision)
+        call = writes.write(name, Write(truncate=entry.index).body, view.revision if revision is None else revision)
         try:
             return entry, transport.call(call, lease)
         except SessionChanged:
+            if revision is not None:
+                raise
             retries.pause()
