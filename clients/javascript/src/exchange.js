@@ -1,6 +1,7 @@
 // One attempt of a call at one node.
 
 import { Misdirected, verify } from "./addresses.js";
+import { blockingFetch } from "./blocking-http.js";
 import { nodeFetch, prefersNodeHttp } from "./node-http.js";
 import { describe, originOf } from "./responses.js";
 import { hasNodeModules } from "./runtime.js";
@@ -39,14 +40,20 @@ export class Exchange {
     this.#signal = signal;
   }
 
+  /** The time that did not count because the event loop was blocked. */
+  get blockedSeconds() {
+    return this.#watchdog.blockedSeconds;
+  }
+
   /**
    * Returns raftd's response, one that asks for a retry, or the reason why there is neither.
    * Throws only what is the caller's fault: a bad token, header or source.
-   * @param {Request} request @param {number} seconds @returns {Promise<Answer | NoAnswer | Misdirected>}
+   * @param {Request} request @param {number} seconds Not counting pauses of the event loop.
+   * @param {number} longestSeconds Counting them. @returns {Promise<Answer | NoAnswer | Misdirected>}
    */
-  async run(request, seconds) {
+  async run(request, seconds, longestSeconds) {
     try {
-      return await this.#watchdog.limit(this.#perform(request, seconds), seconds, this.#signal);
+      return await this.#watchdog.limit(this.#perform(request, seconds), seconds, this.#signal, longestSeconds);
     } catch (error) {
       if (error instanceof Misdirected) return error;
       if (!(error instanceof NoAnswer)) throw error;
@@ -132,10 +139,12 @@ export class Exchange {
   }
 
   /** @param {Request} request @param {Record<string, string>} headers */
-  async #send({ method = "GET", path, body, upload, isStream }, headers) {
+  async #send({ method = "GET", path, body, upload, isStream, isBlocking }, headers) {
     const [watchdog, slot] = [this.#watchdog, this.#slot];
     const url = this.#node.url + path;
-    const response = await this.#fetch(url, { method, headers, signal: watchdog.signal }, upload ?? body);
+    const response = isBlocking
+      ? await blockingFetch(url, { method, headers, ca: this.#credentials.authority }, body)
+      : await this.#fetch(url, { method, headers, signal: watchdog.signal }, upload ?? body);
     const reader = isStream && response.status < 300 && response.body?.getReader();
     if (!reader) return new Answer(response, new Uint8Array(await response.arrayBuffer()));
     return new Answer(response, new Uint8Array(), {

@@ -1,9 +1,10 @@
 // Leases: rights that one client has at a time, for as long as it renews them.
 
 import { check, checkOptions, JSON_SECONDS } from "./arguments.js";
+import { mayBlock } from "./blocking-http.js";
 import { AbortError, LeaseHeld, LeaseLost, RaftdError } from "./errors.js";
 import { uniqueId } from "./runtime.js";
-import { Deadline, forwardAbort, onAbort, sleep } from "./time.js";
+import { Deadline, forwardAbort, onAbort, sleep, Ticker } from "./time.js";
 import { segment } from "./wire.js";
 
 /** @typedef {import("./transport.js").Transport} Transport */
@@ -15,6 +16,9 @@ import { segment } from "./wire.js";
 const SHORTEST_PAUSE_SECONDS = 0.05;
 /** A machine that has slept does not say so: the time is looked at so often. */
 const LONGEST_SLEEP_SECONDS = 1;
+/** Shorter pauses of the event loop than this part of the TTL leave enough turns for an ordinary renewal. */
+const TICKS_PER_TTL = 30;
+const BLOCKING_RENEWAL_SECONDS = 2;
 /** The members of the response to a grant or a renewal. */
 const GRANT = ["token", "ttl"];
 
@@ -41,6 +45,10 @@ export class Lease {
     this.token = token;
     /** The lease as a string, which the option `lease` also accepts. Pass it to another thread or process. */
     this.claim = `${segment(name)};${token}`;
+    const ticker = new Ticker(tickOf(deadline.seconds), async (wasBlocked) => {
+      if (wasBlocked && this.isHeld) this.#extend(await renewBlocking(transport, name, token, this.#deadline));
+    });
+    onAbort(this.#renewal.signal, () => ticker.stop());
     this.#keep();
     if (releaseOn?.aborted) this.#abandon(releaseOn.reason);
     else onAbort(this.#renewal.signal, onAbort(releaseOn, () => this.#abandon(releaseOn?.reason)));
@@ -130,12 +138,16 @@ export class Lease {
       while (this.isHeld && due.left > 0) await sleep(Math.min(due.left, LONGEST_SLEEP_SECONDS), signal);
       try {
         const { seconds, left } = this.#deadline;
-        const renewed = await renew(this.#transport, this.name, this.token, seconds, left, signal);
-        if (this.isHeld) this.#deadline = renewed;
+        this.#extend(await renew(this.#transport, this.name, this.token, seconds, { timeLimit: left }, signal));
       } catch (error) {
         if (this.#deadline.left === 0 || (error instanceof LeaseLost && !this.#isEnding)) this.#lose(error);
       }
     }
+  }
+
+  /** @param {Deadline} deadline */
+  #extend(deadline) {
+    if (this.isHeld && deadline.left > this.#deadline.left) this.#deadline = deadline;
   }
 
   /** @param {unknown} [cause] */
@@ -171,7 +183,11 @@ async function waitFor(transport, name, terms, signal) {
     const request = { ...target, ...poll.request, method: "PUT", json: { owner, ttl, value, wait: poll.request.wait } };
     const ask = async (/** @type {AbortSignal=} */ signal) => {
       let deadline = new Deadline(ttl);
-      const { token } = (await transport.write(request, { idempotencyKey, signal })).json;
+      const ticker = new Ticker(tickOf(ttl));
+      let wasBlocked = false;
+      const granted = transport.write(request, { idempotencyKey, signal });
+      const { token } = (await granted.finally(() => wasBlocked = ticker.stop() > 0)).json;
+      if (wasBlocked) deadline = await renewBlocking(transport, name, token, deadline);
       // A silent node may have used up the time. The lease counts anew if the cluster still renews it.
       if (deadline.left < ttl / 3) deadline = await renew(transport, name, token, ttl);
       return new Lease(transport, name, token, deadline, releaseOn);
@@ -197,14 +213,28 @@ async function waitFor(transport, name, terms, signal) {
 /**
  * The new end of the lease. It is counted from before the request, so the cluster never counts less.
  * @param {Transport} transport @param {string} name @param {Integer} token @param {number} ttl
- * @param {number} timeLimit @param {AbortSignal} [signal]
+ * @param {Partial<import("./transport.js").Request>} overrides @param {AbortSignal} [signal]
  */
-async function renew(transport, name, token, ttl, timeLimit = ttl, signal) {
+async function renew(transport, name, token, ttl, overrides = {}, signal) {
   const deadline = new Deadline(ttl);
-  const request = { ...about(name, "renew", GRANT, "/renew"), method: "POST", json: { token }, timeLimit };
-  await transport.write({ ...request, lane: "renewals" }, { signal });
+  const request = { ...about(name, "renew", GRANT, "/renew"), method: "POST", json: { token }, timeLimit: ttl };
+  await transport.write({ ...request, lane: "renewals", ...overrides }, { signal });
   return deadline;
 }
+
+/**
+ * After a pause of the event loop, renews a lease that is due before the next pause can start. Returns the new deadline,
+ * or the given one: it is left to the ordinary renewals to report failures.
+ * @param {Transport} transport @param {string} name @param {Integer} token @param {Deadline} deadline
+ */
+async function renewBlocking(transport, name, token, deadline) {
+  if (deadline.left > deadline.seconds * 2 / 3 || !mayBlock()) return deadline;
+  const overrides = { lane: null, isBlocking: true, timeLimit: BLOCKING_RENEWAL_SECONDS };
+  return await renew(transport, name, token, deadline.seconds, overrides).catch(() => deadline);
+}
+
+/** @param {number} ttl */
+const tickOf = (ttl) => Math.min(ttl / TICKS_PER_TTL, LONGEST_SLEEP_SECONDS);
 
 /** @param {Transport} transport @param {string} name @param {Waiting & { after?: Integer }} options */
 export async function nextHolder(transport, name, options) {

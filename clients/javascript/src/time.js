@@ -1,5 +1,10 @@
 // Deadlines and pauses, in seconds.
 
+/** A timer that is late by more than this shows that the event loop was blocked. */
+const JITTER_SECONDS = 0.05;
+/** A watchdog counts its time in this many ticks, so one pause of the event loop costs at most one of them. */
+const WATCHDOG_TICKS = 10;
+
 /** A moment that comes even while the machine sleeps, or its time of day is set back. */
 export class Deadline {
   #steady = performance.now();
@@ -11,7 +16,13 @@ export class Deadline {
   }
 
   get left() {
-    return Math.max(0, this.seconds - Math.max(performance.now() - this.#steady, Date.now() - this.#wall) / 1000);
+    return this.leftWith(0);
+  }
+
+  /** @param {number} extension */
+  leftWith(extension) {
+    const elapsed = Math.max(performance.now() - this.#steady, Date.now() - this.#wall) / 1000;
+    return Math.max(0, this.seconds + extension - elapsed);
   }
 }
 
@@ -60,6 +71,38 @@ export function sleep(seconds, signal) {
   });
 }
 
+/** A repeating timer that measures how long the event loop was blocked. */
+export class Ticker {
+  #timer = 0;
+  #dueAt = 0;
+  #blockedSeconds = 0;
+
+  /** @param {number} seconds @param {(wasBlocked: boolean) => void} [onTick] */
+  constructor(seconds, onTick) {
+    const schedule = () => {
+      this.#dueAt = performance.now() + seconds * 1000;
+      this.#timer = setTimeout(() => {
+        const lateness = this.#lateness;
+        this.#blockedSeconds += lateness;
+        schedule();
+        onTick?.(lateness > 0);
+      }, Math.ceil(seconds * 1000));
+    };
+    schedule();
+  }
+
+  /** Returns the seconds by which its ticks were late. */
+  stop() {
+    clearTimeout(this.#timer);
+    return this.#blockedSeconds + this.#lateness;
+  }
+
+  get #lateness() {
+    const seconds = (performance.now() - this.#dueAt) / 1000;
+    return seconds > JITTER_SECONDS ? seconds : 0;
+  }
+}
+
 /** An exchange with a node has broken or timed out. */
 export class NoAnswer extends Error {
   /** @param {any} error `fetch` hides the reason in its cause. */
@@ -74,18 +117,32 @@ export class NoAnswer extends Error {
 export class Watchdog extends AbortController {
   /** Begins the present wait anew, because bytes have moved. */
   prolong = () => {};
+  /** The time that did not count because the event loop was blocked. */
+  blockedSeconds = 0;
 
-  /** @template T @param {Promise<T>} work @param {number} seconds @param {AbortSignal} [caller] */
-  async limit(work, seconds, caller) {
+  /**
+   * @template T @param {Promise<T>} work @param {number} seconds Not counting pauses of the event loop.
+   * @param {AbortSignal} [caller] @param {number} longestSeconds Counting them.
+   */
+  async limit(work, seconds, caller, longestSeconds = Infinity) {
+    /** @type {Ticker | undefined} */
+    let ticker;
     let timer = 0;
     let end = () => {};
     /** @type {Promise<never>} */
     const ended = new Promise((_, reject) =>
       end = () => reject(new NoAnswer(new Error("timed out waiting for a response"), true))
     );
-    this.prolong = () => {
+    const stop = () => {
       clearTimeout(timer);
-      timer = setTimeout(end, caller?.aborted ? 0 : seconds * 1000);
+      this.blockedSeconds += ticker?.stop() ?? 0;
+    };
+    this.prolong = () => {
+      stop();
+      let ticks = 0;
+      ticker = new Ticker(seconds / WATCHDOG_TICKS, () => ++ticks === WATCHDOG_TICKS && end());
+      if (caller?.aborted) timer = setTimeout(end, 0);
+      else if (longestSeconds < Infinity) timer = setTimeout(end, Math.max(seconds, longestSeconds) * 1000);
     };
     this.prolong();
     const stopListening = onAbort(caller, end);
@@ -96,7 +153,7 @@ export class Watchdog extends AbortController {
       throw error;
     } finally {
       this.prolong = () => {};
-      clearTimeout(timer);
+      stop();
       stopListening();
     }
   }

@@ -11,7 +11,7 @@ import { Pool, Slot } from "./pool.js";
 import { refusal } from "./refusals.js";
 import { uniqueId, warn } from "./runtime.js";
 import { authorityOf } from "./settings.js";
-import { Deadline, sleep } from "./time.js";
+import { Deadline, sleep, Ticker } from "./time.js";
 import { Answer, copyOf, query } from "./wire.js";
 
 /** @typedef {string | Uint8Array} Text A string, or the bytes of a file in UTF-8 or UTF-16. */
@@ -19,7 +19,8 @@ import { Answer, copyOf, query } from "./wire.js";
  * @typedef {object} ClientOptions
  * @property {Text | (() => Text | Promise<Text>)} [token] A function is called for each attempt.
  * @property {Text} [authority] The CA certificate to trust, as PEM text. Not for browsers.
- * @property {number} [timeout] Seconds per call, excluding `wait` and heap transfers: 10 by default, at most 50.
+ * @property {number} [timeout] Seconds per call, excluding `wait`, heap transfers and pauses of the event loop: 10 by
+ *   default, at most 50.
  */
 /** @typedef {{ signal?: AbortSignal }} CallOptions */
 /** @typedef {{ _guard(write: (headers: Record<string, string>) => Promise<Answer>): Promise<Answer> }} Claim */
@@ -43,6 +44,7 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {number} [timeLimit] Ends the call before the client's timeout, even in the queue.
  * @property {boolean} [isWrite] A failed attempt may have changed something.
  * @property {boolean} [isStream] The body of a good answer is left to the caller.
+ * @property {boolean} [isBlocking] Each attempt blocks this thread, and so needs no turn of the event loop.
  * @property {boolean} [needsReadiness] Only a node that is ready is asked.
  */
 /**
@@ -142,7 +144,7 @@ export class Transport {
     const timeout = left < this.timeout / 4 ? 0 : Math.min(left, limit.left);
     let result;
     try {
-      result = slot && timeout > 0 ? await this.#attempts(request, timeout, slot, signal) : NOT_STARTED;
+      result = slot && timeout > 0 ? await this.#attempts(request, timeout, limit, slot, signal) : NOT_STARTED;
       if (result instanceof Answer) {
         lane?.responded();
         return result;
@@ -169,30 +171,39 @@ export class Transport {
   }
 
   /**
-   * @param {Request} request @param {number} timeout @param {Slot} slot @param {AbortSignal} [signal]
-   * @returns {Promise<Answer | Failure>}
+   * @param {Request} request @param {number} timeout @param {Deadline} limit The request's `timeLimit`.
+   * @param {Slot} slot @param {AbortSignal} [signal] @returns {Promise<Answer | Failure>}
    */
-  async #attempts(request, timeout, slot, signal) {
+  async #attempts(request, timeout, limit, slot, signal) {
     const { subject, wait = 0, timeLimit = Infinity, isWrite = false } = request;
     const deadline = new Deadline(timeout + wait);
     const attemptSeconds = Math.min(this.timeout, timeLimit) / this.#nodes.length + wait;
     /** @type {Map<ClusterNode, string>} */
     const misdirected = new Map();
     let [outcomeUnknown, brokenTransfers, said, silence] = [false, 0, "", ""];
-    while (deadline.left > 0 && !signal?.aborted) {
+    // Pauses of the event loop extend the call, but no write is retried after raftd may have forgotten its key.
+    const keyExpiry = new Deadline(LONGEST_TIMEOUT);
+    const longestSeconds = () => Math.min(limit.left, outcomeUnknown ? keyExpiry.left : Infinity);
+    let blockedSeconds = 0;
+    const secondsLeft = () => Math.max(deadline.left, Math.min(deadline.leftWith(blockedSeconds), longestSeconds()));
+    while (secondsLeft() > 0 && !signal?.aborted) {
       const candidates = this.#nodes.filter((node) => !misdirected.has(node));
       const node = candidates.reduce((best, other) => other.readyAt < best.readyAt ? other : best);
       // What nodes have said to other calls need not hold for this one, so its first attempt is made at once.
       const pause = said || silence ? (node.readyAt - performance.now()) / 1000 : 0;
-      if (pause > deadline.left) break;
+      if (pause > secondsLeft()) break;
       if (pause > 0) {
+        const ticker = new Ticker(pause);
         await sleep(pause, signal);
+        blockedSeconds += ticker.stop();
         continue;
       }
       const exchange = new Exchange(node, this.#credentials, slot, signal);
-      const result = await exchange.run(request, Math.min(deadline.left, attemptSeconds)).catch((error) => {
+      const seconds = Math.min(secondsLeft(), attemptSeconds);
+      const result = await exchange.run(request, seconds, longestSeconds()).catch((error) => {
         throw withOutcome(subject, error, outcomeUnknown);
       });
+      blockedSeconds += exchange.blockedSeconds;
       const mayHaveWritten = isWrite && exchange.wasSent && request.upload?.wasSentWhole !== false;
       if (result instanceof Misdirected) {
         outcomeUnknown ||= mayHaveWritten && result.mayHaveSucceeded;

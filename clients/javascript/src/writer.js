@@ -22,6 +22,8 @@ import { Deadline, onAbort, sleep } from "./time.js";
 /** In UTF-16 code units. It includes the batch in flight, and so limits a batch too. */
 const MAX_BACKLOG = 1 << 20;
 const MAX_BATCH_ENTRIES = 1000;
+/** A loop that awaits only `write` gives the event loop a turn this often, for batches and lease renewals. */
+const YIELD_SECONDS = 0.05;
 
 /** Appends messages in batches: in order, exactly once, one request at a time. After a failure every call throws it. */
 export class Writer {
@@ -39,6 +41,7 @@ export class Writer {
   #flushed = 0;
   #batchLimit = MAX_BATCH_ENTRIES;
   #nextBatch = new Deadline(0);
+  #nextYield = new Deadline(YIELD_SECONDS);
   /** @type {AbortController | undefined} Ends the pause before a batch. */
   #pause;
   /** @type {Promise<void> | undefined} The batch, truncation or renewal in progress. It never rejects. */
@@ -83,6 +86,9 @@ export class Writer {
     this.nextIndex++;
     this.#advance();
     await this.#until(() => this.#backlogSize <= MAX_BACKLOG);
+    if (this.#nextYield.left > 0) return;
+    await sleep(0);
+    this.#nextYield = new Deadline(YIELD_SECONDS);
   }
 
   /** Sends the backlog now, and waits until it is durable. */

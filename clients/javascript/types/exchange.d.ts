@@ -11,12 +11,15 @@ export class Exchange {
     wasSent: boolean;
     /** The time until the last progress of an upload. */
     movingSeconds: number;
+    /** The time that did not count because the event loop was blocked. */
+    get blockedSeconds(): number;
     /**
      * Returns raftd's response, one that asks for a retry, or the reason why there is neither.
      * Throws only what is the caller's fault: a bad token, header or source.
-     * @param {Request} request @param {number} seconds @returns {Promise<Answer | NoAnswer | Misdirected>}
+     * @param {Request} request @param {number} seconds Not counting pauses of the event loop.
+     * @param {number} longestSeconds Counting them. @returns {Promise<Answer | NoAnswer | Misdirected>}
      */
-    run(request: Request, seconds: number): Promise<Answer | NoAnswer | Misdirected>;
+    run(request: Request, seconds: number, longestSeconds: number): Promise<Answer | NoAnswer | Misdirected>;
     #private;
 }
 export type Request = import("./transport.js").Request;

@@ -20,6 +20,16 @@ export class Deadline {
     constructor(seconds: number);
     seconds: number;
     get left(): number;
+    /** @param {number} extension */
+    leftWith(extension: number): number;
+    #private;
+}
+/** A repeating timer that measures how long the event loop was blocked. */
+export class Ticker {
+    /** @param {number} seconds @param {(wasBlocked: boolean) => void} [onTick] */
+    constructor(seconds: number, onTick?: ((wasBlocked: boolean) => void) | undefined);
+    /** Returns the seconds by which its ticks were late. */
+    stop(): number;
     #private;
 }
 /** An exchange with a node has broken or timed out. */
@@ -32,6 +42,11 @@ export class NoAnswer extends Error {
 export class Watchdog extends AbortController {
     /** Begins the present wait anew, because bytes have moved. */
     prolong: () => void;
-    /** @template T @param {Promise<T>} work @param {number} seconds @param {AbortSignal} [caller] */
-    limit<T>(work: Promise<T>, seconds: number, caller?: AbortSignal | undefined): Promise<T>;
+    /** The time that did not count because the event loop was blocked. */
+    blockedSeconds: number;
+    /**
+     * @template T @param {Promise<T>} work @param {number} seconds Not counting pauses of the event loop.
+     * @param {AbortSignal} [caller] @param {number} longestSeconds Counting them.
+     */
+    limit<T>(work: Promise<T>, seconds: number, caller?: AbortSignal | undefined, longestSeconds?: number): Promise<T>;
 }

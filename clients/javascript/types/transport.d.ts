@@ -43,7 +43,8 @@ export type ClientOptions = {
      */
     authority?: Text | undefined;
     /**
-     * Seconds per call, excluding `wait` and heap transfers: 10 by default, at most 50.
+     * Seconds per call, excluding `wait`, heap transfers and pauses of the event loop: 10 by
+     * default, at most 50.
      */
     timeout?: number | undefined;
 };
@@ -105,6 +106,10 @@ export type Request = {
      * The body of a good answer is left to the caller.
      */
     isStream?: boolean | undefined;
+    /**
+     * Each attempt blocks this thread, and so needs no turn of the event loop.
+     */
+    isBlocking?: boolean | undefined;
     /**
      * Only a node that is ready is asked.
      */

@@ -1,0 +1,73 @@
+// A request that completes within one turn of the event loop: a worker thread sends it while this thread waits.
+//
+// An ordinary request takes up to six turns, for the lookup, the connection, TLS and the response. That is too slow for
+// a lease renewal if the application blocks in each of them.
+
+import { hasNodeModules, nodeModule } from "./runtime.js";
+
+/** The longest wait for one response. */
+const WAIT_MILLISECONDS = 500;
+/** This thread waits for at most half of the time, and for this long in a row. */
+const BUDGET_MILLISECONDS = 1000;
+
+/** It is a string, so that it survives bundlers and minifiers. */
+const WORKER = `(async () => {
+  const { parentPort } = await import("node:worker_threads");
+  const clients = { "http:": await import("node:http"), "https:": await import("node:https") };
+  parentPort.on("message", ({ url, options, body, port, done }) => {
+    const reply = (message) => {
+      port.postMessage(message);
+      Atomics.store(done, 0, 1);
+      Atomics.notify(done, 0);
+    };
+    const fail = (error) => reply({ error: error.code ?? error.message });
+    const request = clients[new URL(url).protocol].request(url, { ...options, timeout: 5000 }, (response) => {
+      let text = "";
+      response.setEncoding("utf8").on("data", (part) => text += part).on("error", fail);
+      response.on("end", () => reply({ status: response.statusCode, headers: response.headers, text }));
+    });
+    request.on("error", fail).on("timeout", () => request.destroy()).end(body);
+  });
+})()`;
+
+/** @type {any} Started by the first request. It does not keep the process alive. */
+let worker;
+let isSupported = hasNodeModules;
+/** When the budget is whole again, by `performance.now()`. */
+let refilledAt = 0;
+
+const budget = () => BUDGET_MILLISECONDS - Math.max(0, refilledAt - performance.now()) / 2;
+
+/** False if the runtime has no worker threads, or recent requests have used up the budget. */
+export const mayBlock = () => isSupported && budget() >= WAIT_MILLISECONDS / 2;
+
+/**
+ * Like `nodeFetch`, for a short text response.
+ * @param {string} url @param {{ method: string, headers: Record<string, string>, ca?: string }} options
+ * @param {Uint8Array} [body] @returns {Promise<import("./node-http.js").HttpResponse>}
+ */
+export async function blockingFetch(url, { method, headers, ca }, body) {
+  const { MessageChannel, receiveMessageOnPort, Worker } = await nodeModule("worker_threads");
+  try {
+    worker ??= new Worker(WORKER, { eval: true, execArgv: [] }).on("error", () => isSupported = false);
+    worker.unref();
+  } catch (error) {
+    isSupported = false;
+    throw error;
+  }
+  const { port1, port2: port } = new MessageChannel();
+  const done = new Int32Array(new SharedArrayBuffer(4));
+  const startedAt = performance.now();
+  worker.postMessage({ url, options: { method, headers, ca }, body, port, done }, [port]);
+  Atomics.wait(done, 0, 0, Math.min(WAIT_MILLISECONDS, budget()));
+  refilledAt = Math.max(refilledAt, startedAt) + 2 * (performance.now() - startedAt);
+  const reply = receiveMessageOnPort(port1)?.message ?? { error: "timed out waiting for a response" };
+  port1.close();
+  if (reply.error) throw new Error(reply.error);
+  return {
+    status: reply.status,
+    headers: { get: (name) => reply.headers[name.toLowerCase()] ?? null },
+    body: null,
+    arrayBuffer: () => Promise.resolve(new TextEncoder().encode(reply.text).buffer),
+  };
+}
