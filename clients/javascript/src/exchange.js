@@ -145,6 +145,11 @@ export class Exchange {
     const response = isBlocking
       ? await blockingFetch(url, { method, headers, ca: this.#credentials.authority }, body)
       : await this.#fetch(url, { method, headers, signal: watchdog.signal }, upload ?? body);
+    // No runtime decodes another transfer coding, and none reports that.
+    const coding = response.headers.get("Transfer-Encoding") ?? "";
+    if (!/^(identity|chunked|[ ,\t])*$/i.test(coding)) {
+      throw new Error(`the response has the unsupported Transfer-Encoding "${coding}": turn it off in the proxy`);
+    }
     const reader = isStream && response.status < 300 && response.body?.getReader();
     if (!reader) return new Answer(response, new Uint8Array(await response.arrayBuffer()));
     return new Answer(response, new Uint8Array(), {

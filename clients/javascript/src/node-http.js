@@ -13,7 +13,7 @@ const { node, undici, bun, deno } = /** @type {any} */ (globalThis).process?.ver
 export const prefersNodeHttp = Boolean(undici) && !bun && !deno && parseInt(node) >= 19;
 
 /** @type {Record<string, string | undefined>} The functions of `node:zlib` by Content-Encoding. */
-const DECODERS = { gzip: "createUnzip", deflate: "createUnzip", br: "createBrotliDecompress" };
+const DECODERS = { gzip: "createUnzip", "x-gzip": "createUnzip", deflate: "createUnzip", br: "createBrotliDecompress" };
 
 /**
  * Like `fetch`, but it can trust an authority, and reads a body only as fast as the network takes it.
@@ -36,6 +36,8 @@ export async function nodeFetch(url, { signal, ...options }, body) {
     request.on("response", (/** @type {any} */ response) => {
       // A refusal may come before the body is sent.
       response.on("end", () => request.writableEnded || request.destroy());
+      // Node.js would take a reset connection for the end of a body that has no length.
+      request.on("error", (/** @type {unknown} */ error) => response.complete || response.destroy(error));
       resolve(responseOf(response, options.method));
     });
     if (body === undefined || body instanceof Uint8Array) return request.end(body);
@@ -58,7 +60,12 @@ export async function nodeFetch(url, { signal, ...options }, body) {
 async function responseOf(message, method) {
   const { statusCode: status, headers } = message;
   const hasBody = method !== "HEAD" && ![204, 205, 304].includes(status);
-  const decoder = hasBody && DECODERS[headers["content-encoding"]?.toLowerCase()];
+  const coding = hasBody ? headers["content-encoding"]?.toLowerCase() ?? "" : "";
+  const decoder = DECODERS[coding];
+  // Like `fetch`, it ignores a value that names no compression.
+  if (!decoder && /\b(gzip|deflate|br|zstd|compress)\b/.test(coding)) {
+    throw new Error(`the response has the unsupported Content-Encoding "${coding}": turn it off in the proxy`);
+  }
   const { finished, pipeline } = await nodeModule("stream");
   // An error reaches the reader through the last stream.
   const source = decoder ? pipeline(message, (await nodeModule("zlib"))[decoder](), () => {}) : message;
