@@ -157,6 +157,7 @@ const OPTIONS = {
   unset: list("an array of strings", isText),
   ifRevision: ['an integer or "*"', (value) => value === "*" || INDEX[1](value)],
   ifExists: BOOLEAN,
+  expand: BOOLEAN,
   emptyIfAbsent: BOOLEAN,
   id: ["a string", (value) => typeof value === "string"],
   close: BOOLEAN,

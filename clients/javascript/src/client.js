@@ -158,12 +158,13 @@ export class Client {
 
   /**
    * Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind, or none for all changes.
-   * `session` matches exactly one log, in place of the prefix `sessions`.
+   * `session` matches exactly one log, in place of the prefix `sessions`. A large batch arrives as one
+   * `session_append` for each entry, or with `expand: false` as one `session_extend`.
    * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, session?: string,
-   *   heaps?: string }} options
+   *   heaps?: string, expand?: boolean }} options
    */
   feed(options = {}) {
-    checkOptions(options, "keys", "sessions", "session", "heaps", "fromRevision", "after");
+    checkOptions(options, "keys", "sessions", "session", "heaps", "fromRevision", "after", "expand");
     let { keys, sessions, session, heaps } = options;
     if ((keys ?? sessions ?? session ?? heaps) === undefined) keys = sessions = heaps = "";
     return new Feed(this.#transport, { prefix: keys, sessions, session, heaps }, options);

@@ -1,5 +1,6 @@
 // Changes as they happen: the server-sent events of `/v1/watch`.
 
+import { expand, resumption } from "./batches.js";
 import { entryOf } from "./entries.js";
 import { eventsOf, RECONNECT_PAUSE_SECONDS } from "./events.js";
 import { parse } from "./json.js";
@@ -59,17 +60,26 @@ export class Feed {
   #transport;
   #request;
   #lastId;
+  #resumption;
+  #expands;
+  /** @type {Change[]} Received, and not yet delivered. */
+  #queue = [];
   #signal;
   #isClosed = false;
   /** Aborts on `close`, and with the caller's signal. */
   #stop = new AbortController();
 
-  /** @param {import("./transport.js").Transport} transport @param {object} prefixes @param {FeedOptions} options */
-  constructor(transport, prefixes, { fromRevision, after, signal }) {
+  /**
+   * @param {import("./transport.js").Transport} transport @param {object} prefixes
+   * @param {FeedOptions & { expand?: boolean }} options
+   */
+  constructor(transport, prefixes, { fromRevision, after, expand = true, signal }) {
     const query = { ...prefixes, from_revision: fromRevision };
     this.#request = { ...WATCH, query };
     this.#transport = transport;
-    this.#lastId = after;
+    this.#resumption = resumption(after);
+    this.#lastId = this.#resumption.lastId;
+    this.#expands = expand;
     this.#signal = signal;
   }
 
@@ -89,11 +99,43 @@ export class Feed {
 
   /** @returns {AsyncGenerator<T, void>} */
   async *[Symbol.asyncIterator]() {
+    yield* this.#drain();
     for await (const { event: type, id, data } of this.#events()) {
       const read = READERS[type];
       if (!read) continue;
       const members = parse(data);
-      yield /** @type {T} */ (Object.assign(read(members), { type, id, revision: members.revision }));
+      const change = /** @type {Change} */ (Object.assign(read(members), { type, id, revision: members.revision }));
+      if (change.type !== "session_extend") {
+        yield /** @type {T} */ (change);
+        continue;
+      }
+      const { batchId, firstIndex = 0 } = this.#resumption;
+      if (id === batchId) change.firstIndex = Math.max(change.firstIndex, firstIndex);
+      this.#queue.push(change);
+      yield* this.#drain();
+    }
+  }
+
+  /** A batch stays queued until its page is read, so a failure or a `break` loses nothing. */
+  async *#drain() {
+    const stopForwarding = forwardAbort(this.#signal, this.#stop);
+    const { signal } = this.#stop;
+    try {
+      while (this.#queue.length > 0 && !signal.aborted) {
+        const [next] = this.#queue;
+        if (next.type === "session_extend" && this.#expands) {
+          const history = new Feed(this.#transport, { session: next.session }, {
+            after: next.id,
+            expand: false,
+            signal,
+          });
+          this.#queue = await expand(this.#transport, next, history, signal);
+        } else yield /** @type {T} */ (this.#queue.shift());
+      }
+    } catch (error) {
+      if (!this.#isClosed) throw error;
+    } finally {
+      stopForwarding();
     }
   }
 

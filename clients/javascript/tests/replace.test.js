@@ -51,7 +51,10 @@ test("a replacement keeps the prefix, the state and the TTL", async () => {
 test("a feed reports it as one change", async () => {
   const log = await oldLog();
   const { revision } = await log.replace(MANY, { start: 1 });
-  const [first, { id: _, ...second }] = await take(client.feed({ sessions: log.name, fromRevision: revision }), 2);
+  const [first, { id: _, ...second }] = await take(
+    client.feed({ sessions: log.name, expand: false, fromRevision: revision }),
+    2,
+  );
   assert.equal(first.type, "session_truncate");
   assert.deepEqual(second, { type: "session_extend", session: log.name, firstIndex: 1, nextIndex: 2501, revision });
 });

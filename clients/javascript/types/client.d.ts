@@ -60,15 +60,17 @@ export class Client {
     watch(prefix?: string, options?: import("./feed.js").FeedOptions): Feed<import("./feed.js").KeyChange>;
     /**
      * Watches keys, session logs and heaps in one ordered stream. Pass a prefix for each kind, or none for all changes.
-     * `session` matches exactly one log, in place of the prefix `sessions`.
+     * `session` matches exactly one log, in place of the prefix `sessions`. A large batch arrives as one
+     * `session_append` for each entry, or with `expand: false` as one `session_extend`.
      * @param {import("./feed.js").FeedOptions & { keys?: string, sessions?: string, session?: string,
-     *   heaps?: string }} options
+     *   heaps?: string, expand?: boolean }} options
      */
     feed(options?: import("./feed.js").FeedOptions & {
         keys?: string | undefined;
         sessions?: string | undefined;
         session?: string | undefined;
         heaps?: string | undefined;
+        expand?: boolean | undefined;
     }): Feed<import("./feed.js").Change>;
     /**
      * Acquires the lease. Throws LeaseHeld if another owner holds it for longer than `wait`. It expires `ttl` seconds

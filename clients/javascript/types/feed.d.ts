@@ -4,8 +4,13 @@
  * @template {Change} T
  */
 export class Feed<T extends Change> {
-    /** @param {import("./transport.js").Transport} transport @param {object} prefixes @param {FeedOptions} options */
-    constructor(transport: import("./transport.js").Transport, prefixes: object, { fromRevision, after, signal }: FeedOptions);
+    /**
+     * @param {import("./transport.js").Transport} transport @param {object} prefixes
+     * @param {FeedOptions & { expand?: boolean }} options
+     */
+    constructor(transport: import("./transport.js").Transport, prefixes: object, { fromRevision, after, expand, signal }: FeedOptions & {
+        expand?: boolean;
+    });
     /** Starts the feed now instead of at the first loop, so that no later change is missed. */
     start(): Promise<Feed<T>>;
     /** Closes the feed, which stops the current loop and any later one. */
@@ -77,3 +82,4 @@ export type FeedOptions = {
     after?: string;
     signal?: AbortSignal;
 };
+import { expand } from "./batches.js";
