@@ -91,7 +91,7 @@ export const OPERATIONS = list(
   "an array of { put: key, value }, { delete: key } or { get: key }",
   (each) => isObject(each) && isText("put" in each ? each.put : "get" in each ? each.get : each.delete),
 );
-export const KEY_WRITES = list(
+const KEY_WRITES = list(
   "an array of { put: key, value } or { delete: key }",
   (each) => isObject(each) && isText("put" in each ? each.put : each.delete) && !("get" in each),
 );
@@ -218,6 +218,27 @@ export function checkOptions(options, ...names) {
  */
 export function checkWriteOptions(options, ...names) {
   checkOptions(options, ...names, "lease", "idempotencyKey");
+}
+
+/**
+ * The revision that a write to a log requires.
+ * @param {import("./session.js").Guard & { ifExists?: boolean }} options
+ */
+export function guardOf(options) {
+  if (options.ifExists && Number(options.ifRevision) === 0) {
+    throw new TypeError("ifExists contradicts ifRevision: 0, which means that the log must not exist");
+  }
+  return options.ifRevision ?? (options.ifExists ? "*" : undefined);
+}
+
+/**
+ * Checks the options of every write to a log, and the named ones.
+ * @param {any} options @param {...string} names
+ */
+export function checkChanges(options, ...names) {
+  checkWriteOptions(options, ...names, "ttl");
+  rejectOptions(options, "guard it with ifRevision", "expectedRevision", "expectedIndex", "expectedHead");
+  if (options.keys !== undefined) check("the option keys", options.keys, KEY_WRITES);
 }
 
 /**

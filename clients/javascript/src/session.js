@@ -3,10 +3,11 @@
 import {
   allowAsCallbacks,
   check,
+  checkChanges,
   checkOptions,
   checkWriteOptions,
+  guardOf,
   INDEX,
-  KEY_WRITES,
   MESSAGE,
   NEW_ENTRIES,
   NEW_ENTRIES_OR_MESSAGES,
@@ -391,19 +392,4 @@ allowAsCallbacks(Session, "fork", "trim");
 /** @param {(NewEntry | object)[]} entries */
 function encodeAll(entries) {
   return entries.map((each) => encodeEntry("data" in each ? each : { data: each }));
-}
-
-/** @param {Guard & { ifExists?: boolean }} options */
-function guardOf(options) {
-  if (options.ifExists && Number(options.ifRevision) === 0) {
-    throw new TypeError("ifExists contradicts ifRevision: 0, which means that the log must not exist");
-  }
-  return options.ifRevision ?? (options.ifExists ? "*" : undefined);
-}
-
-/** @param {any} options @param {...string} names */
-function checkChanges(options, ...names) {
-  checkWriteOptions(options, ...names, "ttl");
-  rejectOptions(options, "guard it with ifRevision", "expectedRevision", "expectedIndex", "expectedHead");
-  if (options.keys !== undefined) check("the option keys", options.keys, KEY_WRITES);
 }

@@ -19,6 +19,18 @@ export function checkOptions(options: any, ...names: string[]): void;
  */
 export function checkWriteOptions(options: any, ...names: string[]): void;
 /**
+ * The revision that a write to a log requires.
+ * @param {import("./session.js").Guard & { ifExists?: boolean }} options
+ */
+export function guardOf(options: import("./session.js").Guard & {
+    ifExists?: boolean;
+}): import("./wire.js").Integer | "*" | undefined;
+/**
+ * Checks the options of every write to a log, and the named ones.
+ * @param {any} options @param {...string} names
+ */
+export function checkChanges(options: any, ...names: string[]): void;
+/**
  * Throws a TypeError for guards that a call does not support. Ignoring them would make the write unconditional.
  * @param {any} options @param {string} advice @param {...string} names
  */
@@ -47,7 +59,6 @@ export const TAG_CHANGES: Type;
 export const TAG_FILTER: Type;
 export const CONDITIONS: Type;
 export const OPERATIONS: Type;
-export const KEY_WRITES: Type;
 export const NEW_ENTRIES: Type;
 export const NEW_ENTRIES_OR_MESSAGES: Type;
 /** @type {Type} */

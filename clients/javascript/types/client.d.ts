@@ -113,7 +113,10 @@ export class Client {
         epoch: import("./wire.js").Integer;
         changedAt: Date | null;
         ttl: number | null;
-        expiresIn: number | null;
+        expiresIn: number | null; /**
+         * Returns the key's value and revision, or null if the key does not exist.
+         * @param {string} key @param {CallOptions} [options]
+         */
         state: Record<string, any> | null;
         closed: import("./session.js").Closure | null;
         writer: {
@@ -136,7 +139,10 @@ export class Client {
             epoch: import("./wire.js").Integer;
             changedAt: Date | null;
             ttl: number | null;
-            expiresIn: number | null;
+            expiresIn: number | null; /**
+             * Returns the key's value and revision, or null if the key does not exist.
+             * @param {string} key @param {CallOptions} [options]
+             */
             state: Record<string, any> | null;
             closed: import("./session.js").Closure | null;
             writer: {

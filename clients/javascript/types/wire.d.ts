@@ -11,7 +11,7 @@ export function percentEncoded(text: string): string;
  */
 export function query(parameters: Record<string, unknown>): string;
 /** @param {Integer | "*"} [revision] 0: nothing must be there; "*": something. @returns {Record<string, string>} */
-export function ifRevision(revision?: "*" | Integer | undefined): Record<string, string>;
+export function ifRevision(revision?: Integer | "*" | undefined): Record<string, string>;
 /** @param {unknown} value @returns {value is ArrayBufferView | ArrayBuffer} */
 export function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView;
 /**
