@@ -16,6 +16,7 @@ SHORT_FORMS = [
     ShortForm("stalls", "stalls --short --seed 1"),
     ShortForm("alerts", "alerts"),
     ShortForm("fleet", "fleet"),
+    ShortForm("released-clients", "released-clients --short"),
     ShortForm("backup-drill", "backup-drill"),
     ShortForm("disk-full", "disk-full --seconds 5 --untimed", ("root",)),
     ShortForm("verdict", "verdict --untimed", ("root",)),

@@ -105,6 +105,7 @@ NIGHTLY = [
         needs_binaries=False,
         is_cpu_bound=True,
     ),
+    Part("released-clients", "scripts/prove/released-clients"),
     Part("stream-soak", "scripts/measure/streams --parts soak --systems raftd"),
     Part("large-purge", "scripts/measure/purge"),
     Part("large-upgrade", f"{UPGRADE} --mb 1000 --rounds 1 && {ROLLBACK} --mb 1000"),

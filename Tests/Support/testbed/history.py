@@ -1,0 +1,25 @@
+"""Earlier states of this repository."""
+
+import subprocess
+from pathlib import Path
+
+from .programs import REPOSITORY
+
+RELEASED = REPOSITORY / "Tests" / "Released"
+
+
+def releases() -> dict[str, str]:
+    """The commit of each release by its version, oldest first."""
+    files = sorted(RELEASED.glob("*/commit"), key=lambda file: [int(part) for part in file.parent.name.split(".")])
+    return {file.parent.name: file.read_text().strip() for file in files}
+
+
+def check_out(revision: str, folder: Path) -> Path:
+    """Creates a clone at a release or Git revision in `folder`, which it returns."""
+    resolve = ["git", "rev-parse", "--verify", "--quiet", f"{releases().get(revision, revision)}^{{commit}}"]
+    commit = subprocess.run(resolve, cwd=REPOSITORY, stdout=subprocess.PIPE, text=True).stdout.strip()
+    if not commit:
+        raise SystemExit(f"{revision} is not in the Git history; in a shallow clone, run: git fetch --unshallow")
+    subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", REPOSITORY, folder], check=True)
+    subprocess.run(["git", "checkout", "--quiet", "--detach", commit], cwd=folder, check=True)
+    return folder
