@@ -30,11 +30,11 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # scripts/build-release builds earlier commits.
+          fetch-depth: 0 # Some checks use the commits of earlier releases.
           persist-credentials: false
       # The checkout belongs to the runner's user.
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - if: inputs.name == 'kubernetes'
+      - if: contains(fromJSON('["extended", "kubernetes", "python-runtimes"]'), inputs.name)
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

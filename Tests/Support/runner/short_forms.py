@@ -17,6 +17,7 @@ SHORT_FORMS = [
     ShortForm("alerts", "alerts"),
     ShortForm("fleet", "fleet"),
     ShortForm("released-clients", "released-clients --short"),
+    ShortForm("python-runtimes", "python-runtimes --short"),
     ShortForm("backup-drill", "backup-drill"),
     ShortForm("disk-full", "disk-full --seconds 5 --untimed", ("root",)),
     ShortForm("verdict", "verdict --untimed", ("root",)),

@@ -106,6 +106,7 @@ NIGHTLY = [
         is_cpu_bound=True,
     ),
     Part("released-clients", "scripts/prove/released-clients"),
+    Part("python-runtimes", "scripts/prove/python-runtimes"),
     Part("stream-soak", "scripts/measure/streams --parts soak --systems raftd"),
     Part("large-purge", "scripts/measure/purge"),
     Part("large-upgrade", f"{UPGRADE} --mb 1000 --rounds 1 && {ROLLBACK} --mb 1000"),

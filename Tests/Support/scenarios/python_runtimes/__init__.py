@@ -1,0 +1,1 @@
+"""Smoke tests of the Python client on each interpreter and concurrency runtime."""
