@@ -24,8 +24,8 @@ from .suites import SUITES, Outcomes
 
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {
-    "current": ["test_client.py", "test_feed.py", "test_replace.py", "client.test.js"],
-    "own": ["test_client.py"],
+    "current": ["test_client.py", "test_replace.py", "client.test.js"],
+    "own": ["test_feed.py"],
 }
 """The files of the short form. Clients of another revision run those of the current ones."""
 
