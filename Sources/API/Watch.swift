@@ -185,7 +185,7 @@ public final class Watch: EventSource {
             json.pair("next_index", indexes.upperBound)
         case .fork(let session, let origin):
             json.pair("session", utf8: session)
-            json.pair("forked_from") { write(origin, to: &$0) }
+            json.pair("forked_from") { $0.pairs(of: origin) }
         case .trim(let session, let first):
             json.pair("session", utf8: session)
             json.pair("first_index", first)
@@ -203,11 +203,6 @@ public final class Watch: EventSource {
             json.pair("heap", utf8: heap)
             if let tags { json.pair("tags", tags) } else { json.pair("changed_again", true) }
         }
-    }
-
-    static func write(_ origin: SessionOrigin, to json: inout JSONWriter) {
-        json.pair("session", utf8: origin.session)
-        json.pair("through", origin.last)
     }
 
     /// The current position, so that the client can resume there. Without an id while the watch waits for a future revision.

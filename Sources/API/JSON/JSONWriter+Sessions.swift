@@ -12,7 +12,7 @@ extension JSONWriter {
                 json.pair("timestamp", UTCTime.text(milliseconds: latest.timestamp))
             }
         }
-        pair("forked_from", summary.origin) { origin, json in json.object { Watch.write(origin, to: &$0) } }
+        pair("forked_from", summary.origin) { origin, json in json.object { $0.pairs(of: origin) } }
         pairs(ofRevision: summary)
         pair("changed_at", optional: summary.changedAt.map(UTCTime.text))
         pair("ttl", optionalMilliseconds: summary.ttl)
@@ -40,6 +40,12 @@ extension JSONWriter {
         pair("created", written.isCreated)
         key("changed_at")
         value(unixMilliseconds: written.changedAt)
+    }
+
+    /// Writes the session that a log was forked from, and the last index that they share.
+    mutating func pairs(of origin: SessionOrigin) {
+        pair("session", utf8: origin.session)
+        pair("through", origin.last)
     }
 
     /// Writes `revision` and `epoch`, which are null without a log.
