@@ -15,6 +15,16 @@ public enum NodeDirectory {
     /// - Parameter memberID: the node id in cluster mode; nil for a standalone node.
     public static func name(memberID: String?) -> String { memberID.map { memberPrefix + $0 } ?? alone }
 
+    /// - Parameter memberID: the node id in cluster mode; nil for a standalone node.
+    public static func path(sessionDBPath: String, memberID: String?) -> String {
+        var parent = sessionDBPath[...]
+        while parent.last == "/" { parent.removeLast() }
+        return "\(parent)/\(name(memberID: memberID))"
+    }
+
+    /// The path where `raftd recover` writes the new directory, before it replaces the one at `path`.
+    public static func recoveringPath(of path: String) -> String { path + recoveringSuffix }
+
     /// The node id in the name of a member's directory; `nil` for other names.
     public static func memberID(inName name: String) -> String? {
         name.hasPrefix(memberPrefix) ? String(name.dropFirst(memberPrefix.count)) : nil

@@ -33,10 +33,10 @@ extension Settings {
         let fallback: String = Options.Default.sessionDBPath
         guard let alias = dataAlias else { return (fallback, nil) }
         func directory(in parent: String) -> String {
-            DataDirectory.path(sessionDBPath: parent, memberID: isMember ? nodeID : nil)
+            NodeDirectory.path(sessionDBPath: parent, memberID: isMember ? nodeID : nil)
         }
         func hasData(_ path: String) -> Bool {
-            ["\(path)/\(FormatFile.path)", DataDirectory.recoveringPath(of: path)].contains(where: surroundings.exists)
+            ["\(path)/\(FormatFile.path)", NodeDirectory.recoveringPath(of: path)].contains(where: surroundings.exists)
         }
         let old: String = directory(in: fallback)
         let new: String = directory(in: expanded(alias.text))

@@ -16,18 +16,8 @@ public final class DataDirectory {
 
     /// The path of the data directory.
     static func path(for options: Options) -> String {
-        path(sessionDBPath: options.sessionDBPath, memberID: options.cluster.map { _ in options.nodeID })
+        NodeDirectory.path(sessionDBPath: options.sessionDBPath, memberID: options.cluster.map { _ in options.nodeID })
     }
-
-    /// - Parameter memberID: the node id in cluster mode; nil for a standalone node.
-    static func path(sessionDBPath: String, memberID: String?) -> String {
-        var parent = sessionDBPath[...]
-        while parent.last == "/" { parent.removeLast() }
-        return "\(parent)/\(NodeDirectory.name(memberID: memberID))"
-    }
-
-    /// The path where `raftd recover` writes the new directory, before it replaces the one at `path`.
-    static func recoveringPath(of path: String) -> String { path + NodeDirectory.recoveringSuffix }
 
     /// Creates the directory if necessary, locks it, and reads or writes its `FORMAT`.
     /// - Parameter lockWaitMilliseconds: nil for the default of the mode.
@@ -85,7 +75,7 @@ public final class DataDirectory {
     /// Refuses to create a directory while a recovery is unfinished: the node would start empty under a known id.
     private static func checkRecovery(of path: String) throws(StartFailure) {
         let isInterrupted = try DiskFailure.atStart { () throws(DiskFailure) in
-            try PrivateFolder.exists(path) ? false : PrivateFolder.exists(recoveringPath(of: path))
+            try PrivateFolder.exists(path) ? false : PrivateFolder.exists(NodeDirectory.recoveringPath(of: path))
         }
         guard isInterrupted else { return }
         throw StartFailure("the recovery of \(path) was interrupted: run the same raftd recover again")

@@ -20,8 +20,8 @@ public struct ForcedRecovery {
         self.say = say
     }
 
-    private var path: String { DataDirectory.path(sessionDBPath: options.sessionDBPath, memberID: options.nodeID) }
-    private var unfinished: String { DataDirectory.recoveringPath(of: path) }
+    private var path: String { NodeDirectory.path(sessionDBPath: options.sessionDBPath, memberID: options.nodeID) }
+    private var unfinished: String { NodeDirectory.recoveringPath(of: path) }
 
     /// - Throws: if nothing was done: exit 65 for damage, else 1, also for a dry run.
     public func run() throws(StartFailure) {

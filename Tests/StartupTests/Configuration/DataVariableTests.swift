@@ -1,3 +1,4 @@
+import Storage
 import Testing
 
 @testable import Fixtures
@@ -24,7 +25,7 @@ import Testing
 
     @Test(arguments: [
         ("", "sessions/FORMAT"), ("--cluster-port 2", "cluster-node1/FORMAT"),
-        ("--cluster-port 2", DataDirectory.recoveringPath(of: "cluster-node1")),
+        ("--cluster-port 2", NodeDirectory.recoveringPath(of: "cluster-node1")),
     ])
     func dataInTheDefaultDirectoryOverridesIt(flags: String, file: String) throws {
         let read: Options = try options(
