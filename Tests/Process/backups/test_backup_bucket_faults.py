@@ -3,7 +3,7 @@
 import os
 
 import pytest
-from support.backups import check, flip_bit, ids, write
+from support.backups import check, files, flip_bit, ids, write
 from support.bucket import Fault
 from support.commands import output_of
 from support.heaps import noise, sha256, store
@@ -53,10 +53,21 @@ def test_unreadable_chunks_are_named_and_the_rest_restores(raftctl, source, buck
     check(source, intact)
 
 
-def test_a_chunk_that_is_corrupted_in_transit_is_read_again(raftctl, saved, bucket):
-    faults = iter([Fault.CORRUPT])
-    bucket.fault = lambda request: next(faults, None) if request.startswith("GET repo/chunks/") else None
-    raftctl("restore", "restored", "--cluster-port", 1)
+def test_a_chunk_that_is_corrupted_in_transit_is_read_again(raftctl, saved, bucket, spare, tmp_path):
+    corrupted = []
+
+    def corrupt_first_chunk(request):
+        if corrupted or not request.startswith("GET repo/chunks/"):
+            return None
+        corrupted.append(request)
+        return Fault.CORRUPT
+
+    bucket.fault = corrupt_first_chunk
+    raftctl.restore(spare)
+    (download,) = corrupted
+    assert bucket.requests.count(download) == 2
+    check(spare, saved.versions[-1])
+    assert files(tmp_path / "repo") == files(saved.folder / "repo")
 
 
 @pytest.mark.parametrize("fault", [Fault.FAIL, Fault.DISCONNECT, Fault.TRUNCATE])
