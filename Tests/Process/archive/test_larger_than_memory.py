@@ -9,7 +9,7 @@ from random import randrange
 
 import pytest
 from support.backups import flip_bit
-from support.metrics import metric, peak_memory
+from support.metrics import anonymous_memory, metric, peak_memory
 from support.nodes import PATIENCE, roles
 from support.waiting import eventually
 from testbed.archive import ARCHIVED, RESIDENT, gauge, longest_turn, packs
@@ -24,6 +24,8 @@ MEMORY = 2 << 30
 FULL = [f"--max-state-size={MEMORY // 4}"]
 """What a node derives from a memory limit. The test checks the peak memory, so that it needs no control group."""
 SMALL = ["--max-state-size=8MiB", "--segment-size=4MiB", *PATIENCE]
+SMALL_RETAINED = 32 << 20
+"""Four times the state limit. Some node runs through five rounds without a restart, and archives over 40 MB in them."""
 ROUNDS = 10
 
 
@@ -118,6 +120,14 @@ class Trial:
             assert metric(node, "archive_lost_sessions") == metric(node, "state_differs") == 0
         print(table(rows), flush=True)
 
+    def check_retained_memory(self, limit):
+        """For data no larger than a node's buffers, where the peak proves nothing. A purge returns free memory."""
+        purge(self.cluster)
+        for node in self.cluster.nodes:
+            what = f"{node.node_id} to retain less than {limit:,} bytes (it had {anonymous_memory(node):,})"
+            eventually(what, lambda node=node: anonymous_memory(node) < limit)
+            self.note(f"{node.node_id} retains {anonymous_memory(node) / 1e6:,.0f} MB")
+
     def discard(self, *nodes):
         for node in nodes:
             if node.is_running:
@@ -149,6 +159,8 @@ def test_every_conversation_reads_back_equal(programs, raftctl, tmp_path, cleanu
     raftctl.connect(*cluster.nodes)
     raftctl("backup", "--repo", "repo")
     trial.note("backed up")
+    if flags is SMALL:
+        trial.check_retained_memory(SMALL_RETAINED)
     for node in cluster.nodes:
         trial.record_peak(node)
     if benchmark:

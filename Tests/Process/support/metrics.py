@@ -13,5 +13,14 @@ def etcd_watches(node):
 
 def peak_memory(node):
     """The largest resident size since the node started, in bytes."""
+    return _process_bytes(node, "VmHWM")
+
+
+def anonymous_memory(node):
+    """The resident size without the binary and its libraries, in bytes."""
+    return _process_bytes(node, "RssAnon")
+
+
+def _process_bytes(node, field):
     with open(f"/proc/{node.process.pid}/status") as status:
-        return int(status.read().partition("VmHWM:")[2].split()[0]) << 10
+        return int(status.read().partition(f"{field}:")[2].split()[0]) << 10
