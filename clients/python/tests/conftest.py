@@ -7,7 +7,7 @@ from random import Random, SystemRandom
 
 import pytest
 from raftd import AsyncClient, Client
-from raftd._cluster import LONGEST_TIMEOUT
+from raftd._attempts import LONGEST_TIMEOUT
 from secured import Closed
 from testbed.cluster import Cluster
 from testbed.node import Node

@@ -146,7 +146,8 @@ class Pair(NamedTuple):
 
 
 def test_a_named_tuple_of_messages_is_a_batch(session: Session) -> None:
-    turn = namedtuple("turn", "question thought answer")({"n": 1}, Message("two", "m-2"), Said("assistant", "three"))
+    Turn = namedtuple("Turn", "question thought answer")
+    turn = Turn({"n": 1}, Message("two", "m-2"), Said("assistant", "three"))
     session.write(append=turn)
     assert [entry.data for entry in session.entries()] == [{"n": 1}, "two", {"role": "assistant", "content": "three"}]
     with pytest.raises(TypeError, match="put one message in a list"):

@@ -9,7 +9,7 @@ import pytest
 from raftd import AsyncClient, Client
 from raftd._addresses import PROBE
 from raftd._attempts import Attempts, Reply, Send
-from raftd._cluster import LONGEST_TIMEOUT
+from raftd._attempts import LONGEST_TIMEOUT
 from raftd._messages import Answer
 from servers import PROBED
 

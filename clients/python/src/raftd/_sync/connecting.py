@@ -60,16 +60,18 @@ def _start(address: str, port: int) -> socket.socket:
 def _look_up(origin: Origin, timeout: float) -> list[str]:
     """Resolves a name on its own thread, since a lookup has no timeout."""
     found: list[list[str] | OSError] = []
+    is_done = threading.Event()  # Under eventlet, Thread.join raises at its timeout.
 
     def look_up() -> None:
         try:
             found.append(addresses_in(socket.getaddrinfo(origin.host, origin.port, type=socket.SOCK_STREAM)))
         except (OSError, UnicodeError) as error:
             found.append(lookup_failure(origin.host, error))
+        finally:
+            is_done.set()
 
-    thread = threading.Thread(target=look_up, name=f"look up {origin.host}", daemon=True)
-    thread.start()
-    thread.join(timeout)
+    threading.Thread(target=look_up, name=f"look up {origin.host}", daemon=True).start()
+    is_done.wait(timeout)
     if not found:
         raise OSError(f"the DNS lookup of {origin.host} timed out")
     if isinstance(found[0], OSError):
