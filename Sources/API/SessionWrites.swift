@@ -113,7 +113,7 @@ public enum SessionWrites {
     }
 
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
-        let condition: Condition = try request.ifMatch()
+        let condition: Condition = try request.putCondition()
         return try write(condition == .none ? .delete : .deleteIf(condition), request, "")
     }
 
