@@ -55,6 +55,9 @@ let package = Package(
         .target(name: "StateMachine", dependencies: ["Bytes", "Raft", "Etcd"], swiftSettings: pure),
         .target(name: "ReplicaTypes", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], swiftSettings: pure),
         .target(name: "Diagnostics", dependencies: ["Bytes", "Raft", "StateMachine"], swiftSettings: pure),
+        .target(
+            name: "Chunks", dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics"],
+            swiftSettings: pure),
         .target(name: "Replica", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], swiftSettings: pure),
         .target(name: "HTTP", dependencies: ["Bytes"], swiftSettings: pure),
         // The operator's page, as bytes.
@@ -202,9 +205,9 @@ func dependencyNames(of target: Target) -> [String] {
     target.dependencies.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } }
 }
 
-// `Replica` re-exports these two, and SwiftPM rebuilds a target only when a direct dependency changes.
+// `Replica` re-exports these, and SwiftPM rebuilds a target only when a direct dependency changes.
 for target in package.targets where target.name == "Replica" || dependencyNames(of: target).contains("Replica") {
-    target.dependencies += ["ReplicaTypes", "Diagnostics"]
+    target.dependencies += ["Chunks", "ReplicaTypes", "Diagnostics"]
 }
 
 /// The targets that are not on the path of a request. `scripts/build` does not optimize them.
@@ -212,7 +215,7 @@ let cold: Set<String> = ["raftctl", "Backups", "Startup", "Diagnostics"]
 
 /// The targets in which simulations spend their time. Debug builds optimize them too, with all checks;
 /// `-Xswiftc -Onone` overrides that for a debugger (docs/decisions/0032-build-time.md).
-let simulated: Set<String> = ["Bytes", "Raft", "StateMachine", "Replica", "History", "Simulation"]
+let simulated: Set<String> = ["Bytes", "Raft", "StateMachine", "Chunks", "Replica", "History", "Simulation"]
 
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
     if simulated.contains(target.name) {

@@ -48,7 +48,7 @@ extension Replica {
             tellLeaseTime(of: lease, to: request.header, token: token, now: now)
         case .chunks(let question):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
-            handle(question, header: request.header, token: token, now: now)
+            stepChunks(.request(question, from: request.header, token: token), now: now)
         case .administer(let admin):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             handleAdminRequest(admin, header: request.header, token: token, now: now)

@@ -62,7 +62,7 @@ extension Replica {
         status.contentLimit = admission.stateLimit
         status.residentSessionBytes = stateMachine.residentSessionBytes
         status.archivedSessionBytes = stateMachine.archivedBytes
-        status.heapContents = contentsStatus
+        status.heapContents = chunks.status
         status.logContents = storage.logContents
         status.heldFormat = heldFormat
         status.formatHold = formatHold(below: .newest).map { "The \($0)." }

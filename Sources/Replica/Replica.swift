@@ -19,15 +19,13 @@ public final class Replica {
     public internal(set) var stateMachine: StateMachine
     /// `nil` does all work at once.
     public var budget: (any TurnBudget)?
-    /// The bytes that the disk has left beyond the log's reserve, as the owner last measured them.
-    public var freeDiskBytes: UInt64 = .max
     var unapplied: ApplyQueue = ApplyQueue()
     var disk = DiskQueue()
     var storage: Storage
     var snapshots: Snapshots
     var snapshotTransfers = SnapshotTransfers()
     var receiver = SnapshotReceiver()
-    let contents: Contents
+    public let chunks: ChunkStore
     /// The forming of a cluster, and the joining of an existing one. A node may try both; both are `nil` once it belongs to a cluster.
     var formation: FormationDriver?
     var clusterJoin: ClusterJoin?
@@ -82,7 +80,9 @@ public final class Replica {
     var sessionExpiry: SessionExpiry = SessionExpiry()
     var purge: PurgeUpkeep = PurgeUpkeep()
     var cleanup: Cleanup = Cleanup()
-    var archiver: Archiver = Archiver()
+    var archiver: Archiver
+    var promotionSerial: UInt64 = 1 << 62
+    var inventoryPurposes: [UInt64: InventoryPurpose] = [:]
     var promotionCheck: PromotionCheck = PromotionCheck()
     /// Set since `init`.
     var admission: Admission!
@@ -104,7 +104,8 @@ public final class Replica {
         isAddressExplicit = start.formation.isAddressExplicit
         log = start.log
         stateMachine = start.stateMachine
-        contents = Contents(start.chunks)
+        chunks = ChunkStore(start.chunks, identity: start.identity, settings: settings.chunks)
+        archiver = Archiver(store: chunks)
         snapshots = Snapshots(start.snapshot)
         raft = Raft(
             identity: start.identity, settings: settings.raft, hardState: start.hardState, log: start.engineLog,
@@ -166,7 +167,7 @@ public final class Replica {
         case .diskCompleted(let id): diskCompleted(id, now: now)
         case .diskStalled(let id, let completed, let reason): diskStalled(id, completed, reason: reason, now: now)
         case .logRead(let read, let bytes, let member): finishLogRead(read, bytes: bytes, member: member, now: now)
-        case .chunkJobDone(let id, let result): chunkJobDone(id, result, now: now)
+        case .chunkJobDone(let id, let result): stepChunks(.jobDone(result, id: id), now: now)
         case .leftoversFound(let paths): leftoversFound(paths)
         case .snapshotWritten(let result): snapshotWritten(result, now: now)
         case .snapshotNotWritten(let id, let reason): snapshotNotWritten(id, reason: reason, now: now)
@@ -210,8 +211,7 @@ public final class Replica {
         driveLeases(now: now, wallClock: wallClock)
         if wasLeader { expireSessions(now: now, wallClock: wallClock) }
         drivePurges(now: now, wallClock: wallClock)
-        driveContents(now: now)
-        driveArchiver(now: now, wallClock: wallClock)
+        driveChunks(now: now, wallClock: wallClock)
         resetFlowControl()
         proposeForwarded(now: now, wallClock: wallClock)
         reclaimForwards()
@@ -248,7 +248,7 @@ public final class Replica {
             snapshotTransferDeadline)
         let retried = min(
             storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,
-            corruptionCheckDeadline, tokenDeadline, flowControl.deadline, contents.deadline, history.deadline,
+            corruptionCheckDeadline, tokenDeadline, flowControl.deadline, chunks.deadline, history.deadline,
             purge.deadline, archiver.deadline,
             raft.isLeader ? min(leaseDeadline, upgradeDeadline, sessionExpiry.deadline) : .never)
         // A step that is due and could not be taken waits for another input.
@@ -281,7 +281,7 @@ public final class Replica {
     /// True when nothing waits for the disk, no client waits for an answer, and leadership is with another node or could not be transferred.
     public var isQuiet: Bool {
         disk.isIdle && !wantsSeal && writes.isEmpty && reads.isEmpty && leadershipTransfer.stopDeadline == nil
-            && contents.blockReads.isIdle
+            && !chunks.isReadingBlocks
     }
 
     // MARK: Messages

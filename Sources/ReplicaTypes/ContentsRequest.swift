@@ -20,7 +20,7 @@ public enum ContentsRequest: Sendable {
     case end(Transfer)
     /// Answered by `Answer.blocks`.
     case load([ArchivedBlock])
-    /// Spares all chunks of the state at this revision from this node's sweeps, until it is released.
-    case hold(revision: UInt64)
-    case release(revision: UInt64)
+    /// Spares all chunks of the state at this revision from this node's sweeps, until it is unpinned.
+    case pin(revision: UInt64)
+    case unpin(revision: UInt64)
 }

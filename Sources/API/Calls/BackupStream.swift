@@ -30,7 +30,7 @@ public final class BackupStream {
         encoder = SnapshotEncoder(state)
         guard includesPacks, state.contents.packCount > 0 else { return }
         contents = state.contents
-        replica.ask(.contents(.hold(revision: revision)), by: .nodeOperator) { _ in }
+        replica.ask(.contents(.pin(revision: revision)), by: .nodeOperator) { _ in }
     }
 
     public func next() -> Step {
@@ -57,6 +57,6 @@ public final class BackupStream {
     public func close() {
         (onReady, encoder) = (nil, nil)
         guard contents.take() != nil else { return }
-        replica.ask(.contents(.release(revision: revision)), by: .nodeOperator) { _ in }
+        replica.ask(.contents(.unpin(revision: revision)), by: .nodeOperator) { _ in }
     }
 }

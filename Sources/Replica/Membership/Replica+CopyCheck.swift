@@ -29,12 +29,7 @@ struct CopyCheck {
 }
 
 extension Replica {
-    /// The contents that this node lacks. The books of one whose state is wrong do not count.
-    var inventory: ChunkResponse {
-        isCorrupt
-            ? .missing
-            : .inventory(applied: stateMachine.lastApplied, missingBytes: UInt64(contents.ledger.missingBytes))
-    }
+    var inventory: ChunkResponse { chunks.inventory(applied: stateMachine.lastApplied, isCorrupt: isCorrupt) }
 
     func inventoryTold(by instance: InstanceID, _ response: ChunkResponse?) {
         guard membership.current?.copyCheck?.asked.remove(instance) != nil else { return }
@@ -66,7 +61,7 @@ extension Replica {
                 guard let instance = voter.instance, instance != identity.instance,
                     check.asked.insert(instance).inserted
                 else { continue }
-                ask(voter, .inventory, .inventory(instance))
+                askInventory(of: voter, for: .copyCheck(instance))
             }
         }
         membership.current?.copyCheck = check

@@ -114,7 +114,7 @@ extension Replica {
                 record.note(inventory, now: now)
             } else if now >= record.nextRequest, !raft.isSilent(voter.number, now: now) {
                 record.nextRequest = .never
-                ask(voter, .inventory, .audit(instance, epoch: audit.epoch))
+                askInventory(of: voter, for: .audit(instance, epoch: audit.epoch))
             } else if raft.isSilent(voter.number, now: now) {
                 record.reset(requiredIndex: raft.commitIndex)
             }

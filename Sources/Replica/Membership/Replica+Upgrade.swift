@@ -51,7 +51,7 @@ extension Replica {
     private var isUpgradeDue: Bool {
         stateMachine.logContents < storage.logContents && storage.logContents >= .upgrades && raft.isLeader
             && !isStopping
-            && (raft.configuration.members.count > 1 || stateMachine.hasLeases || contents.ledger.count > 0
+            && (raft.configuration.members.count > 1 || stateMachine.hasLeases || chunks.hasChunks
                 || stateMachine.countsEtcdRevisions || stateMachine.sessionLogCount > 0)
             && !writes.isWaiting(upgrade.write)
     }

@@ -77,8 +77,9 @@ extension Replica {
         let isUnfinished = stateMachine.purges.isRequested || purge.packs.obstacle != nil
         guard isNew || isUnfinished && now >= purge.packs.retryAt, waited >= settings.purge.delayMilliseconds,
             mayAttempt(purge.run), now >= purge.run.nextAttempt
-        else { return archiver.purgePass = nil }
-        guard let pass = rewritePacks(before: mark.index, now: now) else { return }
+        else { return archiver.cancelPurgePass() }
+        followLeadership(now: now)
+        guard let pass = archiver.rewritePacks(before: mark.index, in: stateMachine) else { return }
         let isPartial = pass.failure != nil
         purge.packs = (pass.failure, now.advanced(byMilliseconds: 2 * settings.purge.delayMilliseconds))
         guard isNew || !isPartial else { return }
@@ -113,15 +114,16 @@ extension Replica {
         switch erasure.stage {
         case .log:
             if let obstacle = removeFiles(through: erasure.purge.entry, now: now) { return obstacle }
-            purge.erasure?.stage = .chunksInFlight(contents.fetches.ids + contents.writer.ids)
+            purge.erasure?.stage = .chunksInFlight(chunks.chunksInFlight)
         case .chunksInFlight(let ids):
-            let remaining = ids.filter { contents.fetches.isRunning($0) || contents.writer.bytes(of: $0) != nil }
+            let remaining = ids.filter(chunks.isInFlight)
             purge.erasure?.stage = remaining.isEmpty ? .garbage : .chunksInFlight(remaining)
             guard remaining.isEmpty else { return "it is receiving heap contents" }
-            contents.ledger.noteGarbageToPurge()
-            contents.wake()
+            chunks.purgeGarbage()
         case .garbage:
-            if contents.ledger.hasGarbageToPurge || contents.writer.isRemoving { return garbageObstacle }
+            if let obstacle = chunks.purgeObstacle(hasBackupPins: !stateMachine.backups.holds.isEmpty) {
+                return obstacle
+            }
             if stateMachine.historyStatus.evictedBytes > 0, stateMachine.keyspace.eventFloor < erasure.historyFloor {
                 return "it keeps history for running etcd watches"
             }
@@ -145,14 +147,6 @@ extension Replica {
         guard case .leftovers = purge.erasure?.stage else { return }
         purge.status.leftovers = paths
         purge.erasure?.stage = paths.isEmpty ? .done : .leftovers(isListing: false)
-    }
-
-    private var garbageObstacle: String {
-        if let failure = contents.writer.removalFailure { return "it cannot remove heap contents: \(failure)" }
-        if !stateMachine.backups.holds.isEmpty || !contents.sweeps.heldRevisions.isEmpty {
-            return "a running backup holds deleted heap contents"
-        }
-        return "it is removing deleted heap contents, which waits for running uploads and downloads"
     }
 
     private func purgeTrouble(now: Instant) -> Trouble? {

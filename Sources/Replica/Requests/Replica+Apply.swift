@@ -106,7 +106,7 @@ extension Replica {
         noteGrants(now: now)
         if case .contents(let change) = outcome { contentsApplied(change) }
         if case .session = outcome { commitNotices.isDue = true }
-        if case .backup = outcome { contents.wake() }
+        if case .backup = outcome { chunks.wake() }
         while let proposal = proposals.take(at: entry.index) {
             if proposal.index == entry.index, proposal.term == entry.term, let outcome {
                 if case .token = outcome {

@@ -6,7 +6,9 @@ import StateMachine
 
 extension Replica {
     func handleClientRequest(_ request: ClientRequest, now: Instant) {
-        if case .contents(let step) = request.body, step.isCleanup { return handle(step, id: request.id, now: now) }
+        if case .contents(let step) = request.body, step.isCleanup {
+            return stepChunks(.client(step, request.id), now: now)
+        }
         guard !refusesClients else {
             return answer(.failed(.unavailable(reason: "node \(identity.nodeID) is shutting down")), to: request.id)
         }
@@ -18,7 +20,7 @@ extension Replica {
         switch request.body {
         case .write(let operation, let key): startWrite(operation, key: key, for: request.id, now: now)
         case .read(let query, let consistency): startRead(request.id, query, consistency, now: now)
-        case .contents(let step): handle(step, id: request.id, now: now)
+        case .contents(let step): stepChunks(.client(step, request.id), now: now)
         }
     }
 
@@ -104,7 +106,7 @@ extension ContentsRequest {
     /// True if it must be executed even while the node serves no clients.
     fileprivate var isCleanup: Bool {
         switch self {
-        case .end, .release: true
+        case .end, .unpin: true
         default: false
         }
     }

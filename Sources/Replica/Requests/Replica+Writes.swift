@@ -114,7 +114,8 @@ extension Replica {
     /// Ends a write that was carried out, now or when it was first asked for.
     func finishWrite(_ number: PendingWrites.Number, _ outcome: Outcome, now: Instant) {
         if case .contents(.notHeld(let sweep)) = outcome, let client = removeWrite(number)?.client {
-            return repeatUpload(of: client, under: sweep, now: now)
+            chunks.retryUpload(of: client, under: sweep, now: now)
+            return executeChunkOutputs(now: now)
         }
         // Its client still waits, so a purge has redacted the outcome of an earlier copy.
         if case .superseded = outcome {
@@ -130,6 +131,7 @@ extension Replica {
     private func removeWrite(_ number: PendingWrites.Number) -> PendingWrites.Write? {
         guard let write = writes.remove(number) else { return nil }
         if let sequence = write.sequence { forwards.sequences.complete(sequence) }
+        if let client = write.client, write.operation.isUpload { chunks.writeEnded(of: client) }
         return write
     }
 

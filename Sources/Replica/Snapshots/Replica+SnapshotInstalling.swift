@@ -29,8 +29,7 @@ extension Replica {
         receiver.phase = .installing
         startLogJob(.install, installOperations(state), now: now)
         snapshots.abandonWaiting()
-        contents.ledger.replace(by: prepared.ledger, rebasedOn: state)
-        contents.wake()
+        chunks.install(prepared.ledger, rebasedOn: state)
         stateMachine = state
         unapplied = ApplyQueue()
         history.release = nil

@@ -139,10 +139,10 @@ extension Replica {
         receiver.trouble = nil
         if receiver.offset == key.size {
             receiver.phase = .loading(id: receiver.nextLoad)
-            contents.ledger.trackChanges(true)
             effects.append(
                 .loadSnapshot(
-                    SnapshotLoad(id: receiver.nextLoad, path: SnapshotFile.receivingPath, ledger: contents.ledger)))
+                    SnapshotLoad(id: receiver.nextLoad, path: SnapshotFile.receivingPath, ledger: chunks.beginRebase()))
+            )
             receiver.nextLoad += 1
         }
         answer(.received(offset: receiver.offset), to: header, token: token)

@@ -54,7 +54,9 @@ extension Replica {
     }
 
     func diskCompleted(_ id: DiskJob.ID, now: Instant) {
-        storage.running[id] = nil
+        if storage.running.removeValue(forKey: id)?.jobClass == .contents {
+            return stepChunks(.diskCompleted, now: now)
+        }
         if id == preparationJob {
             preparationJob = nil
             storage.preparationFinished()
@@ -65,9 +67,7 @@ extension Replica {
             if work.restarts, !isStopping { effects.append(.restart) }
             return startNextSideJob()
         }
-        guard disk.inFlight?.id == id else {
-            return id == contents.writer.job?.id ? chunkWritesCompleted(now: now) : chunkWritten(id)
-        }
+        guard disk.inFlight?.id == id else { return chunkWritten(id) }
         if id == storage.stalledLogJob { storage.stalledLogJob = nil }
         let (work, released) = disk.completed(id)
         switch work {

@@ -77,7 +77,7 @@ extension Replica {
             // A part of a segment only takes space.
             let cleanUp = log.preparationFailed()
             if completed > 0, !cleanUp.isEmpty { emitJob(.preparation, cleanUp) }
-        case .contents: chunkWritesStalled(job, completed: completed, reason: reason, now: now)
+        case .contents: stepChunks(.diskStalled(job.operations, completed: completed, reason: reason), now: now)
         case .bulk: chunkStalled(job, completed: completed, reason: reason)
         // Another preparation job is one that removes a file: some file systems need space for that, too.
         case .log, .side, .preparation:

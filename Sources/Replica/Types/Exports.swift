@@ -1,3 +1,4 @@
-// These two are targets of their own so that the APIs compile without `Replica` (docs/decisions/0032-build-time.md).
+// The last two are targets of their own so that the APIs compile without `Replica` (docs/decisions/0032-build-time.md).
+@_exported public import Chunks
 @_exported public import Diagnostics
 @_exported public import ReplicaTypes

@@ -77,6 +77,13 @@ public struct ReplicaSettings: Sendable {
     /// The cluster to join; `nil` if this node forms one with its peers.
     public var join: JoinSettings?
 
+    var chunks: ChunkSettings {
+        ChunkSettings(
+            contents: contents, archive: archive, heartbeatMilliseconds: raft.heartbeatIntervalMilliseconds,
+            retryMilliseconds: retryDelayMilliseconds, stallRetryMilliseconds: stallRetryMilliseconds,
+            packScanMilliseconds: purge.delayMilliseconds)
+    }
+
     public init(raft: RaftSettings, log: SegmentedLog.Settings) {
         self.raft = raft
         self.log = log

@@ -3,6 +3,7 @@ import Simulation
 import StateMachine
 import Testing
 
+@testable import Chunks
 @testable import Replica
 
 /// Moments that chance seldom meets. The simulation's five sentences are checked throughout.
@@ -116,7 +117,7 @@ import Testing
         simulation.nodes[other].diskMicroseconds = 200_000...200_000
         _ = simulation.submit(.write(.contents(.sweep(after: 1))), to: leader)
         let replica = try simulation.replica(other)
-        try #require(simulation.run(withinMilliseconds: 2000) { replica.contents.writer.job != nil })
+        try #require(simulation.run(withinMilliseconds: 2000) { replica.chunks.writer.job != nil })
         try #require(simulation.nodes[other].disk.holds(.simulated(last)))
         try expect(.contents(.add(last, to: 2)), at: other, "done")
         simulation.run(forMilliseconds: 2000)

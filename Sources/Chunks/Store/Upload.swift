@@ -1,14 +1,15 @@
 import Raft
+import ReplicaTypes
 import StateMachine
 
-/// The contents of a heap on their way from a client of this node to the disks of a majority.
+/// The chunks of a heap, or the packs of a batch, on their way from this node to the disks of a majority.
 final class Upload {
     /// A chunk that is in memory until a majority holds it.
     final class Part {
         let bytes: [UInt8]
         /// The request that waits for that.
         let request: ClientRequest.ID?
-        /// `nil` until a worker has made it.
+        /// `nil` until a worker has computed it.
         var digest: ContentDigest?
         /// The number of chunks up to and including this one; `nil` until it is among them.
         var end: Int?
@@ -21,60 +22,75 @@ final class Upload {
 
     /// The entry that is logged at the end.
     struct Write {
+        enum Phase {
+            case waiting
+            /// The store's owner has it, and answers the request.
+            case started
+            case ended
+        }
+
         let request: ClientRequest.ID
         let operation: Operation
         let key: IdempotencyKey?
-        /// Its number among the pending writes, once it is one.
-        var number: PendingWrites.Number?
-        var notBefore = Instant.zero
+        var phase: Phase = .waiting
+        var notBefore: Instant = .zero
     }
 
     /// The progress of one member. Chunks are counted from the first on.
     struct Holder {
         enum Obstacle {
-            case noRoom(reason: String)
-            case silent
+            case noSpace(reason: String)
+            case unreachable
         }
 
-        /// The chunks that it was asked for, and those that it has promised under the upload's sweep.
-        var asked = 0
-        private(set) var held = 0
-        /// The most that it has promised under any sweep.
-        private(set) var everHeld = 0
-        /// Places beyond `held` that it has promised.
+        /// The chunks that it was asked to hold, and those that it holds under the upload's sweep.
+        var requested: Int = 0
+        private(set) var held: Int = 0
+        /// The most that it has held under any sweep.
+        private(set) var everHeld: Int = 0
+        /// Positions beyond `held` that it holds.
         private var ahead: Set<Int> = []
-        /// Answers to questions of earlier rounds do not count.
-        private(set) var round = 0
+        /// Responses to requests of earlier rounds do not count.
+        private(set) var round: Int = 0
         private(set) var obstacle: Obstacle?
-        private(set) var pauseEnd = Instant.zero
+        private(set) var pauseEnd: Instant = .zero
 
-        mutating func confirm(_ place: Int) {
-            ahead.insert(place)
+        mutating func confirm(_ position: Int) {
+            ahead.insert(position)
             while ahead.remove(held) != nil { held += 1 }
-            if held > everHeld { (everHeld, obstacle) = (held, nil) }
+            guard held > everHeld else { return }
+            everHeld = held
+            obstacle = nil
         }
 
-        /// It has not confirmed a chunk: from there on it is asked as for the first time.
+        /// It has not confirmed a chunk: the following requests are no renewals.
         mutating func fail(_ obstacle: Obstacle, until end: Instant) {
-            (self.obstacle, pauseEnd, everHeld) = (obstacle, end, held)
+            self.obstacle = obstacle
+            pauseEnd = end
+            everHeld = held
             restart(at: held)
         }
 
         /// Begins another round at this chunk.
-        mutating func restart(at place: Int) { (asked, held, ahead, round) = (place, place, [], round + 1) }
+        mutating func restart(at position: Int) {
+            requested = position
+            held = position
+            ahead = []
+            round += 1
+        }
     }
 
-    /// A question to a holder.
-    struct Ticket {
+    /// A request to a holder.
+    struct HoldRequest {
         let upload: Upload
         let holder: InstanceID
-        let place: Int
+        let position: Int
         let round: Int
         /// The bytes that it takes of the window.
         let weight: Int
     }
 
-    /// Rises with every upload of this node.
+    /// Increases with every upload of this node.
     let number: UInt64
     /// `nil` for an upload of one request.
     let transfer: ContentsRequest.Transfer?
@@ -82,15 +98,15 @@ final class Upload {
     var chunks: [Chunk] = []
     var digest: ContentDigest?
     var write: Write?
-    /// True for the archiver's packs.
-    var isArchive: Bool = false
+    /// True for packs. Their submitter logs them, and ends the upload.
+    var isPacks: Bool = false
     /// Looked up; iterated only where the order does not show.
     var holders: [InstanceID: Holder] = [:]
-    /// The sweep under which all promises in `holders` were asked for.
+    /// The sweep under which all holds in `holders` were requested.
     private(set) var sweep: UInt64 = 0
     /// The time since which its client has waited without progress.
-    var waitingSince = Instant.zero
-    /// The answer to all further requests, once it has ended.
+    var waitingSince: Instant = .zero
+    /// The response to all further requests, once it has ended.
     var ending: Answer?
 
     init(number: UInt64, transfer: ContentsRequest.Transfer?) {
@@ -100,14 +116,14 @@ final class Upload {
 
     var isAwaited: Bool { !parts.isEmpty || write != nil }
 
-    /// Has all promises asked for again if there was a sweep since: so a slow upload lives through any number of them.
+    /// Requests all holds again after a sweep, so that a slow upload survives any number of them.
     func renew(under latest: UInt64) {
         guard latest > sweep else { return }
         sweep = latest
         for instance in holders.keys { holders[instance]?.restart(at: 0) }
     }
 
-    /// The members that have promised the first `count` chunks.
+    /// The members that hold the first `count` chunks.
     func holders(of count: Int, in configuration: Configuration) -> [InstanceID] {
         configuration.members.compactMap(\.instance).filter { holders[$0]?.held ?? 0 >= count }
     }
@@ -119,25 +135,25 @@ final class Upload {
 
 /// The uploads at this node.
 struct Uploads {
-    /// The questions to one member that are not answered. Their limit bounds its memory, and the wait of a small upload.
+    /// The requests in flight to one member. Their limit bounds its memory, and the wait of a small upload.
     struct Window {
-        static let maximumCount = 64
-        static let maximumBytes = 8 << 20
+        static let maximumCount: Int = 64
+        static let maximumBytes: Int = 8 << 20
 
-        var count = 0
-        var bytes = 0
+        var count: Int = 0
+        var bytes: Int = 0
         /// The number of the upload that had the last turn.
         var last: UInt64 = 0
     }
 
-    /// No further upload is begun while there are so many, or their parts have so many bytes.
-    static let maximumCount = 2048
-    static let maximumBytes = 192 << 20
+    /// No further upload starts while there are so many, or their parts have so many bytes.
+    static let maximumCount: Int = 2048
+    static let maximumBytes: Int = 192 << 20
 
     /// Ascending by number.
     var all: [Upload] = []
     /// The size of all parts.
-    var byteCount = 0
+    var byteCount: Int = 0
     /// Looked up.
     var windows: [InstanceID: Window] = [:]
     /// The bytes of all parts, and how many parts have them; looked up.
@@ -145,7 +161,7 @@ struct Uploads {
 
     func bytes(of id: Chunk.ID) -> [UInt8]? { inMemory[id]?.bytes }
 
-    /// Makes chunks of the parts whose digests have come, in their order. An empty part is no chunk.
+    /// Makes chunks of the parts whose digests are known, in their order. An empty part is no chunk.
     mutating func takeDigests(of upload: Upload) {
         for part in upload.parts where part.end == nil {
             guard let digest = part.digest else { return }

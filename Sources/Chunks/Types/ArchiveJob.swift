@@ -1,7 +1,7 @@
 public import Raft
 public import StateMachine
 
-/// Work on archived entries that takes too long for the replica's thread.
+/// Work on archived entries that takes too long for the event loop.
 public enum ArchiveJob: Sendable {
     /// Reads blocks from `packs`, or else from this node's files.
     case load([ArchivedBlock], packs: [Chunk.ID: [UInt8]])
@@ -40,7 +40,7 @@ public enum ArchiveJob: Sendable {
     ) -> LoadedBlocks {
         var loaded: LoadedBlocks = [:]
         for block in blocks {
-            // discarded: the replica then verifies the whole pack, and reports the error
+            // discarded: the store then verifies the whole pack, and reports the error
             loaded[block.id] = try? LoadedBlock(block) { extent in
                 if let pack = packs[extent.pack] { return Array(pack[extent.range.clamped(to: pack.indices)]) }
                 return try image.read(
@@ -49,18 +49,4 @@ public enum ArchiveJob: Sendable {
         }
         return loaded
     }
-}
-
-/// The settings for archived entries. Times are in milliseconds.
-public struct ArchiveSettings: Sendable {
-    /// False for `--archive-after never`. Existing packs are still read and rewritten.
-    public var isEnabled: Bool = true
-    /// `--archive-after`; `nil` archives only under memory pressure.
-    public var idleMilliseconds: UInt64?
-    public var limits: ArchiveLimits = ArchiveLimits()
-    /// The least time between two scans of the logs.
-    public var scanMilliseconds: UInt64 = 100
-    /// The bytes of loaded blocks from which on further reads wait, and the longest wait.
-    public var maxLoadedBytes: Int = 128 << 20
-    public var readTimeoutMilliseconds: UInt64 = 30_000
 }

@@ -3,9 +3,6 @@ import StateMachine
 
 /// The check before a learner is promoted: a majority of the next voters must have every pack.
 struct PromotionCheck {
-    /// The least time between two batches of the archiver meanwhile, in heartbeats.
-    fileprivate static let pauseHeartbeats: UInt64 = 6
-
     /// The last applied index at which each member lacked no chunk, unless it has lacked one since. Looked up.
     fileprivate var completeAt: [InstanceID: LogIndex] = [:]
     fileprivate var asked: Set<InstanceID> = []
@@ -20,13 +17,13 @@ extension Replica {
         }
         followLeadership(now: now)
         let members = raft.configuration.members.filter { !$0.isLearner || $0.isToBePromoted }
-        guard mayHavePacks else { return raft.step(.unpromotable([]), now: now) }
+        guard archiver.mayHavePacks(in: stateMachine) else { return raft.step(.unpromotable([]), now: now) }
         notePacks(inventory, of: identity.instance)
         if now >= promotionCheck.nextRequest {
             promotionCheck.nextRequest = now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds / 2)
             for member in members where member.instance != identity.instance {
                 guard let instance = member.instance, promotionCheck.asked.insert(instance).inserted else { continue }
-                ask(member, .inventory, .promotion(instance))
+                askInventory(of: member, for: .promotion(instance))
             }
         }
         let held = members.map(\.number).filter { number in
@@ -40,16 +37,9 @@ extension Replica {
     /// Chunks that no member has do not count, or they would prevent every promotion.
     func notePacks(_ response: ChunkResponse?, of instance: InstanceID) {
         promotionCheck.asked.remove(instance)
-        guard case .inventory(let applied, let missing) = response, missing <= contents.repair.lostBytes else {
+        guard case .inventory(let applied, let missing) = response, missing <= chunks.lostBytes else {
             return promotionCheck.completeAt[instance] = nil
         }
         promotionCheck.completeAt[instance] = applied
-    }
-
-    /// True while the members get time to confirm the last batch. Continuous archiving would starve a promotion.
-    func isAwaitingPromotion(now: Instant) -> Bool {
-        let pause = PromotionCheck.pauseHeartbeats * settings.raft.heartbeatIntervalMilliseconds
-        return now.milliseconds(since: archiver.lastEntry.at) < pause
-            && raft.configuration.members.contains { $0.isToBePromoted && !raft.isSilent($0.number, now: now) }
     }
 }

@@ -1,35 +1,36 @@
 import Bytes
-import Raft
-import StateMachine
+public import Raft
+public import StateMachine
 
-/// The books of `contents/`: which chunks the state names, and which this disk has. What is missing and what is garbage follows.
-struct ChunkLedger: Sendable {
+/// The index of `contents/`: the chunks that the state refers to, and those that this disk has. A chunk that is only
+/// among the former is *missing*, and one that is only among the latter is *garbage*.
+public struct ChunkLedger: Sendable {
     struct Entry: Sendable {
         enum File: Sendable {
             case absent
-            /// Whole, and its name is synced.
+            /// Complete, and fsynced with its directory.
             case durable
-            /// There may be a file, which is of no use. It stays until a good one replaces it, or it is garbage.
-            case doubtful
+            /// There may be a file, but it is corrupt or not fsynced. It stays until it is replaced or collected.
+            case unusable
         }
 
         var size: Int
-        /// The places in heaps at which it stands.
-        var references = 0
-        var file = File.absent
-        /// True from the moment its bytes wait for the disk until that has them.
-        var isBeingWritten = false
-        /// The last sweep under which it was written, promised, in use, or let go.
+        /// The number of times that heaps refer to it.
+        var references: Int = 0
+        var file: File = .absent
+        /// True while it is queued for the disk, or being written.
+        var isBeingWritten: Bool = false
+        /// The last sweep under which it was written, held, pinned or last referred to.
         var mark: UInt64 = 0
-        /// The time at which the file was last written, or found good.
-        var checkedAt: Instant?
+        /// The time at which the file was last written or verified.
+        var verifiedAt: Instant?
         /// No heap had it before the first of these revisions and, if it is garbage, none since the second.
-        var namedAt: UInt64 = .max
+        var referencedAt: UInt64 = .max
         var releasedAt: UInt64 = 0
 
         var isMissing: Bool { references > 0 && file != .durable }
         var isGarbage: Bool { references == 0 && file != .absent }
-        var takesRoom: Bool { file != .absent || isBeingWritten }
+        var takesSpace: Bool { file != .absent || isBeingWritten }
     }
 
     /// The chunks of one bucket. Growing, copying or scanning a shard fits into a turn.
@@ -49,16 +50,18 @@ struct ChunkLedger: Sendable {
     private var leastMark: UInt64 = 0
     /// The chunks that have changed since a copy was taken for ``rebased(on:)``; `nil` if there is none.
     private var changed: Set<Chunk.ID>?
-    /// Chunks that were missing when they were put here, the oldest first.
-    var wanted = FIFO<Chunk.ID>()
-    /// The room that all files take, and that of garbage, in bytes of whole blocks.
-    private(set) var usedBytes = 0
-    private(set) var garbageBytes = 0
-    /// The sum of the sizes of what is missing.
-    private(set) var missingBytes = 0
+    /// The queue for repair, oldest first. Its chunks may have arrived since.
+    var wanted: FIFO<Chunk.ID> = FIFO()
+    /// The space that all files take, and the part of it that is garbage, in bytes of whole blocks.
+    private(set) var usedBytes: Int = 0
+    private(set) var garbageBytes: Int = 0
+    /// The size of the missing chunks.
+    private(set) var missingBytes: Int = 0
 
-    /// The room of a file: file systems give it in blocks of 4 KiB.
-    static func room(for size: Int) -> Int { max(1, (size + 4095) / 4096) * 4096 }
+    var liveBytes: Int { usedBytes - garbageBytes }
+
+    /// File systems allocate blocks of 4 KiB.
+    static func space(for size: Int) -> Int { max(1, (size + 4095) / 4096) * 4096 }
 
     subscript(id: Chunk.ID) -> Entry? { shards[Int(id.bucket)].entries[id] }
 
@@ -78,30 +81,37 @@ struct ChunkLedger: Sendable {
         let shard: Int = Int(id.bucket)
         if new.isGarbage { shards[shard].garbage.insert(id) } else if old.isGarbage { shards[shard].garbage.remove(id) }
         if old.isGarbage, !new.isGarbage { shards[shard].toPurge.remove(id) }
-        let isKept: Bool = new.references > 0 || new.takesRoom
+        let isKept: Bool = new.references > 0 || new.takesSpace
         shards[shard].entries[id] = isKept ? new : nil
         count += (isKept ? 1 : 0) - (known == nil ? 0 : 1)
         changed?.insert(id)
     }
 
     private mutating func add(_ entry: Entry, times: Int) {
-        if entry.takesRoom { usedBytes += times * ChunkLedger.room(for: entry.size) }
-        if entry.isGarbage { garbageBytes += times * ChunkLedger.room(for: entry.size) }
+        if entry.takesSpace { usedBytes += times * ChunkLedger.space(for: entry.size) }
+        if entry.isGarbage { garbageBytes += times * ChunkLedger.space(for: entry.size) }
         if entry.isMissing { missingBytes += times * entry.size }
     }
 
-    // MARK: What the state names
+    /// - Complexity: O(chunks).
+    var hasCorrectSums: Bool {
+        var sums: ChunkLedger = ChunkLedger()
+        for entry in shards.lazy.flatMap(\.entries.values) { sums.add(entry, times: 1) }
+        return (sums.usedBytes, sums.garbageBytes, sums.missingBytes) == (usedBytes, garbageBytes, missingBytes)
+    }
 
-    mutating func name(_ chunks: [Chunk], at revision: UInt64) {
+    // MARK: References
+
+    mutating func addReferences(to chunks: [Chunk], at revision: UInt64) {
         for chunk in chunks {
             change(chunk.id, size: chunk.size) {
                 $0.references += 1
-                $0.namedAt = min($0.namedAt, revision)
+                $0.referencedAt = min($0.referencedAt, revision)
             }
         }
     }
 
-    mutating func release(_ chunks: [Chunk], at revision: UInt64, under sweep: UInt64) {
+    mutating func removeReferences(to chunks: [Chunk], at revision: UInt64, under sweep: UInt64) {
         for chunk in chunks {
             change(chunk.id) {
                 $0.mark = max($0.mark, sweep)
@@ -115,7 +125,7 @@ struct ChunkLedger: Sendable {
     private mutating func assumeUse(until revision: UInt64) {
         for shard in shards.indices {
             for place in shards[shard].entries.values.indices {
-                shards[shard].entries.values[place].namedAt = 0
+                shards[shard].entries.values[place].referencedAt = 0
                 shards[shard].entries.values[place].releasedAt = revision
             }
         }
@@ -128,7 +138,7 @@ struct ChunkLedger: Sendable {
 
     /// This ledger with the references of another state.
     /// - Complexity: O(chunks); too much for the event loop.
-    func rebased(on state: StateMachine) -> ChunkLedger {
+    public func rebased(on state: StateMachine) -> ChunkLedger {
         var ledger: ChunkLedger = self
         ledger.changed = nil
         for shard in shards {
@@ -140,7 +150,7 @@ struct ChunkLedger: Sendable {
             }
         }
         ledger.wanted = FIFO()
-        for (_, stored) in state.contents.all { ledger.name(stored.manifest.chunks, at: 0) }
+        for (_, stored) in state.contents.all { ledger.addReferences(to: stored.manifest.chunks, at: 0) }
         ledger.assumeUse(until: state.lastApplied)
         return ledger
     }
@@ -154,9 +164,9 @@ struct ChunkLedger: Sendable {
             ledger.change(id, size: current?.size) {
                 $0.file = current?.file ?? .absent
                 $0.isBeingWritten = current?.isBeingWritten ?? false
-                $0.checkedAt = current?.checkedAt
+                $0.verifiedAt = current?.verifiedAt
                 $0.mark = max($0.mark, current?.mark ?? 0, state.contents.sweep)
-                $0.namedAt = 0
+                $0.referencedAt = 0
                 $0.releasedAt = state.lastApplied
             }
         }
@@ -172,7 +182,7 @@ struct ChunkLedger: Sendable {
         if let mark = self[id]?.mark, mark < sweep { change(id) { $0.mark = sweep } }
     }
 
-    mutating func markGarbage(_ sweep: UInt64) {
+    mutating func markAll(_ sweep: UInt64) {
         leastMark = max(leastMark, sweep)
     }
 
@@ -183,26 +193,28 @@ struct ChunkLedger: Sendable {
         for shard in shards.indices { shards[shard].toPurge = shards[shard].garbage }
     }
 
-    /// Takes back a chunk whose file could not be removed.
+    /// Restores the entry of a chunk whose file could not be removed.
     mutating func noteFailedRemoval(of id: Chunk.ID) {
-        change(id, size: self[id]?.size ?? 0) { $0.file = .doubtful }
+        change(id, size: self[id]?.size ?? 0) { $0.file = .unusable }
         if self[id]?.isGarbage == true { shards[Int(id.bucket)].toPurge.insert(id) }
     }
 
-    /// The one rule for removal: no heap names the chunk, two sweeps have come since its mark, and no backup may need
+    /// The one rule for removal: no heap refers to the chunk, two sweeps have come since its mark, and no backup may need
     /// it.
-    func isRemovable(_ id: Chunk.ID, at sweep: UInt64, holds: [BackupState.Hold]) -> Bool {
+    func isRemovable(_ id: Chunk.ID, at sweep: UInt64, pins: [BackupState.Hold]) -> Bool {
         guard let entry = self[id], entry.isGarbage, !entry.isBeingWritten, sweep >= max(entry.mark, leastMark) + 2
         else {
             return false
         }
-        return !holds.contains {
-            entry.namedAt <= $0.revisions.upperBound && entry.releasedAt > $0.revisions.lowerBound
+        return !pins.contains {
+            entry.referencedAt <= $0.revisions.upperBound && entry.releasedAt > $0.revisions.lowerBound
         }
     }
 
     func wasInUse(_ id: Chunk.ID, atAnyOf revisions: [UInt64]) -> Bool {
-        revisions.contains { revision in self[id].map { $0.namedAt <= revision && revision < $0.releasedAt } ?? false }
+        revisions.contains { revision in
+            self[id].map { $0.referencedAt <= revision && revision < $0.releasedAt } ?? false
+        }
     }
 
     /// Ascending.
@@ -210,13 +222,14 @@ struct ChunkLedger: Sendable {
 }
 
 extension ChunkLedger {
-    /// Lists the folder at a start. Files of other names are left alone.
-    /// - Returns: also the operations that remove unfinished files and make the names durable. The books count once these are done.
-    static func recover(
+    /// Lists the directory at startup. Files with other names are left alone.
+    /// - Returns: also the operations that remove unfinished files and make the names durable. The ledger is
+    ///   valid once they are done.
+    public static func recover(
         from image: some DirectoryImage, _ state: StateMachine
     ) throws(DiskReadFailure) -> (ChunkLedger, repairs: [DiskOperation]) {
         var ledger = ChunkLedger()
-        for (_, stored) in state.contents.all { ledger.name(stored.manifest.chunks, at: 0) }
+        for (_, stored) in state.contents.all { ledger.addReferences(to: stored.manifest.chunks, at: 0) }
         let names = try image.names(in: ChunkFile.directory)
         for id in names.compactMap(ChunkFile.parse) {
             let size =

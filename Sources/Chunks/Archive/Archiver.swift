@@ -1,0 +1,235 @@
+public import Diagnostics
+public import Raft
+import ReplicaTypes
+public import StateMachine
+
+/// The leader's work of moving entries into packs, and of rewriting packs, one batch at a time (decision 0047).
+///
+/// It has the ``ChunkStore`` run its jobs, reads and uploads, and collects their results in its own turn.
+public struct Archiver {
+    public enum Output {
+        /// Logs a batch, if the owner permits it. ``Archiver/proposed(at:now:)`` follows on success.
+        case propose(Operation)
+        case report(Report)
+    }
+
+    /// The rewriting of every pack that has deleted entries, before the purge of a mark.
+    public struct PurgePass {
+        let mark: LogIndex
+        var hasBegun: Bool = false
+        /// The reason why some pack still has deleted entries.
+        public internal(set) var failure: String?
+    }
+
+    /// The logs that are to be archived, and when to look for more.
+    struct LogScan {
+        var queue: ArraySlice<[UInt8]> = []
+        var next: Instant = .zero
+        /// The same for `--archive-after`, which may wait longer.
+        var nextIdle: Instant = .zero
+    }
+
+    /// The packs that are to be rewritten, and when to look for more.
+    struct PackScan {
+        var queue: ArraySlice<Chunk.ID> = []
+        var isRunning: Bool = false
+        var next: Instant = .zero
+        /// The figures at the last scan that found nothing. While they stay the same, no scan runs.
+        var figures: [Int] = []
+    }
+
+    /// The step that is in progress: a scan, or a part of a batch.
+    struct Batch {
+        enum Phase {
+            case idle
+            /// A worker or a read has it.
+            case working(Tickets.Ticket)
+            case uploading(ArchiveCommand, Upload)
+            case committing(ArchiveCommand, Upload)
+        }
+
+        var phase: Phase = .idle
+        var phaseStart: Instant = .zero
+        /// The packs that the running or last batch rewrites; empty if it archives logs.
+        var sources: [Chunk.ID] = []
+        /// The blocks that the state machine rejected in the last batch; `nil` if it rejected the holds.
+        var rejectedBlocks: UInt64?
+        /// The earliest start of the next batch, unless that is urgent.
+        var next: Instant = .zero
+
+        var upload: Upload? {
+            switch phase {
+            case .uploading(_, let upload), .committing(_, let upload): upload
+            case .idle, .working: nil
+            }
+        }
+    }
+
+    /// Percentages of the state limit: archiving starts above the first and stops at the second. Above the third it no
+    /// longer waits for every voter.
+    static let startPercent: Int = 80
+    static let stopPercent: Int = 70
+    static let urgentPercent: Int = 90
+
+    let store: ChunkStore
+    /// The term of this node's leadership; 0 if it does not lead.
+    private var term: Term = 0
+    /// No later entry of the log adds packs, and the time since which that holds.
+    public private(set) var lastEntry: (index: LogIndex, at: Instant) = (0, .zero)
+    var logs: LogScan = LogScan()
+    var packs: PackScan = PackScan()
+    var batch: Batch = Batch()
+    var purgePass: PurgePass?
+    /// True from the start threshold down to the stop threshold.
+    var isUnderPressure: Bool = false
+    /// The free bytes that a waiting write needs.
+    var demand: Int = 0
+    /// The reason why the last attempt to archive logs failed.
+    public internal(set) var obstacle: String?
+    var outputs: [Output] = []
+
+    /// The time at which the next step is due.
+    public private(set) var deadline: Instant = .never
+    /// The size of the state above which it is due earlier, in bytes.
+    private var wakeBytes: Int = .max
+
+    public init(store: ChunkStore) { self.store = store }
+
+    var settings: ChunkSettings { store.settings }
+    var isIdle: Bool { if case .idle = batch.phase { true } else { false } }
+
+    /// - Parameter contentBytes: ``StateMachine/StateMachine/contentBytes``.
+    public func isDue(now: Instant, contentBytes: Int) -> Bool {
+        now >= deadline || contentBytes > wakeBytes || store.tickets.hasNews
+    }
+
+    public mutating func wake(at time: Instant = .zero) { deadline = min(deadline, time) }
+
+    public mutating func takeOutputs() -> [Output] {
+        defer { outputs = [] }
+        return outputs
+    }
+
+    /// Abandons the work of an earlier term. Its packs become garbage.
+    /// - Parameter term: 0 unless this node leads.
+    /// - Returns: true if the term has changed.
+    @discardableResult
+    public mutating func follow(term: Term, lastLogIndex: LogIndex, now: Instant) -> Bool {
+        guard term != self.term else { return false }
+        if let upload = batch.upload { store.endUpload(upload, .done) }
+        if case .working(let ticket) = batch.phase { store.tickets.cancel(ticket) }
+        self = Archiver(store: store)
+        self.term = term
+        lastEntry = (lastLogIndex, now)
+        return true
+    }
+
+    /// - Parameter leadership: is ignored unless this node leads.
+    public mutating func step(view: ClusterView, leadership: Leadership) {
+        deadline = .never
+        wakeBytes = .max
+        store.tickets.hasNews = false
+        guard term > 0, !view.isStopping, !view.isCorrupt(store.identity.instance), view.state.logContents >= .format8
+        else { return }
+        let turn: Turn = Turn(view: view, leadership: leadership)
+        advanceBatch(turn)
+        guard isIdle, view.state.lastApplied >= lastEntry.index else { return }
+        followPressure(turn)
+        guard !scanPacks(turn), !scanLogs(turn) else { return }
+        guard !logs.queue.isEmpty || !packs.queue.isEmpty else { return }
+        guard view.now >= batch.next || isUrgent(turn) || purgePass != nil else { return wake(at: batch.next) }
+        // Archiving and rewriting take turns.
+        if logs.queue.isEmpty || !packs.queue.isEmpty && batch.sources.isEmpty {
+            beginRewriting(turn)
+        } else {
+            beginArchiving(turn)
+        }
+    }
+
+    /// Takes the index of the entry of an ``Output/propose(_:)``.
+    public mutating func proposed(at index: LogIndex, now: Instant) {
+        guard case .uploading(let command, let upload) = batch.phase else {
+            preconditionFailure("entry \(index) has a batch that the archiver did not propose")
+        }
+        lastEntry = (index, now)
+        batch.rejectedBlocks = nil
+        batch.phase = .committing(command, upload)
+    }
+
+    /// Follows an applied entry about contents.
+    public mutating func apply(_ outcome: ContentsOutcome) {
+        if !isIdle { wake() }
+        if case .archived(let rejected) = outcome { batch.rejectedBlocks = rejected }
+    }
+
+    /// As leader: true if the state has packs, or may have once the whole log is applied.
+    public func mayHavePacks(in state: borrowing StateMachine) -> Bool {
+        state.contents.packCount > 0 || state.lastApplied < lastEntry.index
+    }
+
+    // MARK: Memory
+
+    /// The bytes of the state that archiving will free when they are needed.
+    public func reclaimableBytes(of state: borrowing StateMachine) -> Int {
+        settings.archive.isEnabled && state.logContents >= .format8 && obstacle == nil ? state.archivableBytes : 0
+    }
+
+    /// Makes space for a write that exceeds the state limit.
+    /// - Returns: false if that cannot succeed.
+    public mutating func requestSpace(for growth: Int, in state: borrowing StateMachine, limit: UInt64) -> Bool {
+        let reclaimable: Int = reclaimableBytes(of: state)
+        guard reclaimable > 0, state.contentBytes - reclaimable + growth <= limit else { return false }
+        demand = max(demand, growth)
+        wake()
+        return true
+    }
+
+    private mutating func followPressure(_ turn: Turn) {
+        let threshold: Int = turn.stateBytes(percent: Self.startPercent)
+        if turn.view.state.contentBytes > threshold || demand > 0 { isUnderPressure = true }
+        if isUnderPressure, excessBytes(turn) <= 0 {
+            isUnderPressure = false
+            demand = 0
+            logs.queue = []
+            obstacle = nil
+        }
+        if !isUnderPressure { wakeBytes = threshold }
+    }
+
+    func excessBytes(_ turn: Turn) -> Int {
+        let target: Int = min(turn.stateBytes(percent: Self.stopPercent), turn.stateBytes(percent: 100) - demand)
+        return turn.view.state.contentBytes - target
+    }
+
+    func isUrgent(_ turn: Turn) -> Bool {
+        turn.view.state.contentBytes > turn.stateBytes(percent: Self.urgentPercent) || demand > 0
+    }
+
+    // MARK: Purges
+
+    /// Has all packs with deleted entries rewritten.
+    /// - Returns: the pass, once it is over; the next call begins another.
+    public mutating func rewritePacks(before mark: LogIndex, in state: borrowing StateMachine) -> PurgePass? {
+        if purgePass?.mark != mark { purgePass = PurgePass(mark: mark) }
+        guard purgePass?.hasBegun == true else { return isIdle && !mayHavePacks(in: state) ? purgePass.take() : nil }
+        let isRewriting: Bool = packs.isRunning || !packs.queue.isEmpty || !isIdle && !batch.sources.isEmpty
+        return isRewriting ? nil : purgePass.take()
+    }
+
+    public mutating func cancelPurgePass() { purgePass = nil }
+}
+
+extension Archiver {
+    /// The inputs of one step.
+    struct Turn {
+        let view: ClusterView
+        let leadership: Leadership
+
+        var now: Instant { view.now }
+
+        /// True if a batch that needs all voters would wait in vain.
+        var lacksVoter: Bool { view.configuration.voters.contains { leadership.unreachable.contains($0.number) } }
+
+        func stateBytes(percent: Int) -> Int { Int(clamping: leadership.stateLimit) / 100 * percent }
+    }
+}

@@ -1,0 +1,149 @@
+public import Raft
+import StateMachine
+
+// The chunk store and the archiver know nothing of the replica. This file builds their view, and executes their outputs.
+extension Replica {
+    private func clusterView(now: Instant) -> ClusterView {
+        let obstacle: String? =
+            mayLog(format: .upgrades)
+            ? nil : raft.configuration.isEmpty ? unavailability(now: now) : upgradeNeed(.withUpgrades)
+        return ClusterView(
+            now: now, state: stateMachine, configuration: raft.configuration, leader: raft.leader?.instance,
+            hasCaughtUp: freshness.hasCaughtUp
+                || raft.isLeader && raft.hasCommittedInTerm && stateMachine.lastApplied >= raft.commitIndex,
+            isLagging: raft.leader != nil && staleness(now: now) != nil, isStopping: isStopping,
+            isRemoved: admission.isRemoved, contentsObstacle: obstacle)
+    }
+
+    func stepChunks(_ input: ChunkInput, now: Instant) {
+        chunks.step(input, view: clusterView(now: now))
+        executeChunkOutputs(now: now)
+    }
+
+    /// Once a turn, before writes are routed.
+    func driveChunks(now: Instant, wallClock: UInt64) {
+        if now >= chunks.deadline {
+            budget?.begin("maintenance of heap contents")
+            if !receiver.isPreparing { chunks.cancelRebase() }
+            stepChunks(.tick, now: now)
+            budget?.begin("replication")
+        }
+        guard archiver.isDue(now: now, contentBytes: admission.contentBytes) else { return }
+        budget?.begin("archiving")
+        followLeadership(now: now)
+        let leadership = Leadership(
+            unreachable: raft.progress.map(\.number).filter { raft.isSilent($0, now: now) },
+            isFencingUploads: isFencingUploads, stateLimit: admission.stateLimit, wallClock: wallClock)
+        archiver.step(view: clusterView(now: now), leadership: leadership)
+        executeChunkOutputs(now: now)
+        for output in archiver.takeOutputs() {
+            switch output {
+            case .report(let report): effects.append(.report(report))
+            case .propose(let operation):
+                if let index = propose(operation, now: now, wallClock: wallClock) {
+                    archiver.proposed(at: index, now: now)
+                }
+            }
+        }
+        if chunks.hasNewReads { needsFlush = true }
+        budget?.begin("replication")
+    }
+
+    func followLeadership(now: Instant) {
+        if archiver.follow(term: raft.isLeader ? raft.currentTerm : 0, lastLogIndex: raft.log.lastIndex, now: now) {
+            promotionCheck = PromotionCheck()
+        }
+    }
+
+    func executeChunkOutputs(now: Instant) {
+        for output in chunks.takeOutputs() {
+            switch output {
+            case .send(let request, let member, let id):
+                let channel: Channel = if case .hold = request { .hold } else { .fetch }
+                let message = PeerRequest(header: raft.header(for: member.instance ?? .none), body: .chunks(request))
+                effects.append(.send(message, to: address(of: member), channel, .chunks(id)))
+            case .reply(let response, let header, let token): reply(.chunks(response), to: header, token: token)
+            case .job(let job, let id): effects.append(.chunkJob(job, id: id))
+            case .disk(let operations): emitJob(.contents, operations)
+            case .write(let operation, let key, let request):
+                if startWrite(operation, key: key, for: request, now: now) == nil { chunks.writeEnded(of: request) }
+            case .maintain(let operation): startWrite(operation, now: now)
+            case .answer(let result, let request): answer(result, to: request)
+            case .retryQuery(let query, let request): effects.append(.answerLater(query, to: request))
+            case .report(let report): effects.append(.report(report))
+            }
+        }
+    }
+
+    // TEMPORARY
+    func askInventory(of member: Member, for purpose: InventoryPurpose) {
+        promotionSerial += 1
+        inventoryPurposes[promotionSerial] = purpose
+        let message = PeerRequest(header: raft.header(for: member.instance ?? .none), body: .chunks(.inventory))
+        effects.append(.send(message, to: address(of: member), .fetch, .chunks(promotionSerial)))
+    }
+
+    func chunksAnswered(_ number: UInt64, _ response: ChunkResponse?, now: Instant) {
+        stepChunks(.response(response, id: number), now: now)
+        switch inventoryPurposes.removeValue(forKey: number) {
+        case .copyCheck(let instance): inventoryTold(by: instance, response)
+        case .audit(let instance, let epoch): noteInventory(response, of: instance, epoch: epoch, now: now)
+        case .promotion(let instance): notePacks(response, of: instance)
+        case nil: break
+        }
+    }
+    // END
+
+    /// Follows the entry just applied, which was about contents.
+    func contentsApplied(_ outcome: ContentsOutcome) {
+        chunks.wake()
+        archiver.apply(outcome)
+        guard let change = stateMachine.contents.latest, change.revision == stateMachine.lastApplied else { return }
+        let isArchive: Bool = if case .archived = outcome { true } else { false }
+        chunks.apply(change, sweep: stateMachine.contents.sweep, isUrgent: isArchive)
+    }
+
+    /// The answer to a query of session logs; `nil` if it needs archived blocks, and `Effect.answerLater` will follow.
+    func sessionResult(of query: Query, for id: ClientRequest.ID) -> Answer? {
+        let (loaded, attempts) = chunks.takeBlocks(for: id)
+        if let corruptionReason { return .failed(.unavailable(reason: corruptionReason)) }
+        switch stateMachine.answer(query, loaded: loaded) {
+        case .session(.archived(let blocks)), .withRevision(.session(.archived(let blocks)), _):
+            needsFlush = true
+            return chunks.loadBlocks(blocks, for: query, id: id, attempts: attempts)
+        case let answer: return answer
+        }
+    }
+
+    /// Has the archiver make space for a write that exceeds the state limit.
+    /// - Returns: false if that cannot succeed.
+    func requestSpace(for growth: Int) -> Bool {
+        archiver.requestSpace(for: growth, in: stateMachine, limit: admission.stateLimit)
+    }
+
+    // MARK: Status
+
+    /// The disk's free bytes beyond the log's reserve, as the owner last measured them.
+    public var freeDiskBytes: UInt64 {
+        get { chunks.freeDiskBytes }
+        set { chunks.freeDiskBytes = newValue }
+    }
+
+    /// The bytes of the state that archiving will free when they are needed.
+    public var reclaimableBytes: Int { archiver.reclaimableBytes(of: stateMachine) }
+
+    public var archiveTrouble: Trouble? { chunks.archiveTrouble(hasPacks: stateMachine.contents.packCount > 0) }
+
+    /// The most serious problem of this node's contents; `nil` if there is none.
+    public func contentsTrouble(now: Instant) -> Trouble? {
+        admission.isRemoved ? nil : chunks.trouble(hasPacks: stateMachine.contents.packCount > 0, now: now)
+    }
+}
+
+// TEMPORARY
+enum InventoryPurpose {
+    case copyCheck(InstanceID)
+    case audit(InstanceID, epoch: LogPosition)
+    case promotion(InstanceID)
+}
+// END
