@@ -28,9 +28,9 @@ extension Replica {
             stepChunks(.tick, now: now)
             budget?.begin("replication")
         }
+        followLeadership(now: now)
         guard archiver.isDue(now: now, contentBytes: admission.contentBytes) else { return }
         budget?.begin("archiving")
-        followLeadership(now: now)
         let leadership = Leadership(
             unreachable: raft.progress.map(\.number).filter { raft.isSilent($0, now: now) },
             isFencingUploads: isFencingUploads, stateLimit: admission.stateLimit, wallClock: wallClock)
@@ -50,9 +50,7 @@ extension Replica {
     }
 
     func followLeadership(now: Instant) {
-        if archiver.follow(term: raft.isLeader ? raft.currentTerm : 0, lastLogIndex: raft.log.lastIndex, now: now) {
-            promotionCheck = PromotionCheck()
-        }
+        archiver.follow(term: raft.isLeader ? raft.currentTerm : 0, lastLogIndex: raft.log.lastIndex, now: now)
     }
 
     func executeChunkOutputs(now: Instant) {
@@ -67,7 +65,8 @@ extension Replica {
             case .disk(let operations): emitJob(.contents, operations)
             case .write(let operation, let key, let request):
                 if startWrite(operation, key: key, for: request, now: now) == nil { chunks.writeEnded(of: request) }
-            case .maintain(let operation): startWrite(operation, now: now)
+            case .maintain(let operation):
+                attempt(operation.contentsCommand == nil ? .pinExpiry : .sweep, operation, now: now)
             case .answer(let result, let request): answer(result, to: request)
             case .retryQuery(let query, let request): effects.append(.answerLater(query, to: request))
             case .report(let report): effects.append(.report(report))
@@ -75,32 +74,23 @@ extension Replica {
         }
     }
 
-    // TEMPORARY
-    func askInventory(of member: Member, for purpose: InventoryPurpose) {
-        promotionSerial += 1
-        inventoryPurposes[promotionSerial] = purpose
-        let message = PeerRequest(header: raft.header(for: member.instance ?? .none), body: .chunks(.inventory))
-        effects.append(.send(message, to: address(of: member), .fetch, .chunks(promotionSerial)))
+    func requestInventory(of member: Member, everyMilliseconds interval: UInt64, now: Instant) {
+        chunks.requestInventory(of: member, everyMilliseconds: interval, now: now)
+        executeChunkOutputs(now: now)
     }
 
-    func chunksAnswered(_ number: UInt64, _ response: ChunkResponse?, now: Instant) {
-        stepChunks(.response(response, id: number), now: now)
-        switch inventoryPurposes.removeValue(forKey: number) {
-        case .copyCheck(let instance): inventoryTold(by: instance, response)
-        case .audit(let instance, let epoch): noteInventory(response, of: instance, epoch: epoch, now: now)
-        case .promotion(let instance): notePacks(response, of: instance)
-        case nil: break
-        }
+    /// The chunks that a member lacks; `nil` if it has not responded to a request since `start`.
+    func inventory(of member: Member, requestedSince start: Instant) -> ChunkResponse? {
+        guard member.instance != identity.instance else { return ownInventory }
+        return member.instance.flatMap { chunks.inventory(of: $0, requestedSince: start)?.response }
     }
-    // END
+
+    var ownInventory: ChunkResponse { chunks.inventory(applied: stateMachine.lastApplied, isCorrupt: isCorrupt) }
 
     /// Follows the entry just applied, which was about contents.
     func contentsApplied(_ outcome: ContentsOutcome) {
-        chunks.wake()
+        chunks.apply(outcome, in: stateMachine)
         archiver.apply(outcome)
-        guard let change = stateMachine.contents.latest, change.revision == stateMachine.lastApplied else { return }
-        let isArchive: Bool = if case .archived = outcome { true } else { false }
-        chunks.apply(change, sweep: stateMachine.contents.sweep, isUrgent: isArchive)
     }
 
     /// The answer to a query of session logs; `nil` if it needs archived blocks, and `Effect.answerLater` will follow.
@@ -139,11 +129,3 @@ extension Replica {
         admission.isRemoved ? nil : chunks.trouble(hasPacks: stateMachine.contents.packCount > 0, now: now)
     }
 }
-
-// TEMPORARY
-enum InventoryPurpose {
-    case copyCheck(InstanceID)
-    case audit(InstanceID, epoch: LogPosition)
-    case promotion(InstanceID)
-}
-// END

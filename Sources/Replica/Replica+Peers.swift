@@ -162,7 +162,7 @@ extension Replica {
         case (.refused, .snapshot(let member, let transfer)):
             snapshotSendFailed(member, transfer: transfer, now: now)
         case (.leaseTime(let milliseconds), .leaseTime(let request)): answer(.leaseTime(milliseconds), to: request)
-        case (.chunks(let answer), .chunks(let number)): chunksAnswered(number, answer, now: now)
+        case (.chunks(let answer), .chunks(let number)): stepChunks(.response(answer, id: number), now: now)
         case (.administer(let answer), .administer(let id)): receiveAdminAnswer(answer, id: id, now: now)
         case (.propose(let answer), .forward(let batch)):
             receiveForwarded(answer, batch: batch, from: response.header.sender, now: now)
@@ -201,7 +201,7 @@ extension Replica {
         case .administer(let id): adminSendFailed(id, now: now)
         case .leaseTime(let request):
             answer(.failed(.unavailable(reason: "the leader did not respond: \(failure.reason)")), to: request)
-        case .chunks(let number): chunksAnswered(number, nil, now: now)
+        case .chunks(let number): stepChunks(.response(nil, id: number), now: now)
         case .dial(let id): dialFailed(id, failure, now: now)
         case .invite(let number): invitationFailed(number, failure, now: now)
         case .reminder: break

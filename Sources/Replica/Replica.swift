@@ -81,9 +81,6 @@ public final class Replica {
     var purge: PurgeUpkeep = PurgeUpkeep()
     var cleanup: Cleanup = Cleanup()
     var archiver: Archiver
-    var promotionSerial: UInt64 = 1 << 62
-    var inventoryPurposes: [UInt64: InventoryPurpose] = [:]
-    var promotionCheck: PromotionCheck = PromotionCheck()
     /// Set since `init`.
     var admission: Admission!
     /// The limit of the state that this node sets; `nil` until it is known.
@@ -272,8 +269,7 @@ public final class Replica {
         isStopping = true
         refusesClients = !servesClients
         wantsSeal = true
-        for write in [publication.write, history.write] + purge.writes { abandonWrite(write.number) }
-        for write in [corruptionCheck.comparison, corruptionCheck.report] { abandonWrite(write) }
+        abandonOwnWrites()
         endAdministration()
         prepareTransfer(now: now)
     }

@@ -103,7 +103,7 @@ public struct Archiver {
         now >= deadline || contentBytes > wakeBytes || store.tickets.hasNews
     }
 
-    public mutating func wake(at time: Instant = .zero) { deadline = min(deadline, time) }
+    mutating func wake(at time: Instant = .zero) { deadline = min(deadline, time) }
 
     public mutating func takeOutputs() -> [Output] {
         defer { outputs = [] }
@@ -112,16 +112,17 @@ public struct Archiver {
 
     /// Abandons the work of an earlier term. Its packs become garbage.
     /// - Parameter term: 0 unless this node leads.
-    /// - Returns: true if the term has changed.
-    @discardableResult
-    public mutating func follow(term: Term, lastLogIndex: LogIndex, now: Instant) -> Bool {
-        guard term != self.term else { return false }
+    public mutating func follow(term: Term, lastLogIndex: LogIndex, now: Instant) {
+        if term != self.term { restart(in: term, lastLogIndex: lastLogIndex, now: now) }
+    }
+
+    private mutating func restart(in term: Term, lastLogIndex: LogIndex, now: Instant) {
         if let upload = batch.upload { store.endUpload(upload, .done) }
         if case .working(let ticket) = batch.phase { store.tickets.cancel(ticket) }
         self = Archiver(store: store)
         self.term = term
         lastEntry = (lastLogIndex, now)
-        return true
+        wake()
     }
 
     /// - Parameter leadership: is ignored unless this node leads.
@@ -129,8 +130,10 @@ public struct Archiver {
         deadline = .never
         wakeBytes = .max
         store.tickets.hasNews = false
-        guard term > 0, !view.isStopping, !view.isCorrupt(store.identity.instance), view.state.logContents >= .format8
-        else { return }
+        guard term > 0, !view.isStopping else { return }
+        // It polls for new and deleted entries, so that writes cost it nothing.
+        wake(at: view.now.advanced(byMilliseconds: settings.packScanMilliseconds / 5))
+        guard !view.isCorrupt(store.identity.instance), view.state.logContents >= .format8 else { return }
         let turn: Turn = Turn(view: view, leadership: leadership)
         advanceBatch(turn)
         guard isIdle, view.state.lastApplied >= lastEntry.index else { return }
@@ -210,7 +213,10 @@ public struct Archiver {
     /// Has all packs with deleted entries rewritten.
     /// - Returns: the pass, once it is over; the next call begins another.
     public mutating func rewritePacks(before mark: LogIndex, in state: borrowing StateMachine) -> PurgePass? {
-        if purgePass?.mark != mark { purgePass = PurgePass(mark: mark) }
+        if purgePass?.mark != mark {
+            purgePass = PurgePass(mark: mark)
+            wake()
+        }
         guard purgePass?.hasBegun == true else { return isIdle && !mayHavePacks(in: state) ? purgePass.take() : nil }
         let isRewriting: Bool = packs.isRunning || !packs.queue.isEmpty || !isIdle && !batch.sources.isEmpty
         return isRewriting ? nil : purgePass.take()

@@ -14,6 +14,7 @@ public final class ChunkStore {
     enum PeerCall {
         case hold(Upload.HoldRequest)
         case fetch(Fetch, from: Member)
+        case inventory(InstanceID, requestedAt: Instant)
     }
 
     /// The purpose of a ``ChunkJob``.
@@ -48,6 +49,7 @@ public final class ChunkStore {
     var excerpts: Excerpts = Excerpts()
     var blockReads: BlockReads = BlockReads()
     var tickets: Tickets = Tickets()
+    var inventories: Inventories = Inventories()
 
     /// The work in flight, by number. Looked up.
     private var peerCalls: [UInt64: PeerCall] = [:]
@@ -87,12 +89,13 @@ public final class ChunkStore {
     /// Makes the next tick due at this time, or at once.
     public func wake(at time: Instant = .zero) { deadline = min(deadline, time) }
 
-    /// Follows an applied entry that has added or dropped chunks.
-    /// - Parameter isUrgent: true to collect the dropped chunks within seconds.
-    public func apply(_ change: HeapContents.Change, sweep: UInt64, isUrgent: Bool) {
+    /// Follows the entry that `state` has just applied.
+    public func apply(_ outcome: ContentsOutcome, in state: borrowing StateMachine) {
+        wake()
+        guard let change = state.contents.latest, change.revision == state.lastApplied else { return }
         ledger.addReferences(to: change.added, at: change.revision)
-        ledger.removeReferences(to: change.dropped, at: change.revision, under: sweep)
-        if isUrgent, !change.dropped.isEmpty { collector.urgentUntil = sweep + 2 }
+        ledger.removeReferences(to: change.dropped, at: change.revision, under: state.contents.sweep)
+        if case .archived = outcome, !change.dropped.isEmpty { collector.urgentUntil = state.contents.sweep + 2 }
     }
 
     private func tick(_ view: ClusterView) {
@@ -156,6 +159,7 @@ public final class ChunkStore {
         switch peerCalls.removeValue(forKey: id) {
         case .hold(let request): holdAnswered(request, response, now: view.now)
         case .fetch(let fetch, let member): fetchAnswered(fetch, by: member, response, view)
+        case .inventory(let instance, let time): receive(Inventory(requestedAt: time, response: response), of: instance)
         case nil: break
         }
     }

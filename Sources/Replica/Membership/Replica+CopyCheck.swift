@@ -11,29 +11,22 @@ struct CopyCheck {
     /// With no more than this missing, uploads wait: the rest takes a moment.
     static let lastBytes: UInt64 = 32 << 20
 
-    let deadline: Instant
+    /// Inventories that were requested earlier do not count.
+    let start: Instant
     var nextQuestion = Instant.zero
     /// The end of the log from which on no upload is logged, so that none falls between the answers and the change.
     var fence: LogIndex?
-    /// The last answer of each member, and who owes one; looked up.
-    var inventories: [InstanceID: ChunkResponse] = [:]
-    var asked: Set<InstanceID> = []
 
-    /// The bytes that a member lacks of the contents up to the fence; `nil` if it has not told.
-    func lack(of member: Member) -> UInt64? {
-        guard case .inventory(let applied, let missing) = member.instance.flatMap({ inventories[$0] }),
-            applied >= fence ?? 0
-        else { return nil }
-        return missing
-    }
+    var deadline: Instant { start.advanced(byMilliseconds: Self.timeoutMilliseconds) }
 }
 
 extension Replica {
-    var inventory: ChunkResponse { chunks.inventory(applied: stateMachine.lastApplied, isCorrupt: isCorrupt) }
-
-    func inventoryTold(by instance: InstanceID, _ response: ChunkResponse?) {
-        guard membership.current?.copyCheck?.asked.remove(instance) != nil else { return }
-        membership.current?.copyCheck?.inventories[instance] = response
+    /// The bytes that a member lacks of the contents up to the fence; `nil` if it has not told.
+    private func lack(of member: Member, in check: CopyCheck) -> UInt64? {
+        guard case .inventory(let applied, let missing) = inventory(of: member, requestedSince: check.start),
+            applied >= check.fence ?? 0
+        else { return nil }
+        return missing
     }
 
     /// Goes on with the check for the change under way, and refuses that when the time is over.
@@ -45,10 +38,9 @@ extension Replica {
             membership.current?.copyCheck = nil
             return true
         }
-        var check = change.copyCheck ?? CopyCheck(deadline: now.advanced(byMilliseconds: CopyCheck.timeoutMilliseconds))
-        check.inventories[identity.instance] = inventory
+        var check = change.copyCheck ?? CopyCheck(start: now)
         func hasMajority(lackingAtMost bytes: UInt64) -> Bool {
-            next.voters.count { check.lack(of: $0) ?? .max <= bytes } >= next.quorum
+            next.voters.count { lack(of: $0, in: check) ?? .max <= bytes } >= next.quorum
         }
         if check.fence == nil, hasMajority(lackingAtMost: CopyCheck.lastBytes) { check.fence = raft.log.lastIndex }
         if hasMajority(lackingAtMost: 0) {
@@ -57,12 +49,7 @@ extension Replica {
         }
         if now >= check.nextQuestion {
             check.nextQuestion = now.advanced(byMilliseconds: CopyCheck.pauseMilliseconds)
-            for voter in next.voters {
-                guard let instance = voter.instance, instance != identity.instance,
-                    check.asked.insert(instance).inserted
-                else { continue }
-                askInventory(of: voter, for: .copyCheck(instance))
-            }
+            for voter in next.voters { requestInventory(of: voter, everyMilliseconds: 0, now: now) }
         }
         membership.current?.copyCheck = check
         if now >= check.deadline { refuseChange(.conflict, lackOfCopies(check, without: name, in: next), now: now) }
@@ -70,8 +57,8 @@ extension Replica {
     }
 
     private func lackOfCopies(_ check: CopyCheck, without name: String, in next: Configuration) -> String {
-        let reasons = next.voters.filter { check.lack(of: $0) != 0 }.map { voter in
-            "\(voter.name) \(check.lack(of: voter).map { "lacks \(Printable.size($0))" } ?? "does not respond")"
+        let reasons = next.voters.filter { lack(of: $0, in: check) != 0 }.map { voter in
+            "\(voter.name) \(lack(of: voter, in: check).map { "lacks \(Printable.size($0))" } ?? "does not respond")"
         }
         let archived = stateMachine.contents.packCount > 0 ? " and archived conversations" : ""
         return """

@@ -8,12 +8,8 @@ import StateMachine
 struct CorruptionCheckSchedule {
     /// The time at which this leader has the members compare their states; `nil` on other nodes.
     var nextComparison: Instant?
-    /// The write that begins a comparison, and the one that reports this node's hash.
-    var comparison: PendingWrites.Number?
-    var report: PendingWrites.Number?
-    /// The entry whose hash was reported last, and the time of another attempt if that report was lost.
+    /// The entry whose hash was reported last.
     var reportedIndex: LogIndex = 0
-    var nextReport = Instant.zero
 }
 
 extension Replica {
@@ -33,7 +29,7 @@ extension Replica {
     var corruptionCheckDeadline: Instant {
         if raft.corrupt != stateMachine.comparison.corruptMembers { return .zero }
         var deadline = Instant.never
-        if let next = corruptionCheck.nextComparison, !writes.isWaiting(corruptionCheck.comparison) { deadline = next }
+        if let next = corruptionCheck.nextComparison, !isPending(.comparison) { deadline = next }
         if let report = wantedReport, raft.leader != nil { deadline = min(deadline, reportTime(of: report)) }
         return deadline
     }
@@ -49,10 +45,10 @@ extension Replica {
             if corruptionCheck.nextComparison == nil { scheduleComparison(now: now) }
             return
         }
-        guard !writes.isWaiting(corruptionCheck.comparison) else { return }
+        guard !isPending(.comparison) else { return }
         scheduleComparison(now: now)
         guard haveMembersOneVersion else { return }
-        corruptionCheck.comparison = startWrite(.compareHashes, now: now)
+        attempt(.comparison, .compareHashes, now: now)
     }
 
     private func scheduleComparison(now: Instant) {
@@ -72,15 +68,14 @@ extension Replica {
     private func reportHash(now: Instant) {
         guard let report = wantedReport, raft.leader != nil, now >= reportTime(of: report) else { return }
         corruptionCheck.reportedIndex = report.index
-        corruptionCheck.nextReport = now.advanced(byMilliseconds: settings.stallRetryMilliseconds)
-        corruptionCheck.report = startWrite(.reportHash(report), now: now)
+        attempt(.hashReport, .reportHash(report), now: now)
     }
 
     /// The report on the present comparison, if the state lacks it and no write of it is under way.
     private var wantedReport: HashReport? {
         let comparison = stateMachine.comparison
         guard let noted = stateMachine.noted, noted.index == comparison.index,
-            comparison.report(of: identity.instance) == nil, !writes.isWaiting(corruptionCheck.report), !isStopping,
+            comparison.report(of: identity.instance) == nil, !isPending(.hashReport), !isStopping,
             raft.committedConfiguration.configuration.isMember(identity.instance)
         else { return nil }
         return HashReport(instance: identity.instance, index: noted.index, hash: noted.hash)
@@ -88,7 +83,7 @@ extension Replica {
 
     /// The time of a report: at once, but after a pause if the last one was lost.
     private func reportTime(of report: HashReport) -> Instant {
-        report.index == corruptionCheck.reportedIndex ? corruptionCheck.nextReport : .zero
+        report.index == corruptionCheck.reportedIndex ? nextAttempt(of: .hashReport) : .zero
     }
 
     // MARK: The verdict

@@ -7,8 +7,6 @@ struct AttributePublication {
     var attributes: (final: MemberAttributes, provisional: MemberAttributes)?
     /// Makes them once the limit of the state is known.
     var make: ((_ maxStateSize: UInt64) -> (final: MemberAttributes, provisional: MemberAttributes))?
-    /// The write that publishes them.
-    var write: OwnWrite = OwnWrite()
     /// True if the state had them at the start of this flush.
     var isPublished: Bool = false
 }
@@ -40,13 +38,13 @@ extension Replica {
     func publishAttributes(now: Instant) {
         let isPublished: Bool = attributes.map(stateMachine.memberAttributes.contains) ?? false
         publication.isPublished = isPublished
-        guard !isPublished, let attributes = unpublishedAttributes, now >= publication.write.nextAttempt else { return }
-        publication.write = attempt(.announce(attributes), now: now)
+        guard !isPublished, let attributes = unpublishedAttributes, now >= nextAttempt(of: .attributes) else { return }
+        attempt(.attributes, .announce(attributes), now: now)
     }
 
     /// The attributes, if the state lacks them and they can be written now.
     private var unpublishedAttributes: MemberAttributes? {
-        guard let wanted = attributes, !stateMachine.memberAttributes.contains(wanted), mayAttempt(publication.write)
+        guard let wanted = attributes, !stateMachine.memberAttributes.contains(wanted), mayAttempt(.attributes)
         else { return nil }
         return wanted
     }
@@ -57,7 +55,7 @@ extension Replica {
     }
 
     var publicationDeadline: Instant {
-        !publication.isPublished && unpublishedAttributes != nil ? publication.write.nextAttempt : .never
+        !publication.isPublished && unpublishedAttributes != nil ? nextAttempt(of: .attributes) : .never
     }
 
     /// True if the instance has published that release or a later one: only then it gets messages that came with it.

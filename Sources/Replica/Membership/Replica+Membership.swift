@@ -40,6 +40,8 @@ struct MembershipChange {
 
 /// The changes that a leader was asked for. They are carried out one at a time, in the order of their arrival.
 struct Membership {
+    /// The time since which this leader has had a learner to promote.
+    var promotionCheckStart: Instant?
     static let maximumQueue = 64
 
     var queue = FIFO<MembershipChange>()

@@ -1,45 +1,33 @@
 import Raft
 import StateMachine
 
-/// The check before a learner is promoted: a majority of the next voters must have every pack.
-struct PromotionCheck {
-    /// The last applied index at which each member lacked no chunk, unless it has lacked one since. Looked up.
-    fileprivate var completeAt: [InstanceID: LogIndex] = [:]
-    fileprivate var asked: Set<InstanceID> = []
-    fileprivate var nextRequest: Instant = .zero
-}
-
+// The check before a learner is promoted: a majority of the next voters must have every pack.
 extension Replica {
     /// Tells the engine whom not to promote. It runs before every tick, since that may promote.
     func checkPromotions(now: Instant) {
         guard raft.isLeader, raft.configuration.members.contains(where: \.isToBePromoted) else {
-            return promotionCheck.completeAt = [:]
+            return membership.promotionCheckStart = nil
         }
         followLeadership(now: now)
-        let members = raft.configuration.members.filter { !$0.isLearner || $0.isToBePromoted }
+        let start: Instant = membership.promotionCheckStart ?? now
+        membership.promotionCheckStart = start
         guard archiver.mayHavePacks(in: stateMachine) else { return raft.step(.unpromotable([]), now: now) }
-        notePacks(inventory, of: identity.instance)
-        if now >= promotionCheck.nextRequest {
-            promotionCheck.nextRequest = now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds / 2)
-            for member in members where member.instance != identity.instance {
-                guard let instance = member.instance, promotionCheck.asked.insert(instance).inserted else { continue }
-                askInventory(of: member, for: .promotion(instance))
-            }
+        let members = raft.configuration.members.filter { !$0.isLearner || $0.isToBePromoted }
+        for member in members {
+            requestInventory(of: member, everyMilliseconds: settings.raft.heartbeatIntervalMilliseconds / 2, now: now)
         }
         let held = members.map(\.number).filter { number in
             guard let next = raft.configuration.promoting(number) else { return false }
-            let indexes = next.voters.compactMap { $0.instance.flatMap { promotionCheck.completeAt[$0] } }
-            return indexes.count { $0 >= archiver.lastEntry.index } < next.quorum
+            return next.voters.count { hasAllPacks($0, since: start) } < next.quorum
         }
         raft.step(.unpromotable(held), now: now)
     }
 
     /// Chunks that no member has do not count, or they would prevent every promotion.
-    func notePacks(_ response: ChunkResponse?, of instance: InstanceID) {
-        promotionCheck.asked.remove(instance)
-        guard case .inventory(let applied, let missing) = response, missing <= chunks.lostBytes else {
-            return promotionCheck.completeAt[instance] = nil
+    private func hasAllPacks(_ member: Member, since start: Instant) -> Bool {
+        guard case .inventory(let applied, let missing) = inventory(of: member, requestedSince: start) else {
+            return false
         }
-        promotionCheck.completeAt[instance] = applied
+        return missing <= chunks.lostBytes && applied >= archiver.lastEntry.index
     }
 }

@@ -15,8 +15,8 @@ struct VoterAudit {
         /// True once it had all contents at that index or later. Later uploads are on a majority of these voters.
         var isConfirmed: Bool = false
         var lackingSince: Instant?
-        /// `.never` while a request is in flight.
-        var nextRequest: Instant = .zero
+        /// Inventories that were requested earlier are outdated, or were already noted.
+        var countsFrom: Instant
         /// Its match index while that is below the commit index, and since when it has not changed.
         var standstill: (index: LogIndex, since: Instant)?
     }
@@ -104,33 +104,39 @@ extension Replica {
         audit.nextCheck = now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds / 2)
         for voter in raft.configuration.voters {
             guard let instance = voter.instance else { continue }
-            var record = audit.records[instance] ?? VoterAudit.Record(requiredIndex: raft.commitIndex)
+            var record = audit.records[instance] ?? VoterAudit.Record(requiredIndex: raft.commitIndex, countsFrom: now)
             if let progress = raft.progress.first(where: { $0.number == voter.number }) {
                 record.note(matchIndex: progress.matchIndex, commitIndex: raft.commitIndex, now: now)
             }
             if stateMachine.contents.heaps.count == 0 {
                 record.note(.inventory(applied: stateMachine.lastApplied, missingBytes: 0), now: now)
             } else if instance == identity.instance {
-                record.note(inventory, now: now)
-            } else if now >= record.nextRequest, !raft.isSilent(voter.number, now: now) {
-                record.nextRequest = .never
-                askInventory(of: voter, for: .audit(instance, epoch: audit.epoch))
+                record.note(ownInventory, now: now)
             } else if raft.isSilent(voter.number, now: now) {
-                record.reset(requiredIndex: raft.commitIndex)
+                record.reset(requiredIndex: raft.commitIndex, now: now)
+            } else {
+                pollInventory(of: voter, instance, &record, now: now)
             }
             audit.records[instance] = record
         }
         audit.faultTolerance = faultTolerance(now: now)
     }
 
-    /// - Parameter response: `nil` if there was none.
-    func noteInventory(_ response: ChunkResponse?, of instance: InstanceID, epoch: LogPosition, now: Instant) {
-        guard epoch == audit.epoch, var record = audit.records[instance] else { return }
-        if let response { record.note(response, now: now) } else { record.reset(requiredIndex: raft.commitIndex) }
+    private func pollInventory(
+        of voter: Member, _ instance: InstanceID, _ record: inout VoterAudit.Record, now: Instant
+    ) {
+        if let inventory = chunks.inventory(of: instance, requestedSince: record.countsFrom) {
+            record.countsFrom = inventory.requestedAt.advanced(byMilliseconds: 1)
+            if let response = inventory.response {
+                record.note(response, now: now)
+            } else {
+                record.reset(requiredIndex: raft.commitIndex, now: now)
+            }
+        }
         let isSettled: Bool = record.isConfirmed && record.lackingSince == nil
-        let pause: UInt64 = isSettled ? VoterAudit.intervalMilliseconds : settings.raft.heartbeatIntervalMilliseconds
-        record.nextRequest = now.advanced(byMilliseconds: pause)
-        audit.records[instance] = record
+        let pause: UInt64 =
+            isSettled ? VoterAudit.intervalMilliseconds : settings.raft.heartbeatIntervalMilliseconds / 2
+        requestInventory(of: voter, everyMilliseconds: pause, now: now)
     }
 }
 
@@ -149,7 +155,8 @@ extension VoterAudit.Record {
     }
 
     /// The voter may have restarted or missed uploads, so it must confirm its contents again.
-    fileprivate mutating func reset(requiredIndex index: LogIndex) {
+    fileprivate mutating func reset(requiredIndex index: LogIndex, now: Instant) {
+        countsFrom = now
         requiredIndex = index
         isConfirmed = false
     }

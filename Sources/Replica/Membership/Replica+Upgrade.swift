@@ -10,7 +10,6 @@ struct Upgrade {
     /// The contents that the directories of other members permit; looked up. None permits less later.
     var permitted: [InstanceID: FormatFile.LogContents] = [:]
     var nextQuestion = Instant.zero
-    var write: PendingWrites.Number?
 }
 
 extension Replica {
@@ -24,7 +23,7 @@ extension Replica {
         if let common = raft.configuration.members.map(permitted).min(), common >= .upgrades,
             common > stateMachine.logContents
         {
-            return upgrade.write = startWrite(.upgrade(to: common), now: now)
+            return attempt(.upgrade, .upgrade(to: common), now: now)
         }
         let behind = raft.configuration.members.filter { permitted($0) < storage.logContents }
         guard now >= upgrade.nextQuestion else { return }
@@ -40,11 +39,11 @@ extension Replica {
     /// ahead of the first command of format 8 or later, so that the state's format covers its contents.
     func upgradeIfAlone(before operation: Operation, now: Instant) {
         guard stateMachine.logContents < storage.logContents, storage.logContents >= .backups,
-            raft.configuration.members.count == 1, !writes.isWaiting(upgrade.write),
+            raft.configuration.members.count == 1, !isPending(.upgrade),
             operation.changesSessionLog || operation.requiredFormat > max(.backups, stateMachine.logContents)
         else { return }
         if case .upgrade = operation { return }
-        upgrade.write = startWrite(.upgrade(to: storage.logContents), now: now)
+        attempt(.upgrade, .upgrade(to: storage.logContents), now: now)
     }
 
     /// A node alone, which has nobody to ask, waits for the first lease, session log, contents or command of etcd's API: nothing before depends on it.
@@ -53,7 +52,7 @@ extension Replica {
             && !isStopping
             && (raft.configuration.members.count > 1 || stateMachine.hasLeases || chunks.hasChunks
                 || stateMachine.countsEtcdRevisions || stateMachine.sessionLogCount > 0)
-            && !writes.isWaiting(upgrade.write)
+            && !isPending(.upgrade)
     }
 
     /// The time at which the next step is due without another input.

@@ -26,13 +26,9 @@ struct PurgeUpkeep {
     /// The reason why packs have kept deleted entries, and the time of the next attempt.
     fileprivate(set) var packs: (obstacle: String?, retryAt: Instant) = (nil, .zero)
     fileprivate var erasure: Erasure?
-    fileprivate var run: OwnWrite = OwnWrite()
-    fileprivate var report: OwnWrite = OwnWrite()
     fileprivate(set) var status: PurgeStatus = PurgeStatus()
     fileprivate(set) var trouble: Trouble?
     fileprivate(set) var deadline: Instant = .zero
-
-    var writes: [OwnWrite] { [run, report] }
 }
 
 extension Replica {
@@ -41,10 +37,9 @@ extension Replica {
         if case .done = purge.erasure?.stage { purge.erasure?.purge } else { nil }
     }
 
-    /// Once a turn. It polls, also for the archiver, so that other turns cost one comparison.
+    /// Once a turn. It polls, so that other turns cost one comparison.
     func drivePurges(now: Instant, wallClock: UInt64) {
         guard now >= purge.deadline else { return }
-        archiver.wake()
         var isBusy = false
         if !isStopping, !admission.isRemoved {
             schedulePurge(now: now, wallClock: wallClock)
@@ -76,14 +71,15 @@ extension Replica {
         let isNew = isDue || stateMachine.purges.requested > stateMachine.purges.evictedThrough
         let isUnfinished = stateMachine.purges.isRequested || purge.packs.obstacle != nil
         guard isNew || isUnfinished && now >= purge.packs.retryAt, waited >= settings.purge.delayMilliseconds,
-            mayAttempt(purge.run), now >= purge.run.nextAttempt
+            mayAttempt(.purge), now >= nextAttempt(of: .purge)
         else { return archiver.cancelPurgePass() }
         followLeadership(now: now)
         guard let pass = archiver.rewritePacks(before: mark.index, in: stateMachine) else { return }
         let isPartial = pass.failure != nil
         purge.packs = (pass.failure, now.advanced(byMilliseconds: 2 * settings.purge.delayMilliseconds))
         guard isNew || !isPartial else { return }
-        purge.run = attempt(
+        attempt(
+            .purge,
             .purge(.run(mark: mark.index, includesHistory: includesHistory, isPartial: isPartial)), now: now)
     }
 
@@ -135,8 +131,8 @@ extension Replica {
             let paths = purge.status.leftovers.joined(separator: ", ")
             if !paths.isEmpty { return "a recovery or restore has left old data in \(paths), which you must remove" }
         case .done:
-            if mayAttempt(purge.report), now >= purge.report.nextAttempt {
-                purge.report = attempt(.purge(.report(identity.instance, erasure.purge)), now: now)
+            if mayAttempt(.purgeReport), now >= nextAttempt(of: .purgeReport) {
+                attempt(.purgeReport, .purge(.report(identity.instance, erasure.purge)), now: now)
             }
             return "it is reporting to the leader"
         }

@@ -12,8 +12,6 @@ struct HistoryUpkeep {
 
     /// The history when evicted changes were noticed, and the time at which they are freed.
     var release: (status: HistoryStatus, at: Instant)?
-    /// The write that publishes this node's settings.
-    var write: OwnWrite = OwnWrite()
     /// The time at which the next step is due without another input.
     var deadline: Instant = .never
 }
@@ -34,12 +32,12 @@ extension Replica {
             instance: identity.instance,
             maxHistorySize: settings.maxHistorySize ?? min(stateLimit / 4, HistoryUpkeep.defaultLimit),
             clientURLs: settings.clientURLs)
-        guard stateMachine.settings[identity.instance] != wanted, mayAttempt(history.write) else { return }
-        if now >= history.write.nextAttempt {
-            history.write = attempt(.publishSettings(wanted), now: now)
+        guard stateMachine.settings[identity.instance] != wanted, mayAttempt(.settings) else { return }
+        if now >= nextAttempt(of: .settings) {
+            attempt(.settings, .publishSettings(wanted), now: now)
             needsFlush = true
         }
-        history.deadline = history.write.nextAttempt
+        history.deadline = nextAttempt(of: .settings)
     }
 
     private func releaseEvicted(now: Instant) {

@@ -46,6 +46,8 @@ struct PendingWrites {
     /// The size of all operations that wait.
     private(set) var byteCount = 0
     private var nextNumber: Number = 1
+    /// The last attempt of each ``OwnWrite``, by its raw value.
+    var own: [OwnWrite.Attempt] = OwnWrite.allCases.map { _ in OwnWrite.Attempt() }
 
     var isEmpty: Bool { waiting.isEmpty }
     var hasQueued: Bool { !queue.isEmpty || !largeQueue.isEmpty }
@@ -133,11 +135,6 @@ extension Replica {
         if let sequence = write.sequence { forwards.sequences.complete(sequence) }
         if let client = write.client, write.operation.isUpload { chunks.writeEnded(of: client) }
         return write
-    }
-
-    /// Ends a write of the node's own that it does not wait for any more.
-    func abandonWrite(_ number: PendingWrites.Number?) {
-        if let number { finishWrite(number, .failed(.unavailable(reason: "shutting down"))) }
     }
 
     /// Appends the writes that wait if this node leads, otherwise forwards them to the leader. Without a leader they wait.

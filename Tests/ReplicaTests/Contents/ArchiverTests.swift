@@ -165,7 +165,7 @@ struct ArchiverTests {
         let replica = try simulation.replica(simulation.roles().leader)
         replica.membership.current = MembershipChange(
             source: .own(id: 0), request: .leave(nodeID: "n3"), deadline: .never, step: .dialling(0),
-            copyCheck: CopyCheck(deadline: .never, fence: 1))
+            copyCheck: CopyCheck(start: simulation.now.advanced(byMilliseconds: 60_000), fence: 1))
         try simulation.append("a")
         simulation.run(forMilliseconds: 1000)
         #expect(simulation.packs.isEmpty)
