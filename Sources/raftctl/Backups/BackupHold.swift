@@ -54,10 +54,16 @@ final class BackupHold {
         return .held(hold)
     }
 
+    /// Any session log may have packs, now or by the time of the snapshot.
     private static func hasNoContents(_ client: ClusterClient) throws(ToolFailure) -> Bool {
-        let response = try client.send(HTTPClientRequest(.get, "/v1/heaps?contents=true&limit=1"), effect: .none)
-        try client.learnEndpoints()
-        return response.status == .ok && JSONObject(reading: response.body)?["results"]?.array?.isEmpty == true
+        for (listing, field) in [("/v1/heaps?contents=true&limit=1", "results"), ("/v1/sessions?limit=1", "sessions")] {
+            let response = try client.send(HTTPClientRequest(.get, listing), effect: .none)
+            try client.learnEndpoints()
+            guard response.status == .ok, JSONObject(reading: response.body)?[field]?.array?.isEmpty == true else {
+                return false
+            }
+        }
+        return true
     }
 
     private init(_ client: ClusterClient, path: String, isScheduled: Bool) {

@@ -1,5 +1,7 @@
 """Backups and exports have the archived conversations, or name those that are lost."""
 
+import subprocess
+
 import pytest
 from support.callers import api
 from support.commands import output_of
@@ -8,7 +10,7 @@ from support.exports import decoded
 from support.metrics import metric
 from support.streams import write
 from support.waiting import eventually
-from testbed import manual
+from testbed import children, manual
 from testbed.archive import packs, wait_archived
 from testbed.bulk_conversations import BulkConversations, Shape
 
@@ -59,6 +61,22 @@ def test_a_file(raftctl, check, flags):
 
 def test_a_pipe(raftctl, check):
     check("-", stdin=raftctl("backup", "-").data)
+
+
+def test_a_slow_backup_keeps_its_packs_from_its_first_byte(raftctl, source, conversations, cleanup, tmp_path):
+    # The snapshot exceeds the pipe's buffer, so raftctl blocks before it knows the packs.
+    assert api(source).put("large", bytes(900_000)).status == 201
+    live = decoded(raftctl("export").data)
+    backup = children.start(raftctl.command(["backup", "-"]), stdout=subprocess.PIPE, env=raftctl.environment)
+    cleanup.callback(children.kill, backup)
+    start = backup.stdout.read(1000)
+    assert api(source).ask("DELETE", f"/v1/sessions/{next(iter(conversations.logs))}").status == 200
+    raftctl("purge", "--wait=1s", status=None)
+    eventually("the purge to wait", lambda: "running backup" in source.get("/v1/cluster").text)
+    (tmp_path / "file").write_bytes(start + backup.stdout.read())
+    backup.stdout.close()
+    assert backup.wait() == 0
+    assert decoded(raftctl("export", "--from", "file").data) == live
 
 
 def test_a_download(source, check, tmp_path):
