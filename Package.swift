@@ -136,6 +136,10 @@ let package = Package(
         .testTarget(name: "RaftTests", dependencies: ["Raft", "Bytes"], exclude: ["Scripts"], swiftSettings: tests),
         .testTarget(name: "StateMachineTests", dependencies: ["StateMachine", "Raft", "Bytes"], swiftSettings: tests),
         .testTarget(
+            name: "ChunksTests",
+            dependencies: ["Chunks", "ReplicaTypes", "Diagnostics", "StateMachine", "Raft", "Bytes"],
+            swiftSettings: tests),
+        .testTarget(
             name: "ReplicaTests", dependencies: ["Simulation", "API", "Replica", "StateMachine", "Raft", "Bytes"],
             swiftSettings: tests),
         .testTarget(

@@ -62,7 +62,7 @@ extension Replica {
                 effects.append(.send(message, to: address(of: member), channel, .chunks(id)))
             case .reply(let response, let header, let token): reply(.chunks(response), to: header, token: token)
             case .job(let job, let id): effects.append(.chunkJob(job, id: id))
-            case .disk(let operations): emitJob(.contents, operations)
+            case .disk(let operations, let usesReserve): emitJob(.contents, operations, usesReserve: usesReserve)
             case .write(let operation, let key, let request):
                 if startWrite(operation, key: key, for: request, now: now) == nil { chunks.writeEnded(of: request) }
             case .maintain(let operation):

@@ -131,6 +131,7 @@ public struct Trial {
         try leases.check()
         try etcd.check()
         try purges.check()
+        try simulation.awaitRest()
         withExtendedLifetime((contents, locks, conversations, leases, etcd, operators)) {}
         return summary(of: simulation, load, injector)
     }

@@ -3,22 +3,37 @@ import Raft
 // Entries of session logs on disk: docs/decisions/0047-archived-entries.md.
 extension StateMachine {
     public var sessionArchive: SessionArchive {
-        SessionArchive(sessions: sessionLogs, contents: contents, revision: lastApplied)
+        SessionArchive(
+            sessions: sessionLogs, stages: sessionStages.logs, contents: contents, revision: lastApplied,
+            isFormat9: logContents >= .format9)
     }
 
     /// The memory that all session logs take, and the part of it that archiving can free, in bytes.
     public var residentSessionBytes: Int { sessionLogs.bytes }
-    public var archivableBytes: Int { sessionLogs.archivableBytes }
+    public var archivableBytes: Int {
+        sessionLogs.archivableBytes + (logContents >= .format9 ? sessionStages.logs.archivableBytes : 0)
+    }
     /// The bytes of live entries in packs.
     public var archivedBytes: Int { sessionLogs.archive.liveBytes }
 
     /// - Precondition: a majority of the voters has promised the packs.
     mutating func archive(_ command: ArchiveCommand) -> ContentsOutcome {
-        let rejected = sessionLogs.perform(command)
+        var blocks: NewBlocks = NewBlocks(command.blocks)
+        for move in command.moves {
+            if !SessionStages.isKey(move.session) {
+                sessionLogs.perform(move, followsChanges: logContents >= .format9, &blocks)
+            } else if let stage = sessionStages.logs.get(move.session),
+                sessionLogs.residentChunks(before: stage, at: move.session).isEmpty
+            {
+                sessionStages.perform(move, &blocks, archive: &sessionLogs.archive)
+            }
+        }
+        for merge in command.merges { sessionLogs.perform(merge, &blocks) }
+        sessionLogs.relocate(command.blocks, &blocks)
         let used = sessionLogs.archive.packs
         contents.changePacks(
             adding: command.packs.filter { used.get($0.id.bytes) != nil },
             removing: command.released.filter { used.get($0.bytes) == nil }, revision: lastApplied)
-        return .archived(rejectedBlocks: rejected)
+        return .archived(rejectedBlocks: blocks.rejected)
     }
 }

@@ -23,18 +23,20 @@ extension StateMachine {
         if history.revisions.isCounting {
             state.history.revisions = KeyRevisions(at: etcdRevision + Int64(position.index - lastApplied))
         }
-        state.sessionStages = SessionStages()
+        state.sessionStages.removeAll(onlyArchived: false, archive: &state.sessionLogs.archive)
         state.alarms = EtcdAlarms()
         state.backups = BackupState()
         state.purges = PurgeState(at: purges.mark)
         return state
     }
 
-    /// This state for a backup that release 0.6 can read. It lacks only the ``ChangeOrder``.
+    /// This state for a backup that release 0.6 can read. It lacks the ``ChangeOrder``, and archived stages,
+    /// which a restore would drop.
     public var inFormat8: StateMachine {
         var state: StateMachine = self
         state.logContents = min(logContents, .format8)
         state.changeOrder = ChangeOrder()
+        state.sessionStages.removeAll(onlyArchived: true, archive: &state.sessionLogs.archive)
         return state
     }
 }

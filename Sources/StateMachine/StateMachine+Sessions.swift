@@ -1,4 +1,4 @@
-import Raft
+public import Raft
 
 // The commands of session logs, with the keys and tags that change in the same entry.
 
@@ -40,15 +40,16 @@ extension StateMachine {
             if let rejection, sessionStages.get(batch.stage.id, of: name)?.count ?? 0 == batch.stage.count {
                 return rejection
             }
-            return .session(sessionStages.append(batch, to: name, moment))
+            return .session(sessionStages.append(batch, to: name, moment, archive: &sessionLogs.archive))
         case .discardStage(let id):
-            return .session(.deleted(revision: index, deleted: sessionStages.remove(id, of: name)))
+            return .session(
+                .deleted(revision: index, deleted: sessionStages.remove(id, of: name, archive: &sessionLogs.archive)))
         }
     }
 
     /// Stages are deleted first, so that none outlives its log.
     mutating func deleteSessions(prefix: [UInt8], index: LogIndex) -> Outcome {
-        guard sessionStages.removeAll(prefix: prefix) else {
+        guard sessionStages.removeAll(prefix: prefix, archive: &sessionLogs.archive) else {
             return .deletedAll(revision: index, count: 0, next: prefix)
         }
         let (count, next) = sessionLogs.delete(prefix: prefix, revision: index, history: &history)
@@ -56,12 +57,14 @@ extension StateMachine {
     }
 
     mutating func expireSessions(at moment: SessionMoment) {
-        for name in sessionLogs.expire(at: moment, history: &history) { sessionStages.removeAll(of: name) }
-        sessionStages.expire(at: moment)
+        for name in sessionLogs.expire(at: moment, history: &history) {
+            sessionStages.removeAll(of: name, archive: &sessionLogs.archive)
+        }
+        sessionStages.expire(at: moment, archive: &sessionLogs.archive)
     }
 
     private mutating func deleteSession(_ name: [UInt8], index: LogIndex) -> Outcome {
-        sessionStages.removeAll(of: name)
+        sessionStages.removeAll(of: name, archive: &sessionLogs.archive)
         return .session(sessionLogs.delete(name, revision: index, history: &history))
     }
 
@@ -89,6 +92,11 @@ extension StateMachine {
             let indexes = sessionLogs.get(name)?.indexes ?? 0..<0
             let end = min(indexes.upperBound, write.truncation ?? .max)
             guard end <= indexes.lowerBound || end == stage.first else { return .session(.indexMismatch(next: end)) }
+            // Spans cannot follow resident entries, which the log has only if it was rewritten during the staging.
+            guard stage.spans.isEmpty || end <= sessionLogs.get(name)?.firstResident ?? end else {
+                sessionStages.remove(staged.id, of: name, archive: &sessionLogs.archive)
+                return .session(.stageMismatch(count: nil))
+            }
         }
         let rejection = sizeRejection(of: command) { log in
             let removed =
@@ -97,7 +105,10 @@ extension StateMachine {
             return log.size - removed + added
         }
         if let rejection { return rejection }
-        if let staged = write.staged { sessionStages.remove(staged.id, of: name) }
+        // Afterwards, so that its blocks never lack a reference.
+        defer {
+            if let staged = write.staged { sessionStages.remove(staged.id, of: name, archive: &sessionLogs.archive) }
+        }
         if !write.keys.isEmpty {
             // discarded: puts and deletes without comparisons cannot fail
             _ = keys.perform(write.keyTransaction, revision: moment.revision, history: &history)
@@ -136,6 +147,37 @@ extension StateMachine {
             sessionLogs.get(command.session) != nil
         else { return operation.mayGrowState }
         return write.addsData
+    }
+
+    /// True for a write that makes its log smaller, and for a batch of a stage that still would.
+    public func shrinksLog(by operation: Operation) -> Bool {
+        if case .underLease(_, _, let inner) = operation { return shrinksLog(by: inner) }
+        guard case .session(let command) = operation, let log = sessionLogs.get(command.session) else { return false }
+        func size(ofStage id: [UInt8]?) -> Int { id.flatMap { sessionStages.get($0, of: command.session)?.size } ?? 0 }
+        switch command.action {
+        case .write(let write):
+            let messages: Int = write.messages.reduce(0) { $0 + SessionEntry($1).storedSize - $1.byteCount }
+            let removed: Int = log.size(from: write.truncation ?? .max, in: sessionLogs.archive)
+            return write.byteCount + messages + size(ofStage: write.staged?.id) < removed
+        case .stage(let batch):
+            let added: Int = batch.entries.reduce(size(ofStage: batch.stage.id)) { $0 + $1.entry.storedSize }
+            return added < log.size(from: batch.firstIndex, in: sessionLogs.archive)
+        default: return false
+        }
+    }
+
+    /// Up to `limit` stages that have had no batch since an entry, each with the command that discards it and the Unix
+    /// time of its last batch in milliseconds.
+    /// - Complexity: O(stages).
+    public func stages(idleSince index: LogIndex, limit: Int) -> [(discard: Operation, writtenAt: UInt64)] {
+        var found: [(discard: Operation, writtenAt: UInt64)] = []
+        sessionStages.logs.logs.forEach { key, stage in
+            guard stage.revision < index else { return true }
+            let (session, id) = SessionStages.split(key)
+            found.append((.session(SessionCommand(session, .discardStage(id: id))), stage.header?.changedAt ?? 0))
+            return found.count < limit
+        }
+        return found
     }
 
     /// The ``LogClock`` time and the earliest deadline of a session log or stage, in milliseconds; `nil` without one.

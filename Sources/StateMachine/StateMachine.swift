@@ -189,7 +189,9 @@ extension StateMachine {
         case .idempotencyTable: return idempotencyTable.encode(from: &cursor, into: &writer)
         case .keyEvents: return history.encodeKeyEvents(from: &cursor, into: &writer, keys)
         case .sessionLogs: return sessionLogs.encode(from: &cursor, into: &writer, format: logContents)
-        case .sessionStages: return sessionStages.logs.encode(from: &cursor, into: &writer, format: logContents)
+        case .sessionStages:
+            return sessionStages.logs(with: sessionLogs.archive).encode(
+                from: &cursor, into: &writer, format: logContents)
         case .heapTags: return heapTags.encode(from: &cursor, into: &writer)
         case .resourceChanges:
             return history.encodeResourceChanges(from: &cursor, into: &writer, withDetails: !hasOldMembers)

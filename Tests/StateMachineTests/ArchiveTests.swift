@@ -39,8 +39,22 @@ private struct ArchivedStore {
 
     func rewriting() -> ArchiveBatch {
         let archive = state.sessionArchive
-        let packs = archive.packsToRewrite(liveBelow: 100, limits)
+        let packs = archive.sparsePacks(liveBelow: 100)
         return archive.batch(rewriting: packs, from: load(packs.flatMap(archive.blocks)), limits, digest: Self.digest)
+    }
+
+    func merging() -> ArchiveBatch {
+        let archive = state.sessionArchive
+        let runs = archive.runsToMerge(limits)
+        return archive.batch(
+            merging: runs, from: load(runs.flatMap(\.blocks).compactMap(archive.block)), limits, digest: Self.digest)
+    }
+
+    /// Of all logs and stages.
+    func archivingAll() -> ArchiveBatch {
+        let archive = state.sessionArchive
+        let names = archive.oldestLogs(freeing: .max, orChangedBefore: 0, limits)
+        return archive.batch(archiving: names[...], reusesBlocks: true, limits, digest: Self.digest)
     }
 
     @discardableResult
@@ -97,8 +111,9 @@ struct ArchiveTests {
         .append(SessionEntry(inputHeap: nil, outputHeap: Array(heap.utf8), outputFS: nil, code: []), expecting: head)
     }
 
-    @Test("No outcome, answer or event shows that entries are archived", arguments: 1...4 as ClosedRange<UInt64>)
+    @Test("No outcome, answer or event shows that entries are archived", arguments: 1...6 as ClosedRange<UInt64>)
     mutating func transparent(seed: UInt64) throws {
+        if seed > 2 { store.state.run(.upgrade(to: .format9)) }
         var random = SeededRandom(seed: seed)
         func below(_ bound: UInt64) -> UInt64 { random.next() % bound }
         func name() -> UInt8 { 0x61 + UInt8(below(4)) }
@@ -127,7 +142,12 @@ struct ArchiveTests {
                 #expect(store.commit(batch) == .contents(.archived(rejectedBlocks: 0)), "seed \(seed)")
                 twin.state.run(.expireSessions)
             } else if pending == nil {
-                pending = below(3) == 0 ? store.rewriting() : store.archiving(log, log + 1, reuses: below(4) > 0)
+                pending =
+                    switch below(4) {
+                    case 0: store.rewriting()
+                    case 1: store.merging()
+                    default: store.archiving(log, log + 1, reuses: below(4) > 0)
+                    }
             }
             let (count, bytes, isReversed) = (1 + Int(below(9)), Int(below(300)), below(2) == 0)
             let queries: [SessionQuery] = [
@@ -148,6 +168,48 @@ struct ArchiveTests {
         for log: UInt8 in 0x61...0x64 { store.run(.delete, on: log) }
         store.commit(store.rewriting())
         #expect(store.files.isEmpty && store.state.contentBytes == 0 && store.state.archivedBytes == 0)
+    }
+
+    @Test("Small blocks are merged from disk format 9 on, unless the log has changed meanwhile")
+    mutating func merges() throws {
+        for visit in 0..<8 {
+            store.run(Self.write(["\(visit)", "secret"]))
+            store.commit(store.archiving(0x61))
+        }
+        #expect(store.merging().command.isEmpty)
+        store.state.run(.upgrade(to: .format9))
+        let outdated = store.merging()
+        store.run(Self.write([], truncation: 15))
+        let (expected, size) = (store.contents(), store.state.contentBytes)
+        #expect(store.commit(outdated) == .contents(.archived(rejectedBlocks: 0)) && store.state.contentBytes == size)
+        store.commit(store.merging())
+        store.commit(store.rewriting())
+        #expect(store.contents() == expected && store.state.contentBytes < size / 4 && store.files.count == 1)
+        #expect(try store.state.restored().contentBytes == store.state.contentBytes)
+    }
+
+    @Test("An archived stage survives a snapshot and becomes part of its log", arguments: [0, 2] as [UInt64])
+    mutating func stages(first: UInt64) throws {
+        store.state.run(.upgrade(to: .format9))
+        store.run(Self.write(["1", "2", "3"]))
+        var twin = store
+        for count: UInt64 in 0..<3 {
+            let entry = StageBatch.Entry(SessionEntry(SessionMessage(data: Array("\(10 + count)".utf8))))
+            let batch = StageBatch(to: StageReference(id: [0x31], count: count), firstIndex: first, entries: [entry])
+            #expect(store.run(.stage(batch)) == twin.run(.stage(batch)))
+            guard count < 2 else { break }
+            store.commit(store.archivingAll())
+            twin.state.run(.expireSessions)
+            #expect(store.state.archivableBytes == 0)
+            store.state = try store.state.restored()
+        }
+        var write = SessionWrite()
+        (write.truncation, write.staged) = (first, StageReference(id: [0x31], count: 3))
+        #expect(store.run(.write(write)) == twin.run(.write(write)) && store.contents() == twin.contents())
+        #expect(try store.state.restored().hash == store.state.hash)
+        store.run(.delete)
+        store.commit(store.rewriting())
+        #expect(store.files.isEmpty && store.state.contentBytes == 0)
     }
 
     @Test("Forks share their blocks, also if they are archived one by one")

@@ -8,6 +8,10 @@ extension Archiver {
     private static let voterGraceMilliseconds: UInt64 = 1_000
     /// The least time between two batches while a learner waits for its promotion, in heartbeats.
     private static let promotionPauseHeartbeats: UInt64 = 6
+    /// A batch that wastes no more than one block of the disk causes no pause.
+    private static let negligibleBytes: Int = 4096
+    /// The longest pause after batches that were written in vain, in milliseconds.
+    private static let maximumPauseMilliseconds: UInt64 = 60_000
 
     mutating func enter(_ phase: Batch.Phase, now: Instant) {
         batch.phase = phase
@@ -28,6 +32,10 @@ extension Archiver {
                 batch.phase = .uploading(command, upload)
                 return wake()
             }
+            // Concurrent changes of its logs may have voided most of it.
+            let archive: SessionArchive = turn.view.state.sessionArchive
+            let surplus: Int = command.packs.reduce(0) { $0 + 2 * archive.liveBytes(in: $1.id) - $1.size }
+            if surplus < -Self.negligibleBytes { noteWaste(now: turn.now) } else { batch.waste = (0, .zero) }
             endBatch(failure: failure(of: command, rejected: rejected, turn), now: turn.now)
         case .idle, .working, .committing: break
         }
@@ -36,10 +44,14 @@ extension Archiver {
     private mutating func take(_ result: ArchiveJob.Result, _ turn: Turn) {
         switch result {
         case .logs(let names): logsChosen(names, now: turn.now)
-        case .packs(let chosen): packsChosen(chosen)
+        case .packs(let chosen, let runs): packsChosen(chosen, runs: runs)
         case .blocks(let loaded):
-            start(
-                .rewrite(turn.view.state.sessionArchive, batch.sources, loaded, settings.archive.limits), now: turn.now)
+            let (archive, limits) = (turn.view.state.sessionArchive, settings.archive.limits)
+            switch batch.work {
+            case .rewriting(let sources): start(.rewrite(archive, sources, loaded, limits), now: turn.now)
+            case .merging(let runs): start(.merge(archive, runs, loaded, limits), now: turn.now)
+            case .archiving: preconditionFailure("the archiver got blocks that it did not request")
+            }
         case .batch(let built):
             logs.queue = logs.queue.dropFirst(built.finishedLogs)
             guard !built.command.isEmpty else { return }
@@ -58,7 +70,8 @@ extension Archiver {
         }
         let obstacles: [String] = lacking.compactMap { obstacle(of: $0, in: upload, turn) }
         let waited: UInt64 = turn.now.milliseconds(since: batch.phaseStart)
-        let needsOnlyMajority: Bool = isUrgent(turn) || purgePass != nil || command.packs.isEmpty
+        let needsOnlyMajority: Bool =
+            isUrgent(turn) || purgePass != nil || command.packs.isEmpty || batch.isRewriting && isFull(now: turn.now)
         let isLate: Bool = obstacles.count == lacking.count || waited >= Self.voterGraceMilliseconds
         guard upload.ending == nil, lacking.count <= (needsOnlyMajority && isLate ? spareVoters : 0) else {
             let isHopeless: Bool = upload.ending != nil || obstacles.count > (needsOnlyMajority ? spareVoters : 0)
@@ -87,12 +100,20 @@ extension Archiver {
         let isLasting: Bool =
             now.milliseconds(since: batch.phaseStart) >= timeout
             || upload.holders.values.contains { if case .noSpace = $0.obstacle { true } else { false } }
-        let isFailure: Bool = !batch.sources.isEmpty || isLasting && lacksMajority
-        if batch.sources.isEmpty { logs.queue = [] } else { packs.queue = [] }
+        let isFailure: Bool = batch.work != .archiving || isLasting && lacksMajority
+        if batch.work == .archiving { logs.queue = [] } else { (packs.queue, packs.runs) = ([], []) }
+        if isLasting, lacksMajority, batch.work == .archiving { noteWaste(now: now) }
         batch.next = now.advanced(
             byMilliseconds: isLasting && !lacksMajority ? timeout : settings.stallRetryMilliseconds)
         let failure: String = "no majority has stored the packs (\(reasons.joined(separator: "; ")))"
         endBatch(failure: isFailure ? failure : nil, now: now)
+    }
+
+    /// One such batch is normal. After further ones the pause doubles, also if writes wait for space.
+    private mutating func noteWaste(now: Instant) {
+        let pause: UInt64 =
+            batch.waste.count == 0 ? 0 : settings.stallRetryMilliseconds << min(batch.waste.count - 1, 16)
+        batch.waste = (batch.waste.count + 1, now.advanced(byMilliseconds: min(pause, Self.maximumPauseMilliseconds)))
     }
 
     private func obstacle(of voter: Member, in upload: Upload, _ turn: Turn) -> String? {
@@ -118,7 +139,7 @@ extension Archiver {
     private mutating func endBatch(failure: String?, now: Instant) {
         if let upload = batch.upload { store.endUpload(upload, .done) }
         batch.phase = .idle
-        if batch.sources.isEmpty {
+        if batch.work == .archiving {
             if let failure { noteObstacle(failure, now: now) } else { obstacle = nil }
         } else if let failure {
             packs.next = now.advanced(byMilliseconds: settings.contents.uploadTimeoutMilliseconds)

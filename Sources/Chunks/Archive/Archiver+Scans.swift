@@ -11,6 +11,13 @@ extension Archiver {
         freeBytes > 0 ? nil : "\(store.identity.nodeID) uses 90 % of its disk space or --max-contents-size"
     }
 
+    /// True if space is so short that even a few deleted entries are worth a rewrite, on a majority if need be.
+    func isFull(now: Instant) -> Bool {
+        let rejectedAt: Instant? = store.uploads.rejectedAt
+        return freeBytes <= 0
+            || rejectedAt.map { now.milliseconds(since: $0) < settings.contents.sweepMilliseconds } ?? false
+    }
+
     /// - Returns: true if it has started a scan.
     mutating func scanLogs(_ turn: Turn) -> Bool {
         let idle: UInt64? = settings.archive.idleMilliseconds
@@ -42,18 +49,25 @@ extension Archiver {
     /// - Returns: true if it has started a scan.
     mutating func scanPacks(_ turn: Turn) -> Bool {
         let packCount: Int = turn.view.state.contents.packCount
-        let percent: Int = purgePass != nil ? 100 : store.archiveTrouble(hasPacks: packCount > 0) != nil ? 90 : 50
+        let hasWarning: Bool = store.archiveTrouble(hasPacks: packCount > 0) != nil
+        let percent: Int = purgePass != nil ? 100 : isFull(now: turn.now) ? 99 : hasWarning ? 90 : 50
         let figures: [Int] = [packCount, turn.view.state.archivedBytes, percent]
         if let pass = purgePass {
             guard !pass.hasBegun else { return false }
             purgePass?.hasBegun = true
-        } else if !packs.queue.isEmpty || turn.now < packs.next || packCount == 0 || figures == packs.figures {
+        } else if !packs.queue.isEmpty || !packs.runs.isEmpty || turn.now < packs.next || packCount == 0
+            || figures == packs.figures
+        {
             return false
         }
         packs.figures = figures
         packs.isRunning = true
         packs.next = turn.now.advanced(byMilliseconds: settings.packScanMilliseconds)
-        start(.choosePacks(turn.view.state.sessionArchive, liveBelow: percent, settings.archive.limits), now: turn.now)
+        let compacts: Bool = purgePass == nil && freeBytes > 0
+        start(
+            .choosePacks(
+                turn.view.state.sessionArchive, liveBelow: percent, compacts: compacts, settings.archive.limits),
+            now: turn.now)
         return true
     }
 
@@ -65,14 +79,15 @@ extension Archiver {
         logs.nextIdle = max(logs.nextIdle, now.advanced(byMilliseconds: 20 * min(duration, 1_000)))
     }
 
-    mutating func packsChosen(_ chosen: [Chunk.ID]) {
+    mutating func packsChosen(_ chosen: [Chunk.ID], runs: [SpanRun]) {
+        packs.runs = runs[...]
         packs.queue = chosen[...]
         packs.isRunning = false
-        if !chosen.isEmpty { packs.figures = [] }
+        if !chosen.isEmpty || !runs.isEmpty { packs.figures = [] }
     }
 
     mutating func beginArchiving(_ turn: Turn) {
-        batch.sources = []
+        batch.work = .archiving
         wake()
         if let spaceObstacle { return noteObstacle(spaceObstacle, now: turn.now) }
         guard isUrgent(turn) || !turn.lacksVoter else { return logs.queue = [] }
@@ -86,21 +101,49 @@ extension Archiver {
 
     mutating func beginRewriting(_ turn: Turn) {
         let archive: SessionArchive = turn.view.state.sessionArchive
+        var sources: [Chunk.ID] = []
         var blocks: [ArchivedBlock] = []
+        var ids: Set<ArchivedBlock.ID> = []
         var byteCount: Int = 0
-        batch.sources = []
-        while byteCount <= min(settings.archive.limits.batchBytes, store.capacity / 40),
-            blocks.count + batch.sources.count < ArchiveLimits.maximumBlocks, let pack = packs.queue.first
-        {
+        for pack in packs.queue {
+            guard hasSpaceInUpkeep(bytes: byteCount, blocks: blocks.count + sources.count) else { break }
             let found: [ArchivedBlock] = archive.blocks(in: pack)
             // Empty packs go in a batch of their own, which needs no space.
-            if blocks.isEmpty, !found.isEmpty, !batch.sources.isEmpty { break }
-            batch.sources.append(packs.queue.removeFirst())
+            if blocks.isEmpty, !found.isEmpty, !sources.isEmpty { break }
+            sources.append(pack)
+            for block in found where ids.insert(block.id).inserted {
+                blocks.append(block)
+                byteCount += block.byteCount
+            }
+        }
+        batch.work = .rewriting(sources)
+        guard blocks.isEmpty || purgePass != nil || isFull(now: turn.now) || !turn.lacksVoter else {
+            return packs.queue = []
+        }
+        // The packs of earlier batches are collected within seconds, unless a backup pins them.
+        guard blocks.isEmpty || store.admitsRewrite(of: byteCount) || store.ledger.garbageBytes == 0 else { return }
+        packs.queue.removeFirst(sources.count)
+        enter(.working(store.submitRead(of: blocks)), now: turn.now)
+    }
+
+    mutating func beginMerging(_ turn: Turn) {
+        guard freeBytes > 0, !turn.lacksVoter else { return packs.runs = [] }
+        let archive: SessionArchive = turn.view.state.sessionArchive
+        var runs: [SpanRun] = []
+        var blocks: [ArchivedBlock] = []
+        var byteCount: Int = 0
+        while hasSpaceInUpkeep(bytes: byteCount, blocks: blocks.count + runs.count), let run = packs.runs.popFirst() {
+            let found: [ArchivedBlock] = run.blocks.compactMap(archive.block)
+            runs.append(run)
             blocks += found
             byteCount += found.reduce(0) { $0 + $1.byteCount }
         }
-        guard blocks.isEmpty || purgePass != nil || !turn.lacksVoter else { return packs.queue = [] }
+        batch.work = .merging(runs)
         enter(.working(store.submitRead(of: blocks)), now: turn.now)
+    }
+
+    private func hasSpaceInUpkeep(bytes: Int, blocks: Int) -> Bool {
+        bytes <= min(settings.archive.limits.batchBytes, store.capacity / 40) && blocks < ArchiveLimits.maximumBlocks
     }
 
     mutating func noteObstacle(_ reason: String, now: Instant) {

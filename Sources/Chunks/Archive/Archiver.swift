@@ -29,9 +29,10 @@ public struct Archiver {
         var nextIdle: Instant = .zero
     }
 
-    /// The packs that are to be rewritten, and when to look for more.
+    /// The packs that are to be rewritten, the blocks that are to be merged, and when to look for more.
     struct PackScan {
         var queue: ArraySlice<Chunk.ID> = []
+        var runs: ArraySlice<SpanRun> = []
         var isRunning: Bool = false
         var next: Instant = .zero
         /// The figures at the last scan that found nothing. While they stay the same, no scan runs.
@@ -48,14 +49,24 @@ public struct Archiver {
             case committing(ArchiveCommand, Upload)
         }
 
+        enum Work: Equatable {
+            case archiving
+            case rewriting([Chunk.ID])
+            case merging([SpanRun])
+        }
+
         var phase: Phase = .idle
         var phaseStart: Instant = .zero
-        /// The packs that the running or last batch rewrites; empty if it archives logs.
-        var sources: [Chunk.ID] = []
+        /// Of the running batch, or else the last one.
+        var work: Work = .archiving
         /// The blocks that the state machine rejected in the last batch; `nil` if it rejected the holds.
         var rejectedBlocks: UInt64?
         /// The earliest start of the next batch, unless that is urgent.
         var next: Instant = .zero
+        /// The batches in a row whose packs were written in vain, and the end of the pause after them.
+        var waste: (count: Int, pauseEnd: Instant) = (0, .zero)
+
+        var isRewriting: Bool { if case .rewriting = work { true } else { false } }
 
         var upload: Upload? {
             switch phase {
@@ -70,6 +81,11 @@ public struct Archiver {
     static let startPercent: Int = 80
     static let stopPercent: Int = 70
     static let urgentPercent: Int = 90
+
+    /// The most bytes written to packs for each appended byte, apart from purges, failures and a lack of space: 1 to
+    /// archive it, 6 doublings of its block, as much again for the packs that those leave sparse, 6 doublings of its
+    /// pack, and 1 after deletions.
+    public static let writeAmplification: Int = 20
 
     let store: ChunkStore
     /// The term of this node's leadership; 0 if it does not lead.
@@ -139,13 +155,18 @@ public struct Archiver {
         guard isIdle, view.state.lastApplied >= lastEntry.index else { return }
         followPressure(turn)
         guard !scanPacks(turn), !scanLogs(turn) else { return }
-        guard !logs.queue.isEmpty || !packs.queue.isEmpty else { return }
-        guard view.now >= batch.next || isUrgent(turn) || purgePass != nil else { return wake(at: batch.next) }
-        // Archiving and rewriting take turns.
-        if logs.queue.isEmpty || !packs.queue.isEmpty && batch.sources.isEmpty {
-            beginRewriting(turn)
-        } else {
+        let hasUpkeep: Bool = !packs.queue.isEmpty || !packs.runs.isEmpty
+        guard !logs.queue.isEmpty || hasUpkeep else { return }
+        let isPurging: Bool = purgePass != nil && !packs.queue.isEmpty
+        let start: Instant = isPurging ? .zero : max(batch.waste.pauseEnd, isUrgent(turn) ? .zero : batch.next)
+        guard view.now >= start else { return wake(at: start) }
+        // Archiving and upkeep take turns.
+        if !logs.queue.isEmpty, !hasUpkeep || batch.work != .archiving {
             beginArchiving(turn)
+        } else if packs.queue.isEmpty {
+            beginMerging(turn)
+        } else {
+            beginRewriting(turn)
         }
     }
 
@@ -187,6 +208,18 @@ public struct Archiver {
         return true
     }
 
+    /// The reason why archiving cannot make space in a full state; `nil` if there are no session logs.
+    public func reasonForFullState(_ state: borrowing StateMachine) -> String? {
+        if let obstacle { return "archiving has stopped, since \(obstacle)" }
+        guard state.residentSessionBytes > 0 else { return nil }
+        guard settings.archive.isEnabled else { return "--archive-after never keeps conversations in memory" }
+        guard state.logContents >= .format8 else { return "archiving needs disk format 8" }
+        return """
+            archiving can free only \(state.archivableBytes) bytes, since keys, the \(state.sessionLogCount) session \
+            logs' states and indexes, and their newest entries below 1 KiB stay in memory
+            """
+    }
+
     private mutating func followPressure(_ turn: Turn) {
         let threshold: Int = turn.stateBytes(percent: Self.startPercent)
         if turn.view.state.contentBytes > threshold || demand > 0 { isUnderPressure = true }
@@ -218,7 +251,7 @@ public struct Archiver {
             wake()
         }
         guard purgePass?.hasBegun == true else { return isIdle && !mayHavePacks(in: state) ? purgePass.take() : nil }
-        let isRewriting: Bool = packs.isRunning || !packs.queue.isEmpty || !isIdle && !batch.sources.isEmpty
+        let isRewriting: Bool = packs.isRunning || !packs.queue.isEmpty || !isIdle && batch.isRewriting
         return isRewriting ? nil : purgePass.take()
     }
 

@@ -43,6 +43,7 @@ extension ChunkStore {
     func uploadPacks(_ batch: ArchiveBatch, _ view: ClusterView) -> Upload {
         let upload = Upload(number: takeNumber(), transfer: nil)
         upload.isPacks = true
+        upload.isRewrite = !batch.command.released.isEmpty && view.state.logContents >= .format9
         upload.waitingSince = view.now
         upload.renew(under: view.sweep)
         for (bytes, pack) in zip(batch.packs, batch.command.packs) {
@@ -117,7 +118,8 @@ extension ChunkStore {
             upload: upload, holder: instance, position: holder.requested, round: holder.round, weight: weight)
         // A delayed message must not bring a pack back after a purge.
         let bytes = isSmall && !isRenewal && !upload.isPacks ? uploads.bytes(of: chunk.id) : nil
-        let request = Hold(chunk, sweep: upload.sweep, isRenewal: isRenewal, bytes: bytes ?? [])
+        let request = Hold(
+            chunk, sweep: upload.sweep, isRenewal: isRenewal, isRewrite: upload.isRewrite, bytes: bytes ?? [])
         if instance == identity.instance {
             hold(PendingHold(request: request, sender: .upload(call)), view)
         } else {
@@ -128,6 +130,7 @@ extension ChunkStore {
 
     func holdAnswered(_ call: Upload.HoldRequest, _ response: ChunkResponse?, now: Instant) {
         let upload = call.upload
+        if case .noRoom = response { uploads.rejectedAt = now }
         if upload.isPacks { tickets.hasNews = true }
         var window: Uploads.Window = uploads.windows[call.holder] ?? Uploads.Window()
         window.count -= 1

@@ -5,7 +5,7 @@ import StateMachine
 /// The changes of `contents/`. One job runs at a time, and chunks that arrive meanwhile share the next directory fsync.
 struct ChunkWriter {
     enum Job {
-        case writing([Chunk.ID])
+        case writing([Chunk.ID], isRewrite: Bool)
         /// Without ids for an unfinished file.
         case removing([Chunk.ID])
     }
@@ -15,14 +15,14 @@ struct ChunkWriter {
     static let maximumBytes: Int = 4 << 20
 
     /// The chunks that are queued or being written, and the requests that wait for them. Looked up.
-    fileprivate var pending: [Chunk.ID: (bytes: [UInt8], holds: [PendingHold])] = [:]
+    fileprivate var pending: [Chunk.ID: (bytes: [UInt8], holds: [PendingHold], isRewrite: Bool)] = [:]
     fileprivate var queue: FIFO<Chunk.ID> = FIFO()
     fileprivate(set) var pendingBytes: Int = 0
     fileprivate(set) var job: Job?
     /// Writes and removals take turns.
     fileprivate var hasWrittenLast: Bool = false
-    /// The reason why the last write failed, and the time until which none is tried.
-    fileprivate var stall: (reason: String, until: Instant)?
+    /// The reason why the last write failed, the time until which none is tried, and whether that includes rewrites.
+    fileprivate var stall: (reason: String, until: Instant, includesRewrites: Bool)?
     /// The last time that there was no space for a chunk, and why.
     fileprivate(set) var shortage: (reason: String, at: Instant)?
     /// The reason why the last removal failed.
@@ -44,13 +44,15 @@ struct ChunkWriter {
 
 extension ChunkStore {
     /// The reason why a chunk cannot be stored now; `nil` if it can, or already is. A rejection speeds up the sweeps.
-    func lackOfSpace(for chunk: Chunk, now: Instant) -> String? {
+    /// - Parameter isRewrite: see ``Raft/Hold/isRewrite``.
+    func lackOfSpace(for chunk: Chunk, isRewrite: Bool = false, now: Instant) -> String? {
         let entry: ChunkLedger.Entry? = ledger[chunk.id]
         let limit: UInt64 = settings.contents.maxSize
+        let space: Int = ChunkLedger.space(for: chunk.size)
         guard entry?.file != .durable else { return nil }
-        if let stall = writer.stall, now < stall.until {
+        if let stall = writer.stall, now < stall.until, !isRewrite || stall.includesRewrites {
             writer.shortage = (stall.reason, now)
-        } else if entry?.takesSpace != true, ledger.usedBytes + ChunkLedger.space(for: chunk.size) > limit {
+        } else if entry?.takesSpace != true, isRewrite ? !admitsRewrite(of: space) : ledger.usedBytes + space > limit {
             writer.shortage = ("its --max-contents-size of \(Printable.size(limit)) is reached", now)
         } else {
             return nil
@@ -58,14 +60,21 @@ extension ChunkStore {
         return writer.shortage?.reason
     }
 
+    /// True if rewritten packs of this size keep the files within a margin above the limit, or above the live chunks if
+    /// those exceed it. The margin is a tenth of the limit, plus the largest batch.
+    func admitsRewrite(of bytes: Int) -> Bool {
+        let limit: Int = Int(min(settings.contents.maxSize, 1 << 62))
+        return ledger.usedBytes + bytes <= max(limit, ledger.liveBytes) + limit / 10 + (32 << 20)
+    }
+
     /// Queues a chunk for the disk, unless it is there already or there is no space.
     /// - Parameter bytes: verified to have that digest.
-    func enqueue(_ bytes: [UInt8], as id: Chunk.ID, now: Instant) {
+    func enqueue(_ bytes: [UInt8], as id: Chunk.ID, isRewrite: Bool, now: Instant) {
         guard !ledger.has(id), writer.pending[id] == nil, !writer.isCongested,
-            lackOfSpace(for: Chunk(id: id, size: bytes.count), now: now) == nil
+            lackOfSpace(for: Chunk(id: id, size: bytes.count), isRewrite: isRewrite, now: now) == nil
         else { return }
         ledger.change(id, size: bytes.count) { $0.isBeingWritten = true }
-        writer.pending[id] = (bytes, [])
+        writer.pending[id] = (bytes, [], isRewrite)
         writer.pendingBytes += bytes.count
         writer.queue.append(id)
     }
@@ -80,15 +89,16 @@ extension ChunkStore {
         var ids: [Chunk.ID] = []
         var operations: [DiskOperation] = []
         var byteCount: Int = 0
+        let isRewrite: Bool = writer.queue.first.flatMap { writer.pending[$0]?.isRewrite } ?? false
         while ids.count < ChunkWriter.maximumFiles, byteCount < ChunkWriter.maximumBytes, let id = writer.queue.first,
-            let bytes = writer.bytes(of: id)
+            let bytes = writer.bytes(of: id), writer.pending[id]?.isRewrite == isRewrite
         {
             ids.append(writer.queue.removeFirst())
             operations += ChunkFile.operations(writing: bytes, as: id, number: takeNumber())
             byteCount += bytes.count
         }
         writer.hasWrittenLast = !ids.isEmpty
-        start(.writing(ids), operations)
+        start(.writing(ids, isRewrite: isRewrite), operations)
     }
 
     private func startRemoving(_ ids: [Chunk.ID]) {
@@ -98,12 +108,13 @@ extension ChunkStore {
     private func start(_ job: ChunkWriter.Job, _ operations: [DiskOperation]) {
         guard !operations.isEmpty else { return }
         writer.job = job
-        emit(.disk(operations + [.syncDirectory(path: ChunkFile.directory)]))
+        let usesReserve: Bool = if case .writing(_, let isRewrite) = job { isRewrite } else { false }
+        emit(.disk(operations + [.syncDirectory(path: ChunkFile.directory)], usesReserve: usesReserve))
     }
 
     func diskCompleted(_ view: ClusterView) {
         if !ledger.hasGarbageToPurge { writer.removalFailure = nil }
-        guard case .writing(let ids) = writer.job.take() else { return }
+        guard case .writing(let ids, _) = writer.job.take() else { return }
         for id in ids {
             ledger.change(id) {
                 $0.file = .durable
@@ -121,8 +132,8 @@ extension ChunkStore {
             writer.removalFailure = reason
             return startRemoving(Array(ids.dropFirst(completed + 1)))
         }
-        guard case .writing(let ids) = job else { return }
-        writer.stall = (reason, view.now.advanced(byMilliseconds: settings.stallRetryMilliseconds))
+        guard case .writing(let ids, let isRewrite) = job else { return }
+        writer.stall = (reason, view.now.advanced(byMilliseconds: settings.stallRetryMilliseconds), isRewrite)
         var cleanup: [DiskOperation] = []
         var renamed: Int = 0
         for operation in operations[..<completed] {
@@ -137,7 +148,7 @@ extension ChunkStore {
     }
 
     private func endWrite(of id: Chunk.ID, _ view: ClusterView) {
-        guard let (bytes, holds) = writer.pending.removeValue(forKey: id) else { return }
+        guard let (bytes, holds, _) = writer.pending.removeValue(forKey: id) else { return }
         writer.pendingBytes -= bytes.count
         ledger.mark(id, view.sweep)
         ledger.change(id) { $0.isBeingWritten = false }

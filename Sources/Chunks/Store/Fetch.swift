@@ -140,8 +140,10 @@ extension ChunkStore {
         fetches.running[id] = nil
         wake()
         let isMissing: Bool = ledger[id]?.isMissing ?? false
-        let isHeld: Bool = waiters.contains { if case .hold = $0 { true } else { false } }
-        if let bytes, isMissing || isHeld { enqueue(bytes, as: id, now: view.now) }
+        let holds: [Hold] = waiters.compactMap { if case .hold(let hold) = $0 { hold.request } else { nil } }
+        if let bytes, isMissing || !holds.isEmpty {
+            enqueue(bytes, as: id, isRewrite: holds.contains(where: \.isRewrite), now: view.now)
+        }
         repair.note(id, isLost: bytes == nil && isMissing, unreachable: fetch.unreachable.sorted())
         let result: Answer =
             bytes.map(Answer.bytes)

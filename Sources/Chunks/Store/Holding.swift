@@ -17,7 +17,7 @@ extension ChunkStore {
     /// Gets a chunk onto this disk, and promises to keep it. An existing file is read first, since it may be corrupt.
     func hold(_ hold: PendingHold, _ view: ClusterView) {
         if hold.request.isRenewal { return settle(hold, view) }
-        if let reason = lackOfSpace(for: hold.request.chunk, now: view.now) {
+        if let reason = lackOfSpace(for: hold.request.chunk, isRewrite: hold.request.isRewrite, now: view.now) {
             return respond(.noRoom(reason: reason), to: hold, now: view.now)
         }
         guard !writer.isCongested else { return respond(.missing, to: hold, now: view.now) }
@@ -31,7 +31,7 @@ extension ChunkStore {
             ledger.mark(chunk.id, max(hold.request.sweep, view.sweep))
             respond(.held, to: hold, now: view.now)
         } else if !writer.add(hold) {
-            let reason: String? = lackOfSpace(for: chunk, now: view.now)
+            let reason: String? = lackOfSpace(for: chunk, isRewrite: hold.request.isRewrite, now: view.now)
             respond(reason.map(ChunkResponse.noRoom) ?? .missing, to: hold, now: view.now)
         }
     }

@@ -100,6 +100,8 @@ final class Upload {
     var write: Write?
     /// True for packs. Their submitter logs them, and ends the upload.
     var isPacks: Bool = false
+    /// See ``Raft/Hold/isRewrite``.
+    var isRewrite: Bool = false
     /// Looked up; iterated only where the order does not show.
     var holders: [InstanceID: Holder] = [:]
     /// The sweep under which all holds in `holders` were requested.
@@ -154,6 +156,8 @@ struct Uploads {
     var all: [Upload] = []
     /// The size of all parts.
     var byteCount: Int = 0
+    /// The last time that a member had no space for a chunk.
+    var rejectedAt: Instant?
     /// Looked up.
     var windows: [InstanceID: Window] = [:]
     /// The bytes of all parts, and how many parts have them; looked up.

@@ -11,7 +11,7 @@ public enum ChunkInput {
     case response(ChunkResponse?, id: UInt64)
     /// Ends a ``ChunkOutput/job(_:id:)``.
     case jobDone(ChunkJob.Result, id: UInt64)
-    /// Ends a ``ChunkOutput/disk(_:)``.
+    /// Ends a ``ChunkOutput/disk(_:usesReserve:)``.
     case diskCompleted
     /// The disk has performed only the first `completed` operations, and has rejected the next one.
     case diskStalled([DiskOperation], completed: Int, reason: String)

@@ -8,8 +8,8 @@ public enum ChunkOutput {
     case send(ChunkRequest, to: Member, id: UInt64)
     case reply(ChunkResponse, to: PeerHeader, token: UInt64)
     case job(ChunkJob, id: UInt64)
-    /// At most one is in flight.
-    case disk([DiskOperation])
+    /// At most one is in flight. One that `usesReserve` may take a part of the disk space that is kept for the log.
+    case disk([DiskOperation], usesReserve: Bool)
     /// Logs an upload through the leader. The owner answers the request, and calls ``ChunkStore/writeEnded(of:)``.
     case write(Operation, key: IdempotencyKey?, for: ClientRequest.ID)
     /// Logs a command of the node's own. It is requested again if it does not take effect.

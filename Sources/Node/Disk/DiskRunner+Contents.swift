@@ -14,8 +14,9 @@ extension DiskRunner {
     }
 
     /// Changes `contents/`, and makes it anew if it is gone. Only a failed sync is a failure: the log does not depend on this folder.
-    func changeContents(_ operations: [DiskOperation], completion: @escaping (DiskOutcome) -> Void) {
-        let work = change(operations, isGentle: contention.isLogInUse(now: loop.nowNanoseconds))
+    func changeContents(_ job: DiskJob, completion: @escaping (DiskOutcome) -> Void) {
+        let work = change(
+            job.operations, usesReserve: job.usesReserve, isGentle: contention.isLogInUse(now: loop.nowNanoseconds))
         throttle.schedule { [self] in
             run(.contents, work) { [self] outcome in
                 measureSpace(isUrgent: true)
@@ -26,15 +27,16 @@ extension DiskRunner {
 
     /// Spool files are never synced, and most are removed before the kernel writes them back. So their jobs are not throttled.
     func perform(_ job: SpoolJob, completion: @escaping (SpoolJob.Result) -> Void) {
-        let change = change(job.operations, isGentle: false)
+        let change = change(job.operations, usesReserve: false, isGentle: false)
         worker.submit(.contents, { [image] in job.perform(in: image, change) }, completion: completion)
     }
 
-    private func change(_ operations: [DiskOperation], isGentle: Bool) -> @Sendable () -> DiskOutcome {
+    private func change(_ operations: [DiskOperation], usesReserve: Bool, isGentle: Bool) -> @Sendable () -> DiskOutcome
+    {
         let (executor, folder) = (executor(for: .contents), "\(image.directory)/\(ChunkFile.directory)")
         let bytes = operations.reduce(0) { if case .write(_, _, let bytes) = $1 { $0 + bytes.count } else { $0 } }
         let files = operations.count { if case .create = $0 { true } else { false } }
-        let reserve = logReserve()
+        let reserve = usesReserve ? logReserve().half : logReserve()
         return {
             do throws(DiskFailure) {
                 try PrivateFolder.make(folder)

@@ -55,7 +55,7 @@ final class DiskRunner {
 
     func perform(_ job: DiskJob, completion: @escaping (DiskOutcome) -> Void) {
         switch job.jobClass {
-        case .contents: changeContents(job.operations, completion: completion)
+        case .contents: changeContents(job, completion: completion)
         case .bulk: throttle.schedule { [self] in submit(job.operations, .bulk, completion) }
         case .log:
             throttle.logJobBegins()

@@ -9,6 +9,9 @@ struct LogReserve: Sendable, Equatable {
     var bytes: UInt64 = 0
     var inodes: UInt64 = 0
 
+    /// The part that rewritten packs leave.
+    var half: LogReserve { LogReserve(bytes: bytes / 2, inodes: inodes / 2) }
+
     /// - Throws: if new files with so many bytes would take from the reserve.
     func check(files: Int, bytes added: Int, in folder: String) throws(DiskFailure) {
         guard added > 0 else { return }

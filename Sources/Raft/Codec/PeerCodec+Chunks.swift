@@ -22,7 +22,7 @@ extension PeerCodec {
             hold.chunk.id.encode(into: &writer)
             writer.append(UInt32(hold.chunk.size))
             writer.append(hold.sweep)
-            writer.append(hold.isRenewal)
+            writer.append(UInt8(hold.isRewrite ? 2 : hold.isRenewal ? 1 : 0))
             writer.appendLengthPrefixed(hold.bytes)
         case .fetch(let id):
             writer.append(RequestTag.fetch.rawValue)
@@ -36,13 +36,14 @@ extension PeerCodec {
         switch RequestTag(rawValue: tag) {
         case .hold:
             let chunk = Chunk(id: try reader.digest("chunk"), size: Int(try reader.uint32("chunk's size")))
-            let (sweep, isRenewal) = (try reader.uint64("sweep"), try reader.boolean("renewal"))
+            let (sweep, kind) = (try reader.uint64("sweep"), try reader.byte("kind of hold"))
+            guard kind <= 2 else { throw .malformed("kind of hold: \(kind) is unknown") }
             let bytes = try reader.bytes("chunk's bytes")
             guard Chunk.sizes.contains(chunk.size), bytes.isEmpty || bytes.count == chunk.size else {
                 throw .malformed("chunk's size: \(chunk.size) is invalid for \(bytes.count) bytes")
             }
             guard sweep <= LogPosition.maximumIndex else { throw .malformed("sweep: no log has \(sweep)") }
-            return .hold(Hold(chunk, sweep: sweep, isRenewal: isRenewal, bytes: bytes))
+            return .hold(Hold(chunk, sweep: sweep, isRenewal: kind == 1, isRewrite: kind == 2, bytes: bytes))
         case .fetch: return .fetch(try reader.digest("chunk"))
         case .inventory: return .inventory
         case nil: throw .malformed("chunk request: \(tag) is unknown")

@@ -14,13 +14,16 @@ public struct Hold: Sendable, Equatable {
     public let sweep: UInt64
     /// True if the member has held the chunk for this upload before, and neither reads nor fetches it again.
     public let isRenewal: Bool
+    /// True for a new pack that frees more space than it takes, so that a full member accepts it. It needs disk format 9.
+    public let isRewrite: Bool
     /// The bytes of a small chunk; empty if the member is to fetch them.
     public let bytes: [UInt8]
 
-    public init(_ chunk: Chunk, sweep: UInt64, isRenewal: Bool, bytes: [UInt8]) {
+    public init(_ chunk: Chunk, sweep: UInt64, isRenewal: Bool, isRewrite: Bool = false, bytes: [UInt8]) {
         self.chunk = chunk
         self.sweep = sweep
         self.isRenewal = isRenewal
+        self.isRewrite = isRewrite && !isRenewal
         self.bytes = bytes
     }
 }

@@ -25,6 +25,8 @@ struct PurgeUpkeep {
     fileprivate var mark: (index: LogIndex, since: Instant)?
     /// The reason why packs have kept deleted entries, and the time of the next attempt.
     fileprivate(set) var packs: (obstacle: String?, retryAt: Instant) = (nil, .zero)
+    /// The last entry by which this leader has discarded an abandoned stage.
+    fileprivate var lastDiscard: LogIndex = 0
     fileprivate var erasure: Erasure?
     fileprivate(set) var status: PurgeStatus = PurgeStatus()
     fileprivate(set) var trouble: Trouble?
@@ -57,6 +59,7 @@ extension Replica {
         // A snapshot would keep an empty node from accepting an invitation.
         guard raft.isLeader, mayLog(format: .format8), takeover.hasData || raft.configuration.members.count > 1 else {
             purge.packs = (nil, .zero)
+            purge.lastDiscard = 0
             return purge.mark = nil
         }
         let mark = stateMachine.purges.mark
@@ -73,6 +76,7 @@ extension Replica {
         guard isNew || isUnfinished && now >= purge.packs.retryAt, waited >= settings.purge.delayMilliseconds,
             mayAttempt(.purge), now >= nextAttempt(of: .purge)
         else { return archiver.cancelPurgePass() }
+        guard discardAbandonedStages(before: mark.index, waited: waited, now: now, wallClock: wallClock) else { return }
         followLeadership(now: now)
         guard let pass = archiver.rewritePacks(before: mark.index, in: stateMachine) else { return }
         let isPartial = pass.failure != nil
@@ -81,6 +85,20 @@ extension Replica {
         attempt(
             .purge,
             .purge(.run(mark: mark.index, includesHistory: includesHistory, isPartial: isPartial)), now: now)
+    }
+
+    /// A stage is abandoned if it has had no batch since the mark, nor for six purge delays.
+    /// - Parameter waited: the milliseconds since this leader first saw the mark.
+    /// - Returns: true once all stages have had a batch since the mark.
+    private func discardAbandonedStages(before mark: LogIndex, waited: UInt64, now: Instant, wallClock: UInt64) -> Bool
+    {
+        guard stateMachine.lastApplied >= purge.lastDiscard else { return false }
+        let timeout: UInt64 = 6 * settings.purge.delayMilliseconds
+        let idle = stateMachine.stages(idleSince: mark, limit: 64)
+        for stage in idle where waited >= timeout || wallClock - min(wallClock, stage.writtenAt) >= timeout {
+            purge.lastDiscard = propose(stage.discard, now: now, wallClock: wallClock) ?? purge.lastDiscard
+        }
+        return idle.isEmpty
     }
 
     // MARK: Every member

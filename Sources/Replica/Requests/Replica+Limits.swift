@@ -74,7 +74,10 @@ extension Replica {
             stateMachine.mayGrow(by: operation)
         else { return nil }
         if requestSpace(for: growth) { return .archiving }
-        let cause = archiver.obstacle.map { "; archiving has stopped, since \($0)" } ?? ""
+        // The old entries of a log stay until its smaller replacement is complete.
+        let excess: UInt64 = UInt64(admission.contentBytes + backlog + growth) - admission.stateLimit
+        if excess <= admission.stateLimit / 2, stateMachine.shrinksLog(by: operation) { return nil }
+        let cause = archiver.reasonForFullState(stateMachine).map { "; \($0)" } ?? ""
         return .full(
             reason: """
                 the state has \(admission.contentBytes) bytes, and the smallest --max-state-size of the members is \

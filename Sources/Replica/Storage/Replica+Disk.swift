@@ -38,9 +38,9 @@ extension Replica {
     }
 
     @discardableResult
-    func emitJob(_ jobClass: DiskJob.Class, _ operations: [DiskOperation]) -> DiskJob.ID {
+    func emitJob(_ jobClass: DiskJob.Class, _ operations: [DiskOperation], usesReserve: Bool = false) -> DiskJob.ID {
         defer { nextJob += 1 }
-        let job = DiskJob(id: nextJob, jobClass: jobClass, operations: operations)
+        let job = DiskJob(id: nextJob, jobClass: jobClass, operations: operations, usesReserve: usesReserve)
         storage.running[nextJob] = job
         effects.append(.disk(job))
         return nextJob

@@ -86,6 +86,8 @@ public struct DiskJob: Sendable {
     public let id: ID
     public let jobClass: Class
     public let operations: [DiskOperation]
+    /// True for contents that may take half of the log's reserve, since they free more.
+    public var usesReserve: Bool = false
 }
 
 /// A chunk of a snapshot file to be read for a follower.

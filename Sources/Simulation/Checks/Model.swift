@@ -4,6 +4,8 @@ import StateMachine
 
 /// The state that the applied commands lead to, computed by the simplest means: the oracle for the state machine and its retry tables.
 struct Model {
+    /// The size of all commands that change a session log.
+    private(set) var appendedBytes: Int = 0
     private struct Session: Hashable {
         let instance: InstanceID
         let boot: UInt64
@@ -49,6 +51,7 @@ struct Model {
             throw Violation("the command at \(entry.position) cannot be read: \(error)")
         }
         guard isFirst(command) else { return }
+        if command.operation.changesSessionLog { appendedBytes += entry.payload.count }
         defer { if conversations.lastChange == entry.index { replies.update(from: conversations, index: entry.index) } }
         if case .lease(let lease) = command.operation { conversations.perform(lease, at: entry.position) }
         guard let outcome = conversations.perform(command.operation, index: entry.index, timestamp: timestamp) else {

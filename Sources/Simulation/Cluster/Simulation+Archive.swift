@@ -13,9 +13,12 @@ struct ObservedPacks {
     fileprivate var bytes: [Chunk.ID: [UInt8]] = [:]
     /// Those whose last copy a fault has destroyed. A promotion does not wait for them.
     fileprivate(set) var lost: Set<Chunk.ID> = []
+    /// The size of all packs that were built, whether they were logged or not.
+    private(set) var builtBytes: Int = 0
     fileprivate var checkedAt: LogIndex = 0
 
     mutating func note(_ batch: ArchiveBatch) {
+        builtBytes += batch.packs.reduce(0) { $0 + $1.count }
         for (pack, contents) in zip(batch.command.packs, batch.packs) { bytes[pack.id] = contents }
     }
 }

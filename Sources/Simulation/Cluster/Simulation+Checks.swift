@@ -80,7 +80,10 @@ extension Simulation {
         node.observedLog.applied = last
         guard last == model.lastApplied else { return }
         try compareState(node, replica)
-        if model.contents.lastChange >= first { try checkArchive(node, replica.stateMachine) }
+        if model.contents.lastChange >= first {
+            try checkArchive(node, replica.stateMachine)
+            try checkChunkStore(node, replica)
+        }
         if model.conversations.lastChange >= first { try compareConversations(node, replica.stateMachine) }
     }
 

@@ -45,6 +45,7 @@ extension Simulation {
             guard let replica = node.replica else { continue }
             try compareState(node, replica)
             try compareResources(node, replica.stateMachine)
+            try checkChunkStore(node, replica)
         }
     }
 

@@ -64,6 +64,10 @@ extension Simulation {
         }
     }
 
+    func checkChunkStore(_ node: SimulatedNode, _ replica: Replica) throws(Violation) {
+        if let broken = replica.chunks.brokenInvariant() { throw Violation("on \(node.nodeID), \(broken)") }
+    }
+
     func compareContents(_ node: SimulatedNode, _ state: HeapContents) throws(Violation) {
         let isSame = model.contents.versions.allSatisfy { state.heaps.get($0)?.manifest.chunks == $1.last?.chunks }
         guard isSame, state.sweep == model.contents.sweep else {

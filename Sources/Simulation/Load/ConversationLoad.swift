@@ -107,7 +107,7 @@ final class ConversationLoad {
         guard random.chance(90) else { return .discardStage(id: fresh.id) }
         let (stage, firstIndex) = staged[name] ?? (fresh, random.chance(50) ? 0 : someIndex(name))
         let entries = (0..<Int.random(in: 0...3, using: &random)).map { _ in
-            StageBatch.Entry(SessionEntry(SessionMessage(data: label())))
+            StageBatch.Entry(SessionEntry(SessionMessage(data: someData())))
         }
         return .stage(StageBatch(to: stage, firstIndex: firstIndex, entries: entries))
     }
@@ -123,7 +123,7 @@ final class ConversationLoad {
         }
         for _ in 0..<(random.chance(60) ? Int.random(in: 1...3, using: &random) : 0) {
             write.messages.append(
-                SessionMessage(id: random.chance(50) ? label() : nil, data: label(), isOpaque: random.chance(20)))
+                SessionMessage(id: random.chance(50) ? label() : nil, data: someData(), isOpaque: random.chance(20)))
         }
         for field in ["a", "b"] where random.chance(25) {
             write.stateChanges.append(.init(name: Array(field.utf8), value: random.chance(70) ? label() : nil))
@@ -150,6 +150,14 @@ final class ConversationLoad {
 
     private func someIndex(_ name: [UInt8]) -> UInt64 {
         UInt64.random(in: 0...(known[name]?.next ?? 0) + 1, using: &random)
+    }
+
+    /// A label, rarely padded until its block nearly fills one or two packs, or just exceeds them.
+    private func someData() -> [UInt8] {
+        let packBytes: Int = simulation.settings.replica.archive.limits.packBytes
+        guard packBytes <= 1 << 10, random.chance(10) else { return label() }
+        let size: Int = packBytes * random.pick([1, 2]) - Int.random(in: 0...100, using: &random)
+        return label() + Array(repeating: UInt8(ascii: "0"), count: size)
     }
 
     /// Unique, and valid JSON.

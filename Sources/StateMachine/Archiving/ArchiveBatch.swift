@@ -19,6 +19,7 @@ extension SessionArchive {
         var writer = PackWriter(revision: revision, packBytes: limits.packBytes)
         var moves: [ArchiveCommand.Move] = []
         var ids: [ObjectIdentifier: ArchivedBlock.ID] = [:]
+        var hashes: [ArchivedBlock.ID: StateHash] = [:]
         var (finished, blockCount, entryCount) = (0, 0, 0)
         func hasSpace(upTo bytes: Int) -> Bool {
             writer.byteCount < bytes && blockCount < ArchiveLimits.maximumBlocks
@@ -31,30 +32,51 @@ extension SessionArchive {
             let bytes = LoadedBlock.encode((chunk.first..<chunk.next).map { chunk[$0] }, first: chunk.first)
             let id = ArchivedBlock.ID(digest(bytes))
             ids[ObjectIdentifier(chunk)] = id
+            hashes[id] = chunk.hash
             if !reusesBlocks || block(id)?.hash != chunk.hash { writer.add(bytes, as: id) }
             return id
         }
-        for name in names {
-            guard hasSpace(upTo: limits.batchBytes - limits.packBytes / 8) else { break }
-            let log = sessions.get(name) ?? SessionLog()
-            let chunks = limits.archivableChunks(of: log)
+        /// - Returns: false if the batch is full before all are added.
+        func add(_ chunks: ArraySlice<SessionLog.Chunk>, of name: [UInt8], epoch: UInt64) -> Bool {
             // A large log gets packs of its own, which need no rewriting when it is deleted.
             let isLarge = chunks.prefix(64).reduce(0) { $0 + $1.byteCount } >= limits.packBytes / 2
             if isLarge { writer.endPack() }
-            var move = ArchiveCommand.Move(session: name, epoch: log.epoch)
+            var move = ArchiveCommand.Move(session: name, epoch: epoch)
             for chunk in chunks {
                 guard hasSpace(upTo: 2 * limits.batchBytes) else { break }
                 move.blocks.append(add(chunk))
             }
             if isLarge { writer.endPack() }
             if !move.blocks.isEmpty { moves.append(move) }
-            guard move.blocks.count == chunks.count else { break }
+            return move.blocks.count == chunks.count
+        }
+        for name in names {
+            guard hasSpace(upTo: limits.batchBytes - limits.packBytes / 8),
+                parts(of: name, limits).allSatisfy({ add($0.chunks, of: $0.name, epoch: $0.epoch) })
+            else { break }
             finished += 1
         }
         var batch = writer.finish(digest: digest) { _, _ in true }
+        // Apply cannot check the hash of a block whose first entries are trimmed by then.
+        precondition(
+            batch.command.blocks.allSatisfy { $0.hash == hashes[$0.id] },
+            "resident entries differ from their hash: test the memory of this machine")
         batch.command.moves = moves
         batch.finishedLogs = finished
         return batch
+    }
+
+    /// The chunks to archive for a log, or for a stage after those that precede it in its log.
+    private func parts(
+        of name: [UInt8], _ limits: ArchiveLimits
+    ) -> [(name: [UInt8], epoch: UInt64, chunks: ArraySlice<SessionLog.Chunk>)] {
+        let isStage: Bool = SessionStages.isKey(name)
+        guard let log = (isStage ? stages : sessions).get(name) else { return [] }
+        let own = (name: name, epoch: log.epoch, chunks: limits.archivableChunks(of: log))
+        guard isStage, case let session = SessionStages.split(name).session, let owner = sessions.get(session) else {
+            return [own]
+        }
+        return [(session, owner.epoch, sessions.residentChunks(before: log, at: name)), own]
     }
 
     /// Copies the live entries of these packs to new ones. A pack with a block that is not loaded will remain.

@@ -105,6 +105,7 @@ public enum ContentsOutcome: Sendable, Equatable {
 //     3 delete    heap, condition
 //     4 sweep     the sweep before u64
 //     5 archive   as in ArchiveCommand.swift, then holders and sweep as for a put
+//     6 archive   the same, if it needs disk format 9
 extension ContentsCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
@@ -115,7 +116,7 @@ extension ContentsCommand: ByteEncodable {
         case .delete(let heap, let condition): writer.append(kind: 3, heap, condition)
         case .sweep(let last): writer.append(kind: 4, last)
         case .archive(let command, let promise):
-            writer.append(kind: 5, command, Counted(promise.holders), promise.sweep)
+            writer.append(kind: command.needsFormat9 ? 6 : 5, command, Counted(promise.holders), promise.sweep)
         }
     }
 
@@ -136,7 +137,8 @@ extension ContentsCommand: ByteEncodable {
             self = .compose(heap: heap, parts: parts, try Condition(reading: &reader), maxSize: try reader.readUInt64())
         case 3: self = .delete(heap: try reader.readName(), try Condition(reading: &reader))
         case 4: self = .sweep(after: try reader.readUInt64())
-        case 5: self = .archive(try ArchiveCommand(reading: &reader), try Promise(reading: &reader))
+        case 5, 6:
+            self = .archive(try ArchiveCommand(reading: &reader, isFormat9: kind == 6), try Promise(reading: &reader))
         default: throw .unknown("the change \(kind) of a heap's contents is unknown")
         }
     }

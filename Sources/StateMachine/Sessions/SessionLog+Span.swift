@@ -45,3 +45,7 @@ extension BlockTable {
         for span in spans.removed { refer(to: span.id, span.indexes, times: -1) }
     }
 }
+
+extension SpanRun.Part {
+    init(_ span: SessionLog.Span) { self.init(id: span.id, indexes: span.indexes) }
+}

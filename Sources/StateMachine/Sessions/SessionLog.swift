@@ -148,7 +148,10 @@ struct SessionLog: Sendable {
         let index = min(index, next)
         guard index > first else { return ([], nil) }
         first = index
-        guard index > firstResident else { return ([], nil) }
+        return index > firstResident ? dropChunks(before: index) : ([], nil)
+    }
+
+    private mutating func dropChunks(before index: UInt64) -> (gone: [Chunk], rest: Chunk?) {
         let last = place(of: index - 1)
         let rest = chunks[last].slice(index..<chunks[last].next)
         return (replaceChunks(0..<last + 1, by: rest), rest.isClosed ? rest : nil)
@@ -192,11 +195,12 @@ struct SessionLog: Sendable {
         return (removed, added)
     }
 
-    /// Replaces one chunk for each span, which has the same entries.
-    /// - Returns: the closed ones among them.
-    mutating func replaceFirstChunks(by added: [Span]) -> [Chunk] {
+    /// Replaces the first resident entries by spans that have the same ones: a chunk each, or the start of the last.
+    /// - Returns: as for ``trim(before:)``.
+    mutating func replaceFirstEntries(by added: [Span]) -> (gone: [Chunk], rest: Chunk?) {
+        guard let end = added.last?.indexes.upperBound else { return ([], nil) }
         replaceSpans(spans.count..<spans.count, by: added)
-        return replaceChunks(0..<added.count, by: Chunk(first: next))
+        return dropChunks(before: end)
     }
 
     /// - Precondition: the log has no resident entries, and the span begins at ``next``.
@@ -205,7 +209,7 @@ struct SessionLog: Sendable {
         next = span.indexes.upperBound
     }
 
-    private mutating func replaceSpans(_ places: Range<Int>, by added: [Span]) {
+    mutating func replaceSpans(_ places: Range<Int>, by added: [Span]) {
         for span in spans[places] {
             entriesHash -= span.hash
             entryBytes -= span.byteCount

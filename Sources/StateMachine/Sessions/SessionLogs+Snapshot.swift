@@ -139,7 +139,7 @@ extension SessionLogs {
                     number: try reader.readVarint(),
                     entries: try reader.readLengthPrefixedSlice(maxCount: reader.remaining))
             case ItemKind.reference: self = .sharedChunk(number: try reader.readVarint(), entries: nil)
-            case ItemKind.block where !isStage, ItemKind.sharedBlock where !isStage:
+            case ItemKind.block, ItemKind.sharedBlock:
                 self = .block(
                     try reader.readBlockIndexes(), try ArchivedBlock(reading: &reader),
                     isShared: kind == ItemKind.sharedBlock)

@@ -116,8 +116,12 @@ extension SessionLog {
     }
 
     /// Adds the entries of a stage that begins at ``next``.
+    /// - Precondition: if the stage has spans, the log has no resident entries.
     /// - Complexity: O(chunks), and O(bytes) of the stage's first chunk.
     mutating func append(stage: SessionLog, sharing shared: inout SessionChunks) {
+        precondition(stage.spans.isEmpty || chunks.isEmpty, "archived entries cannot follow resident ones")
+        for span in stage.spans { append(span) }
+        shared.archive.exchange((removed: [], added: stage.spans))
         for chunk in stage.chunks {
             if openChunk == nil {
                 append(chunk.isClosed ? shared.add(chunk) : chunk)
@@ -129,9 +133,18 @@ extension SessionLog {
     }
 
     mutating func trim(before index: UInt64, sharing shared: inout SessionChunks) {
-        let (gone, rest): ([Chunk], Chunk?) = trim(before: index)
-        if let rest { replaceChunk(at: 0, by: shared.add(rest)) }
-        for chunk in gone { shared.remove(chunk) }
+        recount(trim(before: index), in: &shared)
         shared.archive.exchange(clampSpans(in: shared.archive))
+    }
+
+    /// See ``replaceFirstEntries(by:)``.
+    mutating func archive(_ spans: [Span], sharing shared: inout SessionChunks) {
+        shared.archive.exchange((removed: [], added: spans))
+        recount(replaceFirstEntries(by: spans), in: &shared)
+    }
+
+    private mutating func recount(_ cut: (gone: [Chunk], rest: Chunk?), in shared: inout SessionChunks) {
+        if let rest = cut.rest { replaceChunk(at: 0, by: shared.add(rest)) }
+        for chunk in cut.gone { shared.remove(chunk) }
     }
 }

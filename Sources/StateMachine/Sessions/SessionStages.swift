@@ -1,6 +1,8 @@
 import Bytes
 
 /// The stages of all session logs (decision 0043). No query or watch sees them.
+///
+/// Their archived blocks are in the table of the session logs, which each change borrows as `archive`.
 struct SessionStages: Sendable {
     /// The time after its last batch at which a stage expires, in milliseconds.
     static let ttl: UInt64 = 600_000
@@ -14,7 +16,9 @@ struct SessionStages: Sendable {
 
     func get(_ id: [UInt8], of session: [UInt8]) -> SessionLog? { logs.get(Self.key(session, id)) }
 
-    mutating func append(_ batch: StageBatch, to session: [UInt8], _ moment: SessionMoment) -> SessionOutcome {
+    mutating func append(_ batch: StageBatch, to session: [UInt8], _ moment: SessionMoment, archive: inout BlockTable)
+        -> SessionOutcome
+    {
         let key = Self.key(session, batch.stage.id)
         if let indexes = logs.get(key)?.indexes {
             guard indexes.lowerBound == batch.firstIndex, indexes.count == batch.stage.count else {
@@ -23,7 +27,7 @@ struct SessionStages: Sendable {
         } else {
             guard batch.stage.count == 0 else { return .stageMismatch(count: nil) }
             let others = stages(of: session).sorted { $0.revision > $1.revision }
-            remove(others.dropFirst(Self.maximumPerLog - 1).map(\.key))
+            remove(others.dropFirst(Self.maximumPerLog - 1).map(\.key), archive: &archive)
             var header = SessionHeader(at: moment)
             header.ttl = Self.ttl
             logs.put(key, SessionLog(first: batch.firstIndex, header: header))
@@ -38,22 +42,58 @@ struct SessionStages: Sendable {
 
     /// - Returns: false if there is no such stage.
     @discardableResult
-    mutating func remove(_ id: [UInt8], of session: [UInt8]) -> Bool { logs.remove(Self.key(session, id)) }
+    mutating func remove(_ id: [UInt8], of session: [UInt8], archive: inout BlockTable) -> Bool {
+        withTable(&archive) { $0.remove(Self.key(session, id)) }
+    }
 
-    mutating func removeAll(of session: [UInt8]) {
-        if logs.count > 0 { remove(stages(of: session).map(\.key)) }
+    mutating func removeAll(of session: [UInt8], archive: inout BlockTable) {
+        if logs.count > 0 { remove(stages(of: session).map(\.key), archive: &archive) }
     }
 
     /// Removes stages of the logs with a prefix, as many as one entry may.
     /// - Returns: false if more remain.
-    mutating func removeAll(prefix: [UInt8]) -> Bool {
+    mutating func removeAll(prefix: [UInt8], archive: inout BlockTable) -> Bool {
         let (keys, isCut) = logs.deletionBatch(prefix: prefix)
-        remove(keys)
+        remove(keys, archive: &archive)
         return !isCut
     }
 
     /// Removes abandoned stages, as many as one entry may.
-    mutating func expire(at moment: SessionMoment) { remove(logs.expiryBatch(at: moment.clock)) }
+    mutating func expire(at moment: SessionMoment, archive: inout BlockTable) {
+        remove(logs.expiryBatch(at: moment.clock), archive: &archive)
+    }
+
+    /// Removes the stages that have archived entries, or all.
+    mutating func removeAll(onlyArchived: Bool, archive: inout BlockTable) {
+        var keys: [[UInt8]] = []
+        logs.logs.forEach { key, log in
+            if !onlyArchived || !log.spans.isEmpty { keys.append(key) }
+            return true
+        }
+        remove(keys, archive: &archive)
+    }
+
+    mutating func perform(_ move: ArchiveCommand.Move, _ blocks: inout NewBlocks, archive: inout BlockTable) {
+        withTable(&archive) { $0.perform(move, followsChanges: true, &blocks) }
+    }
+
+    /// Moves the blocks that a snapshot has described with the stages to the common table.
+    mutating func handOverBlocks(to archive: inout BlockTable) {
+        let own: BlockTable = logs.archive
+        logs.archive = BlockTable()
+        logs.logs.forEach { _, log in
+            for span in log.spans where archive.get(span.id) == nil { archive.put(own[span.id]) }
+            archive.exchange((removed: [], added: log.spans))
+            return true
+        }
+    }
+
+    /// The stages with their blocks, for a snapshot.
+    func logs(with archive: BlockTable) -> SessionLogs {
+        var copy: SessionLogs = logs
+        copy.archive = archive
+        return copy
+    }
 
     /// The work of removing all stages of a log; see ``SessionLog/cost(of:)``.
     func cost(of session: [UInt8]) -> Int {
@@ -62,9 +102,21 @@ struct SessionStages: Sendable {
 
     /// Reads the key of a stage in a snapshot.
     static func readKey(from reader: inout ByteReader) throws(ByteReader.Failure) -> [UInt8] {
-        let key = try reader.readLengthPrefixedBytes(maxCount: 2 * Name.maximumCount + 1)
+        let key = try readNameOrKey(from: &reader)
         guard key.count(where: { $0 == separator }) == 1 else { throw .malformed("a stage has an invalid key") }
         return key
+    }
+
+    static func readNameOrKey(from reader: inout ByteReader) throws(ByteReader.Failure) -> [UInt8] {
+        try reader.readLengthPrefixedBytes(maxCount: 2 * Name.maximumCount + 1)
+    }
+
+    /// False for the name of a session log.
+    static func isKey(_ name: [UInt8]) -> Bool { name.contains(separator) }
+
+    static func split(_ key: [UInt8]) -> (session: [UInt8], id: [UInt8]) {
+        let session: ArraySlice<UInt8> = key.prefix { $0 != separator }
+        return (Array(session), Array(key.dropFirst(session.count + 1)))
     }
 
     private static func key(_ session: [UInt8], _ id: [UInt8]) -> [UInt8] { session + [separator] + id }
@@ -80,7 +132,17 @@ struct SessionStages: Sendable {
         return found
     }
 
-    private mutating func remove(_ keys: [[UInt8]]) {
-        for key in keys { _ = logs.remove(key) }  // discarded: each one exists
+    private mutating func remove(_ keys: [[UInt8]], archive: inout BlockTable) {
+        withTable(&archive) { logs in
+            for key in keys { _ = logs.remove(key) }  // discarded: each one exists
+        }
+    }
+
+    private mutating func withTable<Result>(_ archive: inout BlockTable, _ body: (inout SessionLogs) -> Result)
+        -> Result
+    {
+        swap(&logs.archive, &archive)
+        defer { swap(&logs.archive, &archive) }
+        return body(&logs)
     }
 }

@@ -98,6 +98,7 @@ struct StateLoader: Sendable {
         state.retries = retries.finish()
         state.sessionLogs = try sessionLogs.finish()
         state.sessionStages = SessionStages(logs: try sessionStages.finish())
+        state.sessionStages.handOverBlocks(to: &state.sessionLogs.archive)
         state.heapTags = heapTags.finish()
         state.mcpSessions.news = RecentChanges(after: state.position.index)
         state.changedSessionLogs = RecentChanges(after: state.position.index)

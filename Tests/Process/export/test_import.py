@@ -100,6 +100,15 @@ def test_a_full_cluster_stops_the_import_and_keeps_no_stage(offline, started_nod
     assert offline.records() == fitting
 
 
+@pytest.mark.extended
+def test_a_log_larger_than_the_state_limit_is_imported_and_replaced(offline, started_node):
+    offline.connect(started_node("--max-state-size=4MiB"))
+    for letter in "xy":
+        records = log("a", *[f"{number}{letter * 20_000}" for number in range(500)])
+        offline.load(records, "--overwrite")
+        assert offline.records() == records
+
+
 def test_a_staged_write_sets_changed_at_without_shortening_the_ttl(node):
     def post(path="", **document):
         return api(node).ask("POST", f"/v1/sessions/a{path}", json=document)

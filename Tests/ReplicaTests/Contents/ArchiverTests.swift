@@ -52,6 +52,35 @@ struct ArchiverTests {
         #expect(try simulation.replica(leader).troubles.contains { $0.message.contains("archived") } == isEnabled)
     }
 
+    @Test(
+        "A full state accepts a rewrite that shrinks a log, and says why it rejects others", arguments: [true, false])
+    func shrinking(isStaged: Bool) throws {
+        let simulation = try smallCluster { $0.archive.isEnabled = false }
+        let name = ConversationModel.prefix + [0x61]
+        try simulation.append(String(decoding: name, as: UTF8.self), size: 60_000)
+        try simulation.append("b", size: 39_000)
+        func rewrite(size: Int) throws -> Answer {
+            let message = SessionMessage(data: Array(repeating: 0x31, count: size))
+            var write = SessionWrite()
+            write.truncation = 0
+            if isStaged {
+                let entry = StageBatch.Entry(SessionEntry(message))
+                let batch = StageBatch(to: StageReference(id: [0x31], count: 0), firstIndex: 0, entries: [entry])
+                let answer = try simulation.ask(.write(.session(SessionCommand(name, .stage(batch)))), at: 0)
+                if answer.isQuotaExceeded { return answer }
+                write.staged = StageReference(id: [0x31], count: 1)
+            } else {
+                write.messages = [message]
+            }
+            return try simulation.ask(.write(.session(SessionCommand(name, .write(write)))), at: 0)
+        }
+        #expect(try "\(rewrite(size: 61_000))".contains("--archive-after never"))
+        // It would shrink the log, but exceed the limit by more than half.
+        #expect(try rewrite(size: 55_000).isQuotaExceeded)
+        #expect(try !rewrite(size: 30_000).isQuotaExceeded)
+        try simulation.wait { simulation.leader?.replica?.stateMachine.contentBytes ?? .max < 71_000 }
+    }
+
     @Test("Archiving warns and stops before the disk is full, and resumes even if the state is full by then")
     func diskSpace() throws {
         let simulation = try smallCluster()

@@ -72,12 +72,31 @@ struct ErasureTests {
             $0.diskMicroseconds = 60_000...90_000
         }
         try overwriteSecret(in: simulation)
+        try simulation.wait { simulation.nodes.allSatisfy { traces($0) != [] } }
         for step: UInt64 in 0..<300 {
             simulation.after(milliseconds: 5 * step) { $0.submit(.put("other", "x"), to: 0) }
         }
         try requestPurge(simulation)
         try awaitErasure(simulation)
         #expect(try simulation.get("key", at: 0) == "public")
+    }
+
+    @Test("A purge erases an abandoned stage, and keeps one that is being written")
+    func stages() throws {
+        let simulation = try cluster()
+        func stage(_ text: String, as id: UInt8, after count: UInt64 = 0) throws -> Outcome? {
+            let entry = StageBatch.Entry(SessionEntry(SessionMessage(data: Array(text.utf8))))
+            let batch = StageBatch(to: StageReference(id: [id], count: count), firstIndex: 0, entries: [entry])
+            let command = SessionCommand(ConversationModel.prefix + [0x61], .stage(batch))
+            let answer = try simulation.ask(.write(.session(command)), at: 0)
+            return if case .outcome(let outcome) = answer { outcome } else { nil }
+        }
+        _ = try (stage(secret, as: 0x31), stage("first", as: 0x32))
+        try simulation.wait { simulation.nodes.allSatisfy { traces($0) != [] } }
+        try requestPurge(simulation)
+        _ = try stage("second", as: 0x32, after: 1)
+        try awaitErasure(simulation)
+        #expect(try stage("third", as: 0x32, after: 2) == .session(.staged(count: 3)))
     }
 
     @Test("A member does not report while a removal is running")
