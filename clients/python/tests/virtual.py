@@ -8,8 +8,7 @@ from typing import Any, TypeVar
 import pytest
 from raftd import AsyncClient, Client
 from raftd._addresses import PROBE
-from raftd._attempts import Attempts, Reply, Send
-from raftd._attempts import LONGEST_TIMEOUT
+from raftd._attempts import LONGEST_TIMEOUT, Attempts, Reply, Send
 from raftd._messages import Answer
 from servers import PROBED
 
