@@ -48,6 +48,9 @@ class Deadline:
             raise TimeoutError
         return seconds
 
+    def end(self) -> None:
+        """The attempt is over."""
+
     def _elapsed(self) -> float:
         return time.monotonic() - self._pauses.seconds - self._start
 
@@ -59,6 +62,10 @@ class LoopDeadline(Deadline):
         seconds = min(Deadline.timeout(self), self._seconds / WAITS_PER_TIMEOUT)
         self._checked += seconds
         return seconds
+
+    def end(self) -> None:
+        """Counts a pause during the last wait, since the call may continue with another request."""
+        self._elapsed()
 
     def _elapsed(self) -> float:
         now = time.monotonic()

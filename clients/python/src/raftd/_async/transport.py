@@ -122,4 +122,5 @@ class AsyncTransport:
         except NetworkError as error:
             return Failure(str(error), error.was_sent, deadline.moving_seconds)
         finally:
+            deadline.end()
             pool.give_back(connection)

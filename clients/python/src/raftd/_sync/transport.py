@@ -119,4 +119,5 @@ class Transport:
         except NetworkError as error:
             return Failure(str(error), error.was_sent, deadline.moving_seconds)
         finally:
+            deadline.end()
             pool.give_back(connection)
