@@ -72,7 +72,7 @@ def test_a_slow_backup_keeps_its_packs_from_its_first_byte(raftctl, source, conv
     start = backup.stdout.read(1000)
     assert api(source).ask("DELETE", f"/v1/sessions/{next(iter(conversations.logs))}").status == 200
     raftctl("purge", "--wait=1s", status=None)
-    eventually("the purge to wait", lambda: "running backup" in source.get("/v1/cluster").text)
+    eventually("the purge to wait", lambda: "running backup" in source.get("/v1/purge").text)
     (tmp_path / "file").write_bytes(start + backup.stdout.read())
     backup.stdout.close()
     assert backup.wait() == 0

@@ -15,10 +15,22 @@ import functools, claude_agent_sdk
 claude_agent_sdk.ClaudeAgentOptions = functools.partial(claude_agent_sdk.ClaudeAgentOptions, cli_path={cli!r})
 """
 """Precedes a program that would start Claude Code."""
+WARM_UP = """
+import asyncio
+from google.adk import agents, runners
+class Silent(agents.BaseAgent):
+    async def _run_async_impl(self, ctx):
+        return
+        yield
+asyncio.run(runners.InMemoryRunner(Silent(name="silent")).run_debug("", quiet=True))
+"""
+"""Precedes a program for ADK, whose first run imports 570 modules. On a busy machine that outlasts a lease."""
 
 
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda program: re.search(r"from raftd\.(\w+)", program)[1])
 def test_a_program_of_the_manual(program, urls, scripted_cli):
+    if "google.adk" in program:
+        program = WARM_UP + program
     if "claude_agent_sdk" in program:
         program = STAND_IN.format(cli=str(scripted_cli)) + program
         expected = ["I remember 0 entries.", "I remember 2 entries."]
