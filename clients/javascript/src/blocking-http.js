@@ -9,10 +9,12 @@ import { hasNodeModules, nodeModule } from "./runtime.js";
 const WAIT_MILLISECONDS = 500;
 /** This thread waits for at most half of the time, and for this long in a row. */
 const BUDGET_MILLISECONDS = 1000;
+/** The longest wait for the worker's start, once. It is outside the budget, since no node can prolong it. */
+const START_MILLISECONDS = 3000;
 
 /** It is a string, so that it survives bundlers and minifiers. */
 const WORKER = `(async () => {
-  const { parentPort } = await import("node:worker_threads");
+  const { parentPort, workerData: started } = await import("node:worker_threads");
   const clients = { "http:": await import("node:http"), "https:": await import("node:https") };
   parentPort.on("message", ({ url, options, body, port, done }) => {
     const reply = (message) => {
@@ -28,6 +30,9 @@ const WORKER = `(async () => {
     });
     request.on("error", fail).on("timeout", () => request.destroy()).end(body);
   });
+  (await import("node:tls")).createSecureContext();
+  Atomics.store(started, 0, 1);
+  Atomics.notify(started, 0);
 })()`;
 
 /** @type {any} Started by the first request. It does not keep the process alive. */
@@ -49,8 +54,12 @@ export const mayBlock = () => isSupported && budget() >= WAIT_MILLISECONDS / 2;
 export async function blockingFetch(url, { method, headers, ca }, body) {
   const { MessageChannel, receiveMessageOnPort, Worker } = await nodeModule("worker_threads");
   try {
-    worker ??= new Worker(WORKER, { eval: true, execArgv: [] }).on("error", () => isSupported = false);
-    worker.unref();
+    if (!worker) {
+      const started = new Int32Array(new SharedArrayBuffer(4));
+      worker = new Worker(WORKER, { eval: true, execArgv: [], workerData: started });
+      worker.on("error", () => isSupported = false).unref();
+      Atomics.wait(started, 0, 0, START_MILLISECONDS);
+    }
   } catch (error) {
     isSupported = false;
     throw error;
