@@ -20,7 +20,7 @@ extension StateMachine {
     mutating func archive(_ command: ArchiveCommand) -> ContentsOutcome {
         var blocks: NewBlocks = NewBlocks(command.blocks)
         for move in command.moves {
-            if !SessionStages.isKey(move.session) {
+            if !StageKey.isKey(move.session) {
                 sessionLogs.perform(move, followsChanges: logContents >= .format9, &blocks)
             } else if let stage = sessionStages.logs.get(move.session),
                 sessionLogs.residentChunks(before: stage, at: move.session).isEmpty

@@ -173,7 +173,7 @@ extension StateMachine {
         var found: [(discard: Operation, writtenAt: UInt64)] = []
         sessionStages.logs.logs.forEach { key, stage in
             guard stage.revision < index else { return true }
-            let (session, id) = SessionStages.split(key)
+            let (session, id) = StageKey.split(key)
             found.append((.session(SessionCommand(session, .discardStage(id: id))), stage.header?.changedAt ?? 0))
             return found.count < limit
         }

@@ -29,7 +29,7 @@ public struct ArchiveCommand: Sendable, Equatable {
     public var sessionCount: Int { moves.count + merges.count }
     public var isEmpty: Bool { packs.isEmpty && moves.isEmpty && released.isEmpty }
 
-    var needsFormat9: Bool { !merges.isEmpty || moves.contains { SessionStages.isKey($0.session) } }
+    var needsFormat9: Bool { !merges.isEmpty || moves.contains { StageKey.isKey($0.session) } }
 
     /// The approximate size in memory.
     var byteCount: Int {
@@ -68,7 +68,7 @@ extension ArchiveCommand: ByteEncodable {
         }
         moves = try reader.readList(minimumSize: 11) { reader throws(ByteReader.Failure) in
             Move(
-                session: try isFormat9 ? SessionStages.readNameOrKey(from: &reader) : reader.readName(),
+                session: try isFormat9 ? StageKey.readNameOrKey(from: &reader) : reader.readName(),
                 epoch: try reader.readUInt64(),
                 blocks: try reader.readList(minimumSize: 16, ArchivedBlock.ID.init(reading:)))
         }

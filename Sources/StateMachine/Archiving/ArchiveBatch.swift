@@ -70,10 +70,10 @@ extension SessionArchive {
     private func parts(
         of name: [UInt8], _ limits: ArchiveLimits
     ) -> [(name: [UInt8], epoch: UInt64, chunks: ArraySlice<SessionLog.Chunk>)] {
-        let isStage: Bool = SessionStages.isKey(name)
+        let isStage: Bool = StageKey.isKey(name)
         guard let log = (isStage ? stages : sessions).get(name) else { return [] }
         let own = (name: name, epoch: log.epoch, chunks: limits.archivableChunks(of: log))
-        guard isStage, case let session = SessionStages.split(name).session, let owner = sessions.get(session) else {
+        guard isStage, case let session = StageKey.split(name).session, let owner = sessions.get(session) else {
             return [own]
         }
         return [(session, owner.epoch, sessions.residentChunks(before: log, at: name)), own]

@@ -54,7 +54,7 @@ extension SessionLogs {
 
     /// The resident chunks that precede a stage in its log. They must be archived before the stage can be.
     func residentChunks(before stage: SessionLog, at key: [UInt8]) -> ArraySlice<SessionLog.Chunk> {
-        get(SessionStages.split(key).session)?.chunks.prefix { $0.first < stage.first } ?? []
+        get(StageKey.split(key).session)?.chunks.prefix { $0.first < stage.first } ?? []
     }
 
     /// Replaces several spans of a log by one, unless they have changed.

@@ -119,7 +119,7 @@ extension SessionLogs {
             let kind = try reader.readUInt8()
             switch kind {
             case ItemKind.log, ItemKind.fork, ItemKind.withHeader:
-                let name = try isStage ? SessionStages.readKey(from: &reader) : reader.readName()
+                let name = try isStage ? StageKey.read(from: &reader) : reader.readName()
                 let first = try reader.readVarint()
                 let next = try reader.readVarint()
                 let hasHeader: Bool = kind == ItemKind.withHeader

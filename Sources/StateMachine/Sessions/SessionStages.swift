@@ -8,18 +8,16 @@ struct SessionStages: Sendable {
     static let ttl: UInt64 = 600_000
     /// Bounds the cost of deleting a log. One more stage evicts the least recently written.
     static let maximumPerLog: Int = 16
-    /// Never occurs in UTF-8.
-    private static let separator: UInt8 = 0xFF
 
-    /// A key is the name of the session log, ``separator``, and the id of the stage.
+    /// By ``StageKey``.
     private(set) var logs: SessionLogs = SessionLogs()
 
-    func get(_ id: [UInt8], of session: [UInt8]) -> SessionLog? { logs.get(Self.key(session, id)) }
+    func get(_ id: [UInt8], of session: [UInt8]) -> SessionLog? { logs.get(StageKey.make(session, id)) }
 
     mutating func append(_ batch: StageBatch, to session: [UInt8], _ moment: SessionMoment, archive: inout BlockTable)
         -> SessionOutcome
     {
-        let key = Self.key(session, batch.stage.id)
+        let key = StageKey.make(session, batch.stage.id)
         if let indexes = logs.get(key)?.indexes {
             guard indexes.lowerBound == batch.firstIndex, indexes.count == batch.stage.count else {
                 return .stageMismatch(count: UInt64(indexes.count))
@@ -43,7 +41,7 @@ struct SessionStages: Sendable {
     /// - Returns: false if there is no such stage.
     @discardableResult
     mutating func remove(_ id: [UInt8], of session: [UInt8], archive: inout BlockTable) -> Bool {
-        withTable(&archive) { $0.remove(Self.key(session, id)) }
+        withTable(&archive) { $0.remove(StageKey.make(session, id)) }
     }
 
     mutating func removeAll(of session: [UInt8], archive: inout BlockTable) {
@@ -100,29 +98,8 @@ struct SessionStages: Sendable {
         logs.count == 0 ? 0 : stages(of: session).reduce(0) { $0 + (logs.get($1.key)?.cost(of: 0 ..< .max) ?? 0) }
     }
 
-    /// Reads the key of a stage in a snapshot.
-    static func readKey(from reader: inout ByteReader) throws(ByteReader.Failure) -> [UInt8] {
-        let key = try readNameOrKey(from: &reader)
-        guard key.count(where: { $0 == separator }) == 1 else { throw .malformed("a stage has an invalid key") }
-        return key
-    }
-
-    static func readNameOrKey(from reader: inout ByteReader) throws(ByteReader.Failure) -> [UInt8] {
-        try reader.readLengthPrefixedBytes(maxCount: 2 * Name.maximumCount + 1)
-    }
-
-    /// False for the name of a session log.
-    static func isKey(_ name: [UInt8]) -> Bool { name.contains(separator) }
-
-    static func split(_ key: [UInt8]) -> (session: [UInt8], id: [UInt8]) {
-        let session: ArraySlice<UInt8> = key.prefix { $0 != separator }
-        return (Array(session), Array(key.dropFirst(session.count + 1)))
-    }
-
-    private static func key(_ session: [UInt8], _ id: [UInt8]) -> [UInt8] { session + [separator] + id }
-
     private func stages(of session: [UInt8]) -> [(key: [UInt8], revision: UInt64)] {
-        let prefix = Self.key(session, [])
+        let prefix = StageKey.make(session, [])
         var found: [(key: [UInt8], revision: UInt64)] = []
         logs.logs.forEach(from: prefix) { key, log in
             guard key.starts(with: prefix) else { return false }
