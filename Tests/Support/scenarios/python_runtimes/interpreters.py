@@ -78,7 +78,7 @@ INTERPRETERS = {
         # The version of Ubuntu 24.04. It has CPython's issue 124309, and this build lacks time.CLOCK_BOOTTIME.
         Interpreter("3.12.3", "python=3.12.3"),
         Interpreter("3.12", "python=3.12"),
-        Interpreter("3.13", "python=3.13.*=*_cp313"),
+        Interpreter("3.13", "python=3.13.*=*_cp313", {"uvloop-eager": "uvloop cannot create eager tasks there"}),
         Interpreter("3.13t", "python=3.13.*=*_cp313t", NO_WHEELS_FOR_3_13T),
         Interpreter("3.14", "python=3.14.*=*_cp314"),
         Interpreter("3.14t", "python=3.14.*=*_cp314t", {"gevent": "gevent has no wheel for free-threaded Python"}),
