@@ -113,7 +113,9 @@ public enum SessionWrites {
     }
 
     static func delete(_ request: APIRequest) throws(APIError) -> APICall {
-        let condition: Condition = try request.putCondition()
+        var condition: Condition = try request.ifMatch()
+        // discarded: released programs may send other forms of If-None-Match, which never had an effect
+        if condition == .none, (try? request.putCondition()) == .absent { condition = .absent }
         return try write(condition == .none ? .delete : .deleteIf(condition), request, "")
     }
 

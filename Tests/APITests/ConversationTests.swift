@@ -41,6 +41,14 @@ import Testing
         #expect(try read("GET /v1/sessions/c/entries/latest")["revision"] == 2)
     }
 
+    @Test(arguments: [[#"If-None-Match: "5""#], ["If-None-Match: x"], ["If-Match: *", "If-None-Match: *"]])
+    mutating func aDeleteHonorsOnlyTheWildcardOfIfNoneMatch(ignored: [String]) throws {
+        try write(#"{"append":[{"data":1}]}"#)
+        #expect(try read("DELETE /v1/sessions/c", nil, ["If-None-Match: *"])["code"] == "revision_mismatch")
+        #expect(try data() == [1])
+        #expect(try read("DELETE /v1/sessions/c", nil, ignored)["deleted"] == true)
+    }
+
     @Test mutating func aFailedConditionChangesNothing() throws {
         let all =
             #"{"truncate":0,"append":[{"data":2}],"set":{"a":2},"ttl":9,"keys":[{"put":{"key":"k","value":"v"}}]}"#

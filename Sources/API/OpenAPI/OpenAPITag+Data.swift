@@ -63,7 +63,7 @@ extension OpenAPITag {
                     ]),
                 .init(
                     request: "DELETE /v1/sessions/{name}", id: "deleteSession", summary: "Deletes a session log.",
-                    answer: "Deleted", condition: "RevisionMismatch", headers: [.ifMatch]),
+                    answer: "Deleted", condition: "RevisionMismatch", headers: [.ifMatch, .ifAbsent]),
                 .init(
                     request: "DELETE /v1/sessions", id: "deleteSessions",
                     summary: "Deletes the session logs with a prefix, up to 1,000 per request.", answer: "DeletedKeys"),
