@@ -71,12 +71,12 @@ async def save(chat: raftd.AsyncSession, reply_id: str) -> None:
 async def run_job(job: raftd.KeyValue) -> None:
     chat = client.session(job.key.removeprefix("jobs/"))
     try:
-        with suppress(raftd.LogClosed, raftd.Stopped, raftd.SessionChanged):  # finished, stopped or deleted
-            await generate(chat, job.value.decode())
-        await save(chat, job.value.decode())
-        await client.delete(job.key, expected_revision=job.revision)
-    except raftd.Conflict:
-        pass  # another worker has the job, or has finished it
+        with suppress(raftd.Conflict):  # another worker has the job, or has finished it
+            async with client.lease(job.key, ttl=6):
+                with suppress(raftd.LogClosed, raftd.Stopped, raftd.SessionChanged):  # finished, stopped or deleted
+                    await generate(chat, job.value.decode())
+                await save(chat, job.value.decode())
+                await client.delete(job.key, expected_revision=job.revision)
     except Exception:
         logging.exception("A job failed, and will be retried")
         await asyncio.sleep(5)
@@ -87,8 +87,9 @@ async def run_jobs() -> None:
     while True:
         tasks = {revision: task for revision, task in tasks.items() if not task.done()}
         with suppress(raftd.Unavailable):
+            taken = {holder.lease async for holder in client.holders("jobs/chats/")}  # a lease outlasts its job
             async for job in client.list("jobs/chats/"):
-                if job.revision not in tasks:
+                if job.revision not in tasks and job.key not in taken:
                     tasks[job.revision] = asyncio.create_task(run_job(job))
         await asyncio.sleep(0.2)
 
@@ -97,6 +98,6 @@ async def erase(user: str) -> None:
     await client.delete_prefix(f"jobs/{user}")
     await client.delete_sessions(user)
     await client.delete_sessions(f"replies/{user}")
-    while await anext(client.holders(f"replies/{user}"), None):
-        await asyncio.sleep(0.2)  # a writer could still send tokens
+    while await anext(client.holders(f"jobs/{user}"), None) or await anext(client.holders(f"replies/{user}"), None):
+        await asyncio.sleep(0.2)  # a worker could still log tokens or the user's name
     await client.purge(timeout=120)

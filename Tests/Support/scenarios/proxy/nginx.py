@@ -58,7 +58,7 @@ class Nginx:
         return f"http://{LOOPBACK}:{self.port}/mcp"
 
     def __enter__(self) -> "Nginx":
-        self._process = start_nginx(self._file, self.port)
+        self._process = start_nginx(self._file, self.port, self.grpc_port)
         return self
 
     def __exit__(self, *_: object) -> None:
