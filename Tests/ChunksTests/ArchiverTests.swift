@@ -27,6 +27,15 @@ extension TestNode {
         #expect(writtenBytes == before && archiver.obstacle == nil, sourceLocation: sourceLocation)
     }
 
+    fileprivate func rewriteForPurge() throws -> Archiver.PurgePass {
+        var pass: Archiver.PurgePass?
+        try run {
+            pass = pass ?? self.archiver.rewritePacks(before: 1, in: self.state)
+            return pass != nil
+        }
+        return try #require(pass)
+    }
+
     /// Reads all archived blocks back.
     fileprivate func isReadable() throws -> Bool {
         let blocks = state.contents.packs().flatMap { state.sessionArchive.blocks(in: $0.id) }
@@ -137,5 +146,31 @@ struct ArchiverTests {
         for number in stride(from: 0, to: 100, by: 16) { node.delete("\(100 + number)") }
         node.run(seconds: 60)
         #expect(try node.isReadable() && node.store.status.size <= before - 4 * 4096)
+    }
+
+    @Test("On a full disk, each round of rewrites follows the collection of the last", arguments: [true, false])
+    func rounds(isPurging: Bool) throws {
+        let node = try nodeAtItsReserve(margin: 400_000)
+        let before = node.store.status.size
+        if isPurging { #expect(try node.rewriteForPurge().failure == nil) } else { node.run(seconds: 50) }
+        node.run(seconds: 15)
+        #expect(try node.isReadable() && node.store.status.size <= before - 35 * 4096)
+    }
+
+    @Test func aPurgeReportsADiskWithoutSpaceForOnePack() throws {
+        let node = try nodeAtItsReserve(margin: 0)
+        #expect(try node.rewriteForPurge().failure?.contains("disk full") == true)
+    }
+
+    /// A tenth of its conversations is deleted.
+    private func nodeAtItsReserve(margin: UInt64) throws -> TestNode {
+        let node = node()
+        for number in 0..<400 { node.append("\(100 + number)", 4000) }
+        try node.comeToRest()
+        node.isDiskFull = true
+        node.store.freeDiskBytes = 0
+        node.rewriteLimit = node.store.status.size + margin
+        for number in stride(from: 0, to: 400, by: 10) { node.delete("\(100 + number)") }
+        return node
     }
 }

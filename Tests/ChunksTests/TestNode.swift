@@ -44,6 +44,8 @@ final class TestNode {
     var respond: (ChunkRequest) -> ChunkResponse? = { if case .hold = $0 { .held } else { .missing } }
     /// Ordinary writes fail, as when the disk has only the log's reserve left.
     var isDiskFull = false
+    /// The size of all files above which rewrites fail too.
+    var rewriteLimit = UInt64.max
     /// While true, disk jobs and proposals wait.
     var isDiskPaused = false
     var isLogPaused = false
@@ -200,7 +202,7 @@ final class TestNode {
     private func write(_ operations: [DiskOperation], usesReserve: Bool) {
         for (position, operation) in operations.enumerated() {
             if case .write(_, _, let bytes) = operation {
-                guard !isDiskFull || usesReserve else {
+                guard usesReserve ? store.status.size <= rewriteLimit : !isDiskFull else {
                     return store.step(.diskStalled(operations, completed: position, reason: "disk full"), view: view)
                 }
                 writtenBytes += bytes.count

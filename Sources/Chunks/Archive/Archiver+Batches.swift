@@ -36,7 +36,9 @@ extension Archiver {
             let archive: SessionArchive = turn.view.state.sessionArchive
             let surplus: Int = command.packs.reduce(0) { $0 + 2 * archive.liveBytes(in: $1.id) - $1.size }
             if surplus < -Self.negligibleBytes { noteWaste(now: turn.now) } else { batch.waste = (0, .zero) }
-            endBatch(failure: failure(of: command, rejected: rejected, turn), now: turn.now)
+            let failure: String? = failure(of: command, rejected: rejected, turn)
+            if batch.isRewriting, failure == nil { packs.hasReleased = true }
+            endBatch(failure: failure, now: turn.now)
         case .idle, .working, .committing: break
         }
     }
@@ -96,10 +98,16 @@ extension Archiver {
     /// - Parameter lacksMajority: false if the batch would succeed once it is urgent.
     private mutating func abandon(_ upload: Upload, reasons: [String], lacksMajority: Bool, now: Instant) {
         let timeout: UInt64 = settings.contents.uploadTimeoutMilliseconds
+        let lacksSpace: Bool = upload.holders.values.contains { if case .noSpace = $0.obstacle { true } else { false } }
+        // On a full disk, rewriting goes in rounds: each takes the space that the last one has freed.
+        if lacksSpace, case .rewriting(let sources) = batch.work, packs.hasReleased {
+            packs.hasReleased = false
+            packs.awaitsCollectionUntil = now.advanced(byMilliseconds: timeout)
+            packs.queue.insert(contentsOf: sources, at: packs.queue.startIndex)
+            return endBatch(failure: nil, now: now)
+        }
         // A lost connection must not turn waiting writes into 507.
-        let isLasting: Bool =
-            now.milliseconds(since: batch.phaseStart) >= timeout
-            || upload.holders.values.contains { if case .noSpace = $0.obstacle { true } else { false } }
+        let isLasting: Bool = lacksSpace || now.milliseconds(since: batch.phaseStart) >= timeout
         let isFailure: Bool = batch.work != .archiving || isLasting && lacksMajority
         if batch.work == .archiving { logs.queue = [] } else { (packs.queue, packs.runs) = ([], []) }
         if isLasting, lacksMajority, batch.work == .archiving { noteWaste(now: now) }

@@ -121,7 +121,9 @@ extension Archiver {
             return packs.queue = []
         }
         // The packs of earlier batches are collected within seconds, unless a backup pins them.
-        guard blocks.isEmpty || store.admitsRewrite(of: byteCount) || store.ledger.garbageBytes == 0 else { return }
+        if store.ledger.garbageBytes == 0 { packs.awaitsCollectionUntil = .zero }
+        let hasSpace: Bool = store.admitsRewrite(of: byteCount) && turn.now >= packs.awaitsCollectionUntil
+        guard blocks.isEmpty || hasSpace || store.ledger.garbageBytes == 0 else { return }
         packs.queue.removeFirst(sources.count)
         enter(.working(store.submitRead(of: blocks)), now: turn.now)
     }

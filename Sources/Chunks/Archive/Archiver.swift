@@ -37,6 +37,10 @@ public struct Archiver {
         var next: Instant = .zero
         /// The figures at the last scan that found nothing. While they stay the same, no scan runs.
         var figures: [Int] = []
+        /// True if a rewrite has released packs since the last one that found no space.
+        var hasReleased: Bool = false
+        /// The time until which rewriting waits for the garbage to be collected.
+        var awaitsCollectionUntil: Instant = .zero
     }
 
     /// The step that is in progress: a scan, or a part of a batch.

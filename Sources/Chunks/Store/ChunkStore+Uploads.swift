@@ -220,8 +220,8 @@ extension ChunkStore {
         guard full.isEmpty else {
             return .noSpace(
                 reason: """
-                    no majority has space for the contents (\(full.joined(separator: "; "))). Delete heaps, add disk \
-                    space, or raise --max-contents-size; nothing was changed
+                    no majority has space for the contents (\(full.joined(separator: "; "))). Delete heaps or \
+                    conversations, add disk space, or raise --max-contents-size; nothing was changed
                     """)
         }
         let names: String = behind.isEmpty ? identity.nodeID : behind.joined(separator: ", ")

@@ -16,7 +16,7 @@ struct LogReserve: Sendable, Equatable {
     func check(files: Int, bytes added: Int, in folder: String) throws(DiskFailure) {
         guard added > 0 else { return }
         let space = FreeSpace(of: folder) ?? FreeSpace()
-        guard space.bytes >= bytes + UInt64(added) else {
+        guard space.usableBytes >= bytes + UInt64(added) else {
             throw DiskFailure(operation: "keep \(bytes >> 20) MiB free for the log beside", path: folder, code: ENOSPC)
         }
         guard files == 0 || space.hasInodes(inodes + UInt64(files)) else {
@@ -36,4 +36,9 @@ extension LogReserve {
         bytes = 5 * segmentSize + UInt64(stateBytes)
         inodes = LogReserve.spareInodes + bytes / segmentSize
     }
+}
+
+extension FreeSpace {
+    /// The free bytes. A file system that reports no size, such as an unlimited tmpfs, is full only when a write fails.
+    var usableBytes: UInt64 { capacity == 0 ? .max : bytes }
 }

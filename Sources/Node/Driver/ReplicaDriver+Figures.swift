@@ -41,7 +41,8 @@ extension ReplicaDriver {
 
     /// Not nil while the disk takes writes, but has no room for four more segments. It needs that for the next snapshot and the log behind it.
     var fillingDisk: Trouble? {
-        guard replica.storageTrouble == nil, disk.space.bytes < 4 * UInt64(replica.settings.log.segmentSize) else {
+        guard replica.storageTrouble == nil, disk.space.usableBytes < 4 * UInt64(replica.settings.log.segmentSize)
+        else {
             return nil
         }
         return .diskFills(replica.identity.nodeID, mebibytes: disk.space.bytes >> 20)

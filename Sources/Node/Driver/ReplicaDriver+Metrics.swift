@@ -82,7 +82,9 @@ extension ReplicaDriver {
         document.add("raftd_contents_heaps", "Heaps that have contents.", replica.stateMachine.contents.heapCount)
         document.add(
             "raftd_sessions_resident_bytes", "Memory used by session logs.", replica.stateMachine.residentSessionBytes)
-        document.add("raftd_sessions_archivable_bytes", "Memory that archiving can free.", replica.reclaimableBytes)
+        document.add(
+            "raftd_sessions_archivable_bytes", "Memory that archiving can free; 0 on a leader that cannot archive.",
+            replica.reclaimableBytes)
         document.add(
             "raftd_sessions_archived_bytes", "Size of the archived entries of session logs.",
             replica.stateMachine.archivedBytes)

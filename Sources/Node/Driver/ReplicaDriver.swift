@@ -85,7 +85,8 @@ final class ReplicaDriver: ReplicaAccess {
         loop.onTurnMeasured = { [unowned self] in record($0) }
         disk.onSlowSync = { [unowned self] in reportSlowSync(milliseconds: $0) }
         disk.onSpaceMeasured = { [unowned self] in
-            replica.freeDiskBytes = self.disk.space.bytes - min(self.disk.space.bytes, self.disk.logReserve().bytes)
+            let free: UInt64 = self.disk.space.usableBytes
+            replica.freeDiskBytes = free - min(free, self.disk.logReserve().bytes)
             reportFillingDisk()
         }
         disk.logReserve = {

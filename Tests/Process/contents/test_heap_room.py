@@ -71,6 +71,15 @@ def test_a_full_member_passes_contents_on_until_its_limit_is_raised(new_cluster)
 
 
 @pytest.mark.root
+def test_a_file_system_without_a_size_is_not_full(started_cluster, cleanup, tmp_path):
+    disk = cleanup.enter_context(SmallDisk(tmp_path / "disk", 0))
+    assert disk.free_bytes == 0
+    (node,) = started_cluster(count=1, folders=[disk.path]).nodes
+    expect(node, "h", store(node, "h"))
+    wait_verdict(node, "Healthy")
+
+
+@pytest.mark.root
 def test_a_full_disk_costs_nothing_but_uploads(started_cluster, cleanup, tmp_path):
     disk = cleanup.enter_context(SmallDisk(tmp_path / "disk", 16))
     flags = ["--max-value-size=32KiB", "--segment-size=1MiB", "--max-contents-size=1GiB", QUICK_SWEEPS]
