@@ -3,12 +3,13 @@
 import json
 import os
 import re
+import signal
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
-SECONDS_PER_SEED = 120
-"""A run of one seed takes about one; beyond this it hangs."""
+CPU_SECONDS_PER_SEED = 120
+"""A run of one seed takes about five; beyond this it hangs. It never waits, and may get little of a busy machine."""
 BACKTRACE = "enable=yes,color=no,interactive=no,threads=crashed,images=none,limit=16"
 
 
@@ -29,16 +30,12 @@ class Simulator:
         command = [str(self.program), "run", *options.split()]
         if skip:
             command += ["--skip", skip]
-        try:
-            done = subprocess.run(
-                command,
-                capture_output=True,
-                text=True,
-                timeout=SECONDS_PER_SEED * runs,
-                env=os.environ | {"SWIFT_BACKTRACE": BACKTRACE},
-            )
-        except subprocess.TimeoutExpired as expired:
-            return Failure(self.last_seed(text(expired.stderr)), "it does not come to an end")
+        done = subprocess.run(
+            ["prlimit", f"--cpu={CPU_SECONDS_PER_SEED * runs}:", "--core=0", *command],
+            capture_output=True,
+            text=True,
+            env=os.environ | {"SWIFT_BACKTRACE": BACKTRACE},
+        )
         if done.returncode == 0:
             return json.loads(done.stdout.splitlines()[-1])
         return Failure(self.last_seed(done.stderr), self.reason(done))
@@ -51,6 +48,8 @@ class Simulator:
 
     @staticmethod
     def reason(done: subprocess.CompletedProcess[str]) -> str:
+        if done.returncode == -signal.SIGXCPU:
+            return "it does not come to an end"
         for line in done.stdout.splitlines():
             if "VIOLATION" in line:
                 return line.split("VIOLATION: ", 1)[1]
@@ -67,7 +66,3 @@ class Simulator:
             raise SystemExit(f"raftsim does not begin: {errors.strip()}")
         words = named[-1].split()
         return int(words[words.index("--seed") + 1])
-
-
-def text(output: bytes | str | None) -> str:
-    return output.decode() if isinstance(output, bytes) else output or ""
