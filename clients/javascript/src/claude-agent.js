@@ -28,11 +28,20 @@ export { UserData };
 /** The store remembers the ids of so many recently used transcripts. */
 const CACHED_TRANSCRIPTS = 1000;
 const MAX_RENEWAL_SECONDS = 60;
+/**
+ * A log can expire so much before its `expiresIn`: the cluster's clock ticks every 30 s, and a new leader can advance it
+ * by 60 s.
+ */
+const EXPIRY_ERROR_SECONDS = 90;
+/** A log that expires sooner is renewed before the run starts. */
+const SHORT_EXPIRY_SECONDS = 120;
 
 /** Keeps each transcript in a session log: `PREFIX` + `PROJECT/SESSION/`, followed by the subpath for a subagent. */
 export class RaftdSessionStore {
   #client;
   #options;
+  /** @type {import("./revisions.js").Grant | undefined} In the store that `exclusive` returns. */
+  #grant;
   /** @type {Map<string, ClaudeTranscript>} The least recently used comes first. */
   #transcripts = new Map();
   /** @type {((projectKey: string) => Promise<SessionSummaryEntry[]>) | undefined} */
@@ -118,10 +127,16 @@ export class RaftdSessionStore {
     if (this.#options.lease) throw new TypeError("this store already has a lease: call exclusive on one without it");
     const { wait = Infinity, leaseTtl, owner, signal, releaseOn } = options;
     const name = nameOf(this.#options.prefix, { projectKey, sessionId });
-    const lease = await this.#client.lease(name, { wait, ttl: leaseTtl, owner, signal, releaseOn });
-    const renew = () => renewLogs(this.#client, name, lease, this.#options.ttl);
+    const client = this.#client;
+    const { ttl } = this.#options;
+    const grant = await client._grant(name, { wait, ttl: leaseTtl, owner, signal, releaseOn });
+    const { lease } = grant;
+    const renew = () => renewLogs(client, client._sessionDetails(name), Infinity, lease, ttl);
     try {
-      return new ExclusiveSessionStore(this.#client, { ...this.#options, lease }, renew, await renew());
+      const seconds = await renewLogs(client, client._sessionDetails(name, grant), SHORT_EXPIRY_SECONDS, lease, ttl);
+      const run = new ExclusiveSessionStore(client, { ...this.#options, lease }, renew, seconds);
+      run.#grant = grant;
+      return run;
     } catch (error) {
       await lease.release();
       throw error;
@@ -131,7 +146,8 @@ export class RaftdSessionStore {
   /** @param {SessionKey} key */
   #transcript(key) {
     const name = nameOf(this.#options.prefix, key);
-    const transcript = this.#transcripts.get(name) ?? new ClaudeTranscript(this.#client, name, key, this.#options);
+    const transcript = this.#transcripts.get(name) ??
+      new ClaudeTranscript(this.#client, name, key, this.#options, this.#grant);
     this.#transcripts.delete(name);
     this.#transcripts.set(name, transcript);
     if (this.#transcripts.size > CACHED_TRANSCRIPTS) this.#transcripts.delete(this.#transcripts.keys().next().value);
@@ -223,14 +239,20 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
 }
 
 /**
- * Renews the TTLs of a conversation and its subagents. Returns the seconds until the next renewal.
- * @param {Client} client @param {string} main @param {import("./lease.js").Lease} lease @param {number} [ttl]
+ * Renews the logs that expire within so many seconds. Returns the seconds until the next renewal.
+ * @param {Client} client @param {ReturnType<Client["_sessionDetails"]>} logs @param {number} within
+ * @param {import("./lease.js").Lease} lease @param {number} [ttl] The one that writes set.
  */
-async function renewLogs(client, main, lease, ttl) {
-  const expiring = [];
-  for await (const log of client.sessionDetails(main)) if (log.ttl !== null) expiring.push(log);
-  await Promise.all(expiring.map(({ name }) => client.session(name).renew({ lease })));
-  const shortest = expiring.reduce((seconds, log) => Math.min(seconds, Number(log.ttl)), ttl ?? Infinity);
+async function renewLogs(client, logs, within, lease, ttl) {
+  const due = [];
+  let shortest = ttl ?? Infinity;
+  for await (const log of logs) {
+    if (log.ttl === null) continue;
+    const isDue = Number(log.expiresIn) < within;
+    if (isDue) due.push(log.name);
+    shortest = Math.min(shortest, isDue ? Number(log.ttl) : Number(log.expiresIn) - EXPIRY_ERROR_SECONDS);
+  }
+  await Promise.all(due.map((name) => client.session(name).renew({ lease })));
   return Math.min(shortest / 3, MAX_RENEWAL_SECONDS);
 }
 

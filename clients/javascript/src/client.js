@@ -225,6 +225,25 @@ export class Client {
   }
 
   /**
+   * Not part of the public API. Acquires a lease, whose holder may then read from a node's local state.
+   * @param {string} name @param {import("./lease.js").Terms} terms
+   * @returns {Promise<import("./revisions.js").Grant>}
+   */
+  async _grant(name, terms) {
+    const { gaps } = this.#transport.revisions;
+    return { lease: await this.lease(name, terms), gaps };
+  }
+
+  /**
+   * Not part of the public API.
+   * @param {string} prefix @param {import("./revisions.js").Grant} [grant]
+   */
+  _sessionDetails(prefix, grant) {
+    const request = { ...listRequest("sessions", "sessions", prefix, { detail: true }), grant };
+    return this.#transport.items(request, (page) => Array.from(page.sessions, detailsOf));
+  }
+
+  /**
    * Not part of the public API.
    * @param {string} prefix @param {number} limit @param {string | null} after @param {CallOptions} options
    */

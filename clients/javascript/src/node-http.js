@@ -18,11 +18,12 @@ const DECODERS = { gzip: "createUnzip", "x-gzip": "createUnzip", deflate: "creat
 /**
  * Like `fetch`, but it can trust an authority, and reads a body only as fast as the network takes it.
  * @param {string} url
- * @param {{ method: string, headers: Record<string, string>, signal: AbortSignal, ca?: string }} options
+ * @param {{ method: string, headers: Record<string, string>, signal: AbortSignal, ca?: string,
+ *   isBackground?: boolean }} options A background request does not keep the process alive once it has connected.
  * @param {Uint8Array | AsyncIterable<Uint8Array>} [body]
  * @returns {Promise<HttpResponse>}
  */
-export async function nodeFetch(url, { signal, ...options }, body) {
+export async function nodeFetch(url, { signal, isBackground, ...options }, body) {
   const http = await nodeModule(url.startsWith("https:") ? "https" : "http");
   const { Readable } = await nodeModule("stream");
   // When a reused connection breaks, Bun resends the request by itself, with only the remainder of a streamed body.
@@ -32,6 +33,7 @@ export async function nodeFetch(url, { signal, ...options }, body) {
   signal.throwIfAborted();
   return new Promise((resolve, reject) => {
     const request = http.request(url, { ...options, agent }).on("error", reject);
+    if (isBackground) request.once("socket", (/** @type {any} */ socket) => socket.unref?.());
     signal.addEventListener("abort", () => request.destroy());
     request.on("response", (/** @type {any} */ response) => {
       // A refusal may come before the body is sent.

@@ -28,6 +28,7 @@ import { runWriter } from "./writer.js";
 /** @typedef {import("./entries.js").Changes} Changes */
 /** @typedef {import("./entries.js").Entry} Entry */
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
+/** @typedef {import("./revisions.js").Grant} Grant */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
 /** @typedef {import("./wire.js").Integer} Integer */
@@ -182,9 +183,12 @@ export class Session {
     return { ...head, entries: entries.map(entryOf), storeRevision };
   }
 
-  /** For adapters: like `read`, but the client caches the entries. */
-  async _load() {
-    const load = () => this.#transport.histories.load(this.name, (query) => this.#page(query));
+  /**
+   * For adapters: like `read`, but the client caches the entries.
+   * @param {Grant} [grant]
+   */
+  async _load(grant) {
+    const load = () => this.#transport.histories.load(this.name, (query) => this.#page(query, undefined, grant));
     const { head, entries } = await retryOnMismatch(load);
     this.#deduplicator.remember(head, entries);
     return { ...head, entries: entries.map(entryOf) };
@@ -365,10 +369,10 @@ export class Session {
     return writtenOf((await this.#transport.write({ ...request, body }, options)).json);
   }
 
-  /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] */
-  async #page(query, signal) {
+  /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] @param {Grant} [grant] */
+  async #page(query, signal, grant) {
     const request = this.#request("read", "GET", ["entries", "next", "revision", "epoch"], "/entries");
-    const { json, headers } = await this.#transport.call({ ...request, query }, { signal });
+    const { json, headers } = await this.#transport.call({ ...request, query, grant }, { signal });
     const firstIndex = parse(headers.get("Raftd-First-Index") ?? "null");
     return { ...json, firstIndex, storeRevision: parse(headers.get("Raftd-Revision") ?? "null") };
   }

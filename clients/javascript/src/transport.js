@@ -9,8 +9,10 @@ import { stringify } from "./json.js";
 import { nodesOf } from "./nodes.js";
 import { Pool, Slot } from "./pool.js";
 import { refusal } from "./refusals.js";
+import { Revisions, storeRevisionOf } from "./revisions.js";
 import { uniqueId, warn } from "./runtime.js";
 import { authorityOf } from "./settings.js";
+import { Surveyor } from "./survey.js";
 import { Deadline, sleep, Ticker } from "./time.js";
 import { Answer, copyOf, query } from "./wire.js";
 
@@ -46,6 +48,7 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {boolean} [isStream] The body of a good answer is left to the caller.
  * @property {boolean} [isBlocking] Each attempt blocks this thread, and so needs no turn of the event loop.
  * @property {boolean} [needsReadiness] Only a node that is ready is asked.
+ * @property {import("./revisions.js").Grant} [grant] A read of session logs may lack what others have written since.
  */
 /**
  * @typedef {object} Stream
@@ -62,12 +65,19 @@ const NOTHING_DONE = [429, 503];
 const LONGEST_TIMEOUT = 50;
 /** A transfer may break only so often without running out of time, so that it ends. */
 export const MOST_BROKEN_TRANSFERS = 5;
+/**
+ * A follower applies a write a moment after it has relayed the response. Another stale read costs only the round trip
+ * to that node, and a linearizable one two more between the nodes.
+ */
+const STALE_READS = 2;
 
 export class Transport {
   #nodes;
   #credentials;
+  #surveyor;
   pool = new Pool();
   histories = new Histories();
+  revisions = new Revisions();
 
   /** @param {unknown[]} addresses @param {ClientOptions} options */
   constructor(addresses, { token, authority, timeout = 10 }) {
@@ -80,6 +90,7 @@ export class Transport {
     }
     this.#nodes = nodesOf(addresses, token !== undefined);
     this.#credentials = { token, authority: authority === undefined ? undefined : authorityOf(authority) };
+    this.#surveyor = new Surveyor(this.#nodes, this.#credentials.authority);
     this.timeout = Number(timeout);
   }
 
@@ -127,10 +138,24 @@ export class Transport {
   }
 
   /**
+   * With a grant, it reads from a node's local state if that is recent enough, and otherwise linearizably.
+   * @param {Request} request @param {CallOptions} [options] @returns {Promise<Answer>}
+   */
+  async call(request, options) {
+    const required = request.grant && this.revisions.requiredBy(request.grant);
+    for (let reads = 0; required !== undefined && reads < STALE_READS; reads++) {
+      const answer = await this.#call({ ...request, query: { ...request.query, consistency: "stale" } }, options);
+      if ((storeRevisionOf(answer) ?? 0) >= required) return answer;
+    }
+    return await this.#call(request, options);
+  }
+
+  /**
    * Waits for a slot of the pool, then asks node after node.
    * @param {Request} request @param {CallOptions} options @returns {Promise<Answer>}
    */
-  async call({ query: parameters = {}, ...request }, { signal } = {}) {
+  async #call({ query: parameters = {}, ...request }, { signal } = {}) {
+    this.#surveyor.startIfDue();
     request.path += query(parameters);
     const { subject, wait = 0, timeLimit = Infinity } = request;
     const lane = request.lane === null ? undefined : this.pool[request.lane ?? "calls"];
@@ -204,6 +229,8 @@ export class Transport {
         throw withOutcome(subject, error, outcomeUnknown);
       });
       blockedSeconds += exchange.blockedSeconds;
+      const answer = result instanceof Answer ? result : undefined;
+      this.revisions.note(request, answer);
       const mayHaveWritten = isWrite && exchange.wasSent && request.upload?.wasSentWhole !== false;
       if (result instanceof Misdirected) {
         outcomeUnknown ||= mayHaveWritten && result.mayHaveSucceeded;
@@ -213,7 +240,6 @@ export class Transport {
         const problems = [...misdirected.values()].join(" ");
         throw new WrongAddress(`${subject}: ${problems} ${advice(outcomeUnknown)}`, { outcomeUnknown });
       }
-      const answer = result instanceof Answer ? result : undefined;
       if (answer && request.isFinal?.(answer)) return answer;
       if (answer && !RETRIED.includes(answer.status)) {
         node.succeeded();

@@ -113,10 +113,35 @@ export class Client {
         epoch: import("./wire.js").Integer;
         changedAt: Date | null;
         ttl: number | null;
-        expiresIn: number | null; /**
-         * Returns the key's value and revision, or null if the key does not exist.
-         * @param {string} key @param {CallOptions} [options]
-         */
+        expiresIn: number | null;
+        state: Record<string, any> | null;
+        closed: import("./session.js").Closure | null;
+        writer: {
+            token: import("./wire.js").Integer;
+            lost: boolean;
+        } | null;
+        size: number | null;
+        name: string;
+    }, void, any>;
+    /**
+     * Not part of the public API. Acquires a lease, whose holder may then read from a node's local state.
+     * @param {string} name @param {import("./lease.js").Terms} terms
+     * @returns {Promise<import("./revisions.js").Grant>}
+     */
+    _grant(name: string, terms: import("./lease.js").Terms): Promise<import("./revisions.js").Grant>;
+    /**
+     * Not part of the public API.
+     * @param {string} prefix @param {import("./revisions.js").Grant} [grant]
+     */
+    _sessionDetails(prefix: string, grant?: import("./revisions.js").Grant | undefined): AsyncGenerator<{
+        firstIndex: number;
+        nextIndex: number;
+        forkedFrom: import("./session.js").Origin | null;
+        revision: import("./wire.js").Integer;
+        epoch: import("./wire.js").Integer;
+        changedAt: Date | null;
+        ttl: number | null;
+        expiresIn: number | null;
         state: Record<string, any> | null;
         closed: import("./session.js").Closure | null;
         writer: {
@@ -139,10 +164,7 @@ export class Client {
             epoch: import("./wire.js").Integer;
             changedAt: Date | null;
             ttl: number | null;
-            expiresIn: number | null; /**
-             * Returns the key's value and revision, or null if the key does not exist.
-             * @param {string} key @param {CallOptions} [options]
-             */
+            expiresIn: number | null;
             state: Record<string, any> | null;
             closed: import("./session.js").Closure | null;
             writer: {

@@ -1,15 +1,17 @@
 /**
  * Like `fetch`, but it can trust an authority, and reads a body only as fast as the network takes it.
  * @param {string} url
- * @param {{ method: string, headers: Record<string, string>, signal: AbortSignal, ca?: string }} options
+ * @param {{ method: string, headers: Record<string, string>, signal: AbortSignal, ca?: string,
+ *   isBackground?: boolean }} options A background request does not keep the process alive once it has connected.
  * @param {Uint8Array | AsyncIterable<Uint8Array>} [body]
  * @returns {Promise<HttpResponse>}
  */
-export function nodeFetch(url: string, { signal, ...options }: {
+export function nodeFetch(url: string, { signal, isBackground, ...options }: {
     method: string;
     headers: Record<string, string>;
     signal: AbortSignal;
     ca?: string;
+    isBackground?: boolean;
 }, body?: Uint8Array | AsyncIterable<Uint8Array> | undefined): Promise<HttpResponse>;
 /**
  * In Node.js, `fetch` takes several times the CPU time of `node:http`, which keeps connections alive from version 19 on.

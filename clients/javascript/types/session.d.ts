@@ -64,8 +64,11 @@ export class Session {
         last?: number | undefined;
         emptyIfAbsent?: Empty | undefined;
     }): Promise<Transcript | ([Empty] extends [false] ? null : never)>;
-    /** For adapters: like `read`, but the client caches the entries. */
-    _load(): Promise<{
+    /**
+     * For adapters: like `read`, but the client caches the entries.
+     * @param {Grant} [grant]
+     */
+    _load(grant?: import("./revisions.js").Grant | undefined): Promise<{
         entries: import("./entries.js").Entry[];
         revision: import("./wire.js").Integer;
         epoch: import("./wire.js").Integer;
@@ -149,6 +152,7 @@ export class Session {
 export type Changes = import("./entries.js").Changes;
 export type Entry = import("./entries.js").Entry;
 export type NewEntry = import("./entries.js").NewEntry;
+export type Grant = import("./revisions.js").Grant;
 export type CallOptions = import("./transport.js").CallOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
 export type Integer = import("./wire.js").Integer;

@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterator
+from math import inf
 from pathlib import Path
 from random import Random, SystemRandom
 
@@ -31,6 +32,7 @@ def patient_clients(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPa
     """In the default tier, only a timeout that a test passes may fire."""
     if request.path.parent == Path(__file__).parent and not request.node.get_closest_marker("extended"):
         monkeypatch.setattr("raftd._attempts.LOOKUP_SECONDS", LONGEST_TIMEOUT)
+        monkeypatch.setattr("raftd._survey.FIRST_DELAY_SECONDS", inf)
         for defaults in (Client.__init__.__kwdefaults__, AsyncClient.__init__.__kwdefaults__):
             assert defaults
             monkeypatch.setitem(defaults, "timeout", LONGEST_TIMEOUT)

@@ -142,7 +142,7 @@ def test_holding_renews_the_ttl(node: Node, is_prefix: bool) -> None:
 
     async def scenario(conversations: Conversations, name: str) -> None:
         for each in (name, name + "-sub"):
-            await conversations.client.session(each).write(ttl=600)
+            await conversations.client.session(each).write(ttl=100)
         async with asyncio.timeout(60), holding(conversations, name, is_prefix=is_prefix):
             assert set(renewed) == ({"chat", "chat-sub"} if is_prefix else {"chat"})
             while renewed.count("chat") < 3:

@@ -64,6 +64,12 @@ class Answer:
         """A compressing proxy makes the entity tag weak, or appends the encoding to it."""
         return int(self.headers["etag"].removeprefix("W/").strip('"').partition("-")[0])
 
+    @property
+    def store_revision(self) -> int | None:
+        """The revision of the state from which a session or heap was read. None from a server before 0.6."""
+        text = self.headers.get("raftd-revision", "")
+        return int(text) if text.isdecimal() else None
+
     def json(self) -> Any:
         return loads(self.body.decode())
 

@@ -1,12 +1,16 @@
 """Which node is asked next, and when."""
 
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from enum import Enum, auto
+from math import inf
 from operator import attrgetter
 from random import Random
 
 FIRST_PAUSE_SECONDS = 0.05
 LONGEST_PAUSE_SECONDS = 1.0
+NEAR_SECONDS = 0.005
+"""Round trips that exceed the shortest by no more than this count as equal."""
 _READY_AT = attrgetter("ready_at")
 
 
@@ -30,12 +34,19 @@ class Node:
     was_reported: bool = False
     """True once a warning has said that the address is wrong."""
 
+    @property
+    def is_wrong(self) -> bool:
+        """True if the address was found to be wrong, and has not worked since."""
+        return self.was_reported and self.failures > 0
+
 
 class Nodes:
     """Goes on with a node that answers. One that failed gets a pause, which grows from failure to failure."""
 
     def __init__(self, urls: tuple[str, ...], random: Random):
         self.address_count = len(set(urls))
+        self.survey_at: float | None = None
+        """When the round trips should be measured next. None before the first request."""
         self._random = random
         self._nodes = [Node(url) for url in urls]
         # So that many clients do not all begin with the same node.
@@ -44,8 +55,22 @@ class Nodes:
     def __len__(self) -> int:
         return len(self._nodes)
 
+    def __iter__(self) -> Iterator[Node]:
+        return iter(self._nodes)
+
     def next(self) -> Node:
         return min(self._nodes, key=_READY_AT)
+
+    def rank(self, round_trips: Mapping[str, float], measured_from: float) -> None:
+        """Puts the nearest nodes first. Equal ones keep their random order, and the one in use stays in use.
+
+        `round_trips` has the seconds by address. They are absent or infinite for a node that is not ready."""
+        near = min(round_trips.values(), default=inf) + NEAR_SECONDS
+        self._nodes = sorted(self._nodes, key=lambda node: (max(round_trips.get(node.url, inf), near), node.ready_at))
+        for node in self._nodes:
+            # A node that has recovered would otherwise be avoided until all others fail.
+            if round_trips.get(node.url, inf) < inf and node.ready_at <= measured_from:
+                node.ready_at = 0.0
 
     def succeeded(self, node: Node) -> None:
         node.ready_at = 0.0

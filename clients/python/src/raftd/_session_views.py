@@ -69,9 +69,8 @@ def _page(session: str, parameters: str) -> Call[tuple[View | None, bool]]:
         document = answer.json()
         if document["revision"] is None:
             return None, False
-        store_revision = int(text) if (text := answer.headers.get("raftd-revision")) else None
         first_index = int(text) if (text := answer.headers.get("raftd-first-index")) else None
-        head = document["revision"], document["epoch"], document["next_index"], store_revision, first_index
+        head = document["revision"], document["epoch"], document["next_index"], answer.store_revision, first_index
         return View(document["entries"], document.get("state") or {}, *head), document["next"] is not None
 
     return Call(Request(f"read session {session}", "GET", f"{path_of(session)}/entries{parameters}"), read)

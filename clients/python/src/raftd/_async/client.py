@@ -60,6 +60,7 @@ class AsyncClient:
 
     async def close(self) -> None:
         """Closes the connections. Leaving a `with` block also does."""
+        self._transport.cluster.surveyor.stop()
         await self._transport.close()
 
     # Keys

@@ -11,9 +11,10 @@ from .._cluster import Cluster
 from .._deadlines import LoopDeadline
 from .._errors import RaftdError
 from .._lease import Claim, Lease, claim_of
-from .._messages import Call, Page, named
+from .._messages import Answer, Call, Page, named
 from .._network import NetworkError
 from .._queues import Lane
+from .._revisions import Grant
 from .._waits import Asking
 from .._wire import endpoint_of
 from .pools import Pools, Ticket
@@ -60,6 +61,13 @@ class AsyncTransport:
             return await self.carry_out(self.cluster.attempts(call, spent))
         with claim._condition(call) as conditional:
             return await self.carry_out(self.cluster.attempts(conditional, spent))
+
+    async def read(self, call: Call[T], grant: Grant | None) -> T:
+        """Reads session logs. With a grant, the result may lack what other clients have written since."""
+        if grant is None:
+            return await self.call(call)
+        async with self.admitted(call.request.lane) as spent:
+            return await self.carry_out(self.cluster.attempts_after(grant, call, spent))
 
     async def acquire(self, asking: Asking) -> Lease:
         """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
@@ -112,15 +120,19 @@ class AsyncTransport:
 
     async def send(self, step: Send) -> Reply:
         pool = self.pools.get()
+        self.cluster.survey_if_due()
         deadline = LoopDeadline(step.timeout, step.pauses)
         endpoint = endpoint_of(step.node.url)
         head = endpoint.head(step.request, self.cluster.access.headers)
         connection = pool.take(endpoint.origin)
+        answer: Answer | None = None
         try:
             await connection.send(head, step.request, deadline)
-            return await connection.read_all(deadline, step.request.is_transfer)
+            answer = await connection.read_all(deadline, step.request.is_transfer)
+            return answer
         except NetworkError as error:
             return Failure(str(error), error.was_sent, deadline.moving_seconds)
         finally:
             deadline.end()
             pool.give_back(connection)
+            self.cluster.revisions.note(step.request, answer)

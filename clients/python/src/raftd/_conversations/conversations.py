@@ -8,10 +8,14 @@ from math import inf
 from urllib.parse import quote, unquote
 from weakref import WeakValueDictionary
 
+from .. import _sessions as sessions
 from .._arguments import check
 from .._async.client import AsyncClient
 from .._errors import RaftdError
 from .._lease import Claim, Lease
+from .._messages import Call, Page
+from .._revisions import Grant
+from .._sessions import SessionInfo
 from .conversation import Conversation
 
 LeaseSource = Claim | str | Callable[[str], Claim | str | None] | None
@@ -20,6 +24,11 @@ LeaseSource = Claim | str | Callable[[str], Claim | str | None] | None
 MAX_CACHED_LOGS = 1024
 RETRY_SECONDS = 0.25
 """After a failed renewal of a TTL."""
+EXPIRY_ERROR_SECONDS = 90.0
+"""A log can expire so much before its `expires_in`: the cluster's clock ticks every 30 s, and a new leader can advance
+it by 60 s."""
+SHORT_EXPIRY_SECONDS = 120.0
+"""A log that expires sooner is renewed before the run starts."""
 
 
 def escaped(id: str) -> str:
@@ -45,6 +54,7 @@ class Conversations:
         self.ttl = ttl
         self.held: Lease | None = None
         """The lease of `exclusive`, in the instance that it yields."""
+        self._grant: Grant | None = None
         self._lease = lease
         self._logs: OrderedDict[str, Conversation] = OrderedDict()
         self._turns: WeakValueDictionary[tuple[asyncio.AbstractEventLoop, str], asyncio.Lock] = WeakValueDictionary()
@@ -64,7 +74,7 @@ class Conversations:
     def log(self, name: str, session_id: str) -> Conversation:
         """The same object for a name, as long as it is among the most recently used."""
         log = self._logs.pop(name, None) or Conversation(
-            self.client._transport, name, self.ttl, lambda: self.lease_of(session_id), self.held is not None
+            self.client._transport, name, self.ttl, lambda: self.lease_of(session_id), self._grant
         )
         self._logs[name] = log
         if len(self._logs) > MAX_CACHED_LOGS:
@@ -95,14 +105,17 @@ class Conversations:
         of the log, or with `is_prefix` of all logs whose names begin so. The rest is as in `AsyncClient.lease`."""
         if self._lease is not None:
             raise ValueError(f"session {name} has a lease already, and a write takes only one: omit exclusive()")
+        gaps = self.client._transport.cluster.revisions.gaps
         async with self.client.lease(name, owner=owner, ttl=lease_ttl, wait=wait, on_lost=on_lost) as lease:
             held = Conversations(self.client, self.prefix, self.ttl, lease)
             held.held = lease
-            pause = await held._renew(name, is_prefix)
+            held._grant = grant = Grant(lease.token, gaps)
+            pause = await held._renew(await held._expiring(name, is_prefix, grant), SHORT_EXPIRY_SECONDS)
             keeper = asyncio.create_task(held._keep(name, is_prefix, pause), name=f"TTL of {name}")
             try:
                 yield held
             finally:
+                grant.is_held = False
                 keeper.cancel()
                 # What this instance saw before the run is out of date.
                 self._forget(lambda other: other.startswith(name) if is_prefix else other == name)
@@ -119,19 +132,35 @@ class Conversations:
             if self.held is None or not self.held.is_held:
                 return
             try:
-                pause = await self._renew(name, is_prefix)
+                pause = await self._renew(await self._expiring(name, is_prefix, None), inf)
             except RaftdError:
                 pause = RETRY_SECONDS
 
-    async def _renew(self, name: str, is_prefix: bool) -> float:
-        """Returns the seconds until the next renewal."""
-        if is_prefix:
-            ttls = {info.name: info.ttl async for info in self.client.session_details(name) if info.ttl}
-        else:
-            info = await self.client.session(name).info()
-            ttls = {name: info.ttl} if info and info.ttl else {}
-        renewals = [self.client.session(each).renew(lease=self.held) for each in ttls]
+    async def _expiring(self, name: str, is_prefix: bool, grant: Grant | None) -> list[SessionInfo]:
+        """The held logs that have a TTL."""
+        transport = self.client._transport
+        if not is_prefix:
+            info = await transport.read(sessions.info(name), grant)
+            return [info] if info and info.ttl else []
+        found: list[SessionInfo] = []
+        call: Call[Page[SessionInfo]] | None = sessions.details(name, "name", state=False)
+        while call is not None:
+            page: Page[SessionInfo] = await transport.read(call, grant)
+            found += [info for info in page.items if info.ttl]
+            call = page.next
+        return found
+
+    async def _renew(self, logs: list[SessionInfo], within: float) -> float:
+        """Renews the logs that expire within so many seconds. Returns the seconds until the next renewal."""
+        lifetimes = [self.ttl or inf]
+        renewals = []
+        for log in logs:
+            if log.expires_in is not None and log.expires_in >= within:
+                lifetimes.append(log.expires_in - EXPIRY_ERROR_SECONDS)
+            else:
+                lifetimes.append(log.ttl or inf)
+                renewals.append(self.client.session(log.name).renew(lease=self.held))
         for outcome in await asyncio.gather(*renewals, return_exceptions=True):
             if isinstance(outcome, BaseException):
                 raise outcome
-        return min([self.ttl or inf, *ttls.values()]) / 3
+        return min(lifetimes) / 3

@@ -62,6 +62,7 @@ class Client:
 
     def close(self) -> None:
         """Closes the connections. Leaving a `with` block also does."""
+        self._transport.cluster.surveyor.stop()
         self._transport.close()
 
     # Keys

@@ -13,6 +13,7 @@ from .. import _session_writes as writes
 from .._errors import Conflict, SessionChanged
 from .._lease import Claim
 from .._messages import Answer, Call
+from .._revisions import Grant
 from .._session_views import PAGE_ENTRIES, KnownIds, View
 from .._session_writes import Write, WriteResult
 from .._sessions import Entry, entry_of
@@ -51,6 +52,7 @@ def read(
     last: int | None = None,
     known: KnownIds | None = None,
     empty_if_absent: bool = False,
+    grant: Grant | None = None,
 ) -> View | None:
     """The log, or its `last` entries, as of the first page. Entries that are `known` may be left out.
 
@@ -60,13 +62,13 @@ def read(
     retries = Retries(transport, f"read session {name}")
     while True:
         first_page = views.page(name, fields, int(max(1, min(wanted, first_limit))), None)
-        view, has_more = transport.call(_or_empty(first_page) if empty_if_absent else first_page)
+        view, has_more = transport.read(_or_empty(first_page) if empty_if_absent else first_page, grant)
         if view is None:
             return None
         count = int(min(wanted, view.next_index - (known.next_index if known and known.epoch == view.epoch else 0)))
         while has_more and len(view.rows) < count:
             limit = min(count - len(view.rows), PAGE_ENTRIES)
-            page, has_more = transport.call(views.page(name, fields, limit, view.rows[-1]["index"]))
+            page, has_more = transport.read(views.page(name, fields, limit, view.rows[-1]["index"]), grant)
             if page is None or page.epoch != view.epoch:
                 break
             view.rows.extend(page.rows)
@@ -82,8 +84,7 @@ def _or_empty(page: Call[tuple[View | None, bool]]) -> Call[tuple[View | None, b
 
     def read(answer: Answer) -> tuple[View | None, bool]:
         view, has_more = page.read(answer)
-        store_revision = int(text) if (text := answer.headers.get("raftd-revision")) else None
-        return view or View([], {}, 0, 0, 0, store_revision, None), has_more
+        return view or View([], {}, 0, 0, 0, answer.store_revision, None), has_more
 
     return replace(page, read=read)
 

@@ -1,0 +1,298 @@
+"""What a held conversation reads from a node's local state, and when it renews its TTL."""
+
+import asyncio
+import json
+import re
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import AbstractAsyncContextManager
+from dataclasses import replace
+from math import inf
+from types import SimpleNamespace
+from typing import Any
+from uuid import uuid4
+
+import pytest
+from raftd import AsyncClient, SessionChanged, Unavailable
+from raftd._conversations import Conversations
+from raftd._conversations.history import MIN_CACHED_BYTES
+from servers import Request, Response, forward, serving
+from testbed.node import Node
+from virtual import hastened
+
+DAY = 86400
+
+
+class Follower:
+    """A proxy that plays a node whose local state can lag."""
+
+    def __init__(self, node: Node):
+        self.url = ""
+        self.node = node
+        self.name = str(uuid4())
+        self.requests: list[str] = []
+        """The kind of each."""
+        self.rewrite: Callable[[Request, Response], Response] = lambda _, response: response
+        self._stale: dict[str, Request] = {}
+        self._frozen: dict[str, Response] = {}
+        self._lagging_reads = 0.0
+
+    def freeze(self, reads: float = inf) -> None:
+        """So many stale reads get the present state. It must have seen their paths before."""
+        self._frozen = {path: forward(request, self.node.url) for path, request in self._stale.items()}
+        self._lagging_reads = reads
+
+    def respond(self, request: Request) -> Response:
+        kind = kind_of(request)
+        response = self.rewrite(request, forward(request, self.node.url))
+        if kind == "stale":
+            self._stale[request.path] = request
+            self._lagging_reads -= 1
+            if self._lagging_reads >= 0:
+                response = self._frozen.get(request.path, response)
+        if kind:
+            self.requests.append(kind)
+        return response
+
+    def report(self, **members: float) -> None:
+        """Changes these members in the metadata of each log that a stale read returns."""
+
+        def rewrite(request: Request, response: Response) -> Response:
+            body = response.body.decode()
+            for name, value in members.items():
+                body = re.sub(f'"{name}":[0-9.]+', f'"{name}":{json.dumps(value)}', body)
+            return replace(response, body=body.encode()) if kind_of(request) == "stale" else response
+
+        self.rewrite = rewrite
+
+
+def kind_of(request: Request) -> str | None:
+    if request.path.startswith("/v1/leases"):
+        return {"PUT": "acquire", "DELETE": "release"}.get(request.method)
+    if not request.path.startswith("/v1/sessions"):
+        return None
+    if request.method == "GET":
+        return "stale" if "consistency=stale" in request.path else "read"
+    return "renew" if request.body == b"{}" else "write"
+
+
+@pytest.fixture
+def follower(node: Node) -> Iterator[Follower]:
+    follower = Follower(node)
+    with serving(follower.respond) as follower.url:
+        yield follower
+
+
+class Scene:
+    """A client behind the follower, and another one."""
+
+    def __init__(self, follower: Follower, client: AsyncClient, other: AsyncClient):
+        self.name = follower.name
+        self.client = client
+        self.other = other
+        self.foreign = other.session(self.name)
+
+    def holding(self, is_prefix: bool = False, ttl: float | None = DAY) -> AbstractAsyncContextManager[Conversations]:
+        conversations = Conversations(self.client, "", ttl, None)
+        return conversations.exclusive(self.name, wait=0, lease_ttl=600, owner=None, on_lost=None, is_prefix=is_prefix)
+
+    async def load(self, held: Conversations, last: int | None = None) -> list[Any] | None:
+        view = await held.log(self.name, "").load(last)
+        return None if view is None else view.data()
+
+    async def turn(self, *entries: Any, is_prefix: bool = False, last: int | None = None) -> list[Any] | None:
+        async with self.holding(is_prefix) as held:
+            loaded = await self.load(held, last)
+            for entry in entries:
+                await held.log(self.name, "").write(append=[entry])
+        return loaded
+
+
+def run(follower: Follower, scenario: Callable[[Scene], Awaitable[None]]) -> None:
+    async def main() -> None:
+        async with AsyncClient(follower.url, timeout=50) as client, AsyncClient(follower.node.url) as other:
+            await scenario(Scene(follower, client, other))
+
+    asyncio.run(main())
+
+
+@pytest.mark.parametrize("is_prefix", [False, True])
+@pytest.mark.parametrize("last", [None, 5])
+def test_a_turn_takes_four_commits(follower: Follower, is_prefix: bool, last: int | None) -> None:
+    async def scenario(scene: Scene) -> None:
+        # The log is absent, then read whole, then cached.
+        for _ in range(3):
+            follower.requests.clear()
+            await scene.turn("x" * MIN_CACHED_BYTES, "output", is_prefix=is_prefix, last=last)
+            assert follower.requests == ["acquire", "stale", "stale", "write", "write", "release"]
+
+    run(follower, scenario)
+
+
+@pytest.mark.parametrize(
+    ("lagging_reads", "expected"), [(1, ["stale"] * 3), (inf, ["stale", "stale", "read"] * 2)], ids=["briefly", "long"]
+)
+@pytest.mark.parametrize("first", ["small", "x" * MIN_CACHED_BYTES], ids=["whole", "cached"])
+def test_a_state_before_the_grant_is_rejected(
+    follower: Follower, first: str, lagging_reads: float, expected: list[str]
+) -> None:
+    async def scenario(scene: Scene) -> None:
+        await scene.foreign.write(append=[first])
+        for _ in range(2):
+            await scene.turn()
+        follower.freeze(lagging_reads)
+        await scene.foreign.write(append=["previous turn"])
+        follower.requests.clear()
+        assert await scene.turn() == [first, "previous turn"]
+        assert follower.requests == ["acquire", *expected, "release"]
+
+    run(follower, scenario)
+
+
+async def own_write(scene: Scene) -> None:
+    await scene.client.session(scene.name).write(append=["new"])
+
+
+async def own_fork(scene: Scene) -> None:
+    await scene.other.session(f"{scene.name}-source").write(append=["new"])
+    await scene.client.session(f"{scene.name}-source").fork(scene.name)
+
+
+async def foreign_write_that_was_read(scene: Scene) -> None:
+    await scene.foreign.write(append=["new"])
+    await scene.client.session(scene.name).info()
+
+
+async def foreign_write_that_was_a_conflict(scene: Scene) -> None:
+    await scene.foreign.write(append=["new"])
+    with pytest.raises(SessionChanged):
+        await scene.client.session(scene.name).write(if_revision=0)
+
+
+async def foreign_write_that_was_watched(scene: Scene) -> None:
+    written = await scene.foreign.write(append=["new"])
+    revision = await scene.other.put(scene.name, "changed")
+    async with AsyncClient(scene.other._transport.cluster.urls[0]) as direct:
+        # The proxy cannot stream.
+        direct._transport.cluster.revisions = scene.client._transport.cluster.revisions
+        async with direct.watch(scene.name, from_revision=written.revision) as changes:
+            assert (await anext(changes)).revision == revision
+
+
+async def foreign_write_before_a_key_that_was_read(scene: Scene) -> None:
+    await scene.foreign.write(append=["new"])
+    await scene.other.put(scene.name, '{"revision":1}')
+    await scene.client.get(scene.name)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        own_write,
+        own_fork,
+        foreign_write_that_was_read,
+        foreign_write_that_was_a_conflict,
+        foreign_write_that_was_watched,
+        foreign_write_before_a_key_that_was_read,
+    ],
+)
+def test_a_state_before_what_the_client_has_seen_is_rejected(
+    follower: Follower, change: Callable[[Scene], Awaitable[None]]
+) -> None:
+    async def scenario(scene: Scene) -> None:
+        await scene.turn()
+        async with scene.holding() as held:
+            follower.freeze()
+            await change(scene)
+            assert await scene.load(held) == ["new"]
+
+    run(follower, scenario)
+
+
+def test_a_load_finds_a_write_whose_outcome_was_unknown(follower: Follower) -> None:
+    async def scenario(scene: Scene) -> None:
+        await scene.turn()
+        hastened(scene.client)
+        async with scene.holding() as held:
+            follower.freeze()
+            follower.rewrite = lambda request, response: Response(502) if kind_of(request) == "write" else response
+            with pytest.raises(Unavailable):
+                await own_write(scene)
+            assert await scene.load(held) == ["new"]
+
+    run(follower, scenario)
+
+
+def test_a_second_load_and_one_after_the_run_are_linearizable(follower: Follower) -> None:
+    async def scenario(scene: Scene) -> None:
+        async with scene.holding() as held:
+            await scene.load(held)
+            follower.freeze()
+            await scene.foreign.write(append=[1])
+            assert await scene.load(held) == [1]
+        async with scene.holding() as held:
+            pass
+        follower.freeze()
+        await scene.foreign.write(append=[2])
+        assert await scene.load(held) == [1, 2]
+
+    run(follower, scenario)
+
+
+def test_a_response_without_a_revision_is_rejected(follower: Follower) -> None:
+    def without_revision(_: Request, response: Response) -> Response:
+        response.headers.pop("raftd-revision", None)
+        return response
+
+    async def scenario(scene: Scene) -> None:
+        follower.rewrite = without_revision
+        await scene.turn()
+        assert follower.requests.count("read") == 2
+
+    run(follower, scenario)
+
+
+@pytest.mark.parametrize("is_prefix", [False, True])
+@pytest.mark.parametrize("expires_in", [0, 60, 150, 3000])
+def test_the_first_renewal_comes_before_the_expiry(
+    follower: Follower, monkeypatch: pytest.MonkeyPatch, is_prefix: bool, expires_in: float
+) -> None:
+    pauses: asyncio.Queue[tuple[float, asyncio.Event]] = asyncio.Queue()
+
+    async def sleep(seconds: float) -> None:
+        pauses.put_nowait((seconds, is_over := asyncio.Event()))
+        await is_over.wait()
+
+    async def scenario(scene: Scene) -> None:
+        await scene.foreign.write(ttl=DAY)
+        follower.report(expires_in=expires_in)
+        async with asyncio.timeout(60), scene.holding(is_prefix):
+            pause, is_over = await pauses.get()
+            is_short = expires_in <= 60
+            assert follower.requests.count("renew") == is_short
+            # The cluster's clock may lag by 30 s, and jump by 60 s.
+            assert 0 < pause <= (DAY if is_short else expires_in - 90) / 2
+            is_over.set()
+            pause, _ = await pauses.get()
+            assert follower.requests.count("renew") == is_short + 1 and pause <= DAY / 2
+
+    patched = SimpleNamespace(**vars(asyncio) | {"sleep": sleep})
+    monkeypatch.setattr("raftd._conversations.conversations.asyncio", patched)
+    run(follower, scenario)
+
+
+@pytest.mark.extended
+def test_an_idle_conversation_does_not_expire_while_it_is_held(follower: Follower) -> None:
+    """The proxy makes it look like one with a long TTL, whose renewal can wait for the keeper."""
+
+    async def scenario(scene: Scene) -> None:
+        await scene.foreign.write(append=["kept"], ttl=20)
+        follower.report(ttl=DAY, expires_in=120)
+        async with scene.holding(ttl=None) as held:
+            assert "renew" not in follower.requests
+            unheld = scene.other.session(f"{scene.name}-unheld")
+            await unheld.write(ttl=20)
+            while await unheld.info():
+                await asyncio.sleep(0.1)
+            assert await scene.load(held) == ["kept"]
+
+    run(follower, scenario)
