@@ -1,4 +1,4 @@
-"""A real etcd on loopback, and requests to the JSON gateway of etcd or raftd."""
+"""A real etcd, and requests to the JSON gateway of etcd or raftd."""
 
 import json
 import time
@@ -11,7 +11,7 @@ from typing import Any
 
 from . import children
 from .client import Client, NoAnswer, NotSent
-from .node import NodeFailure
+from .node import NodeFailure, Site
 from .ports import LOOPBACK, free_ports
 
 EVERY_KEY: dict[str, bytes] = {"key": b"\0", "range_end": b"\0"}
@@ -22,21 +22,21 @@ def to_json(document: dict[str, Any]) -> str:
     return json.dumps(document, default=lambda value: b64encode(value).decode())
 
 
-def call(port: int, path: str, **fields: Any) -> dict[str, Any]:
+def call(port: int, path: str, host: str = LOOPBACK, **fields: Any) -> dict[str, Any]:
     """One request that must succeed. Raises NodeFailure, NotSent or NoAnswer."""
-    with Client(port, timeout=60) as client:
+    with Client(port, 60, host) as client:
         answer = client.request("POST", f"/v3/{path}", to_json(fields).encode())
     if answer.status != 200:
         raise NodeFailure(f"{path} on port {port}: {answer.text}")
     return answer.json()
 
 
-def every_key(port: int, revision: int = 0) -> Iterator[dict[str, Any]]:
+def every_key(port: int, revision: int = 0, host: str = LOOPBACK) -> Iterator[dict[str, Any]]:
     """All fields of all keys, a page at a time."""
     start: bytes | str = b"\0"
     skipped: int = 0
     while True:
-        page = call(port, "kv/range", key=start, range_end=b"\0", limit=2000, revision=revision)
+        page = call(port, "kv/range", host, key=start, range_end=b"\0", limit=2000, revision=revision)
         yield from page.get("kvs", [])[skipped:]
         if not page.get("more"):
             return
@@ -63,12 +63,14 @@ class EtcdServer:
     peer_port: int = field(default_factory=lambda: free_ports(1)[0])
     scheme: str = "http"
     """Of the client port. With `https`, start it with the flags for its certificates."""
+    peer_scheme: str = "http"
     binary: str = "etcd"
+    site: Site = field(default_factory=Site)
     process: children.Child = field(init=False, repr=False)
 
     @property
     def address(self) -> str:
-        return f"{LOOPBACK}:{self.port}"
+        return f"{self.site.host}:{self.port}"
 
     @property
     def url(self) -> str:
@@ -76,7 +78,7 @@ class EtcdServer:
 
     @property
     def peer(self) -> str:
-        return f"{self.data.name}=http://{LOOPBACK}:{self.peer_port}"
+        return f"{self.data.name}={self.peer_scheme}://{self.site.host}:{self.peer_port}"
 
     @property
     def db(self) -> Path:
@@ -95,7 +97,7 @@ class EtcdServer:
             f"--initial-cluster={','.join(member.peer for member in members or [self])}",
             *flags,
         ]
-        self.process = children.start(command, self.data.with_suffix(".log"))
+        self.process = children.start(command, self.data.with_suffix(".log"), self.site.launcher)
 
     def stop(self) -> None:
         children.stop(self.process)
