@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/rollback --from RAFTD [--mb N] [--seed S] [--untimed]
+"""Usage: scripts/prove/rollback --from RAFTD [--mb N] [--seed S] [--links RTT,MBIT] [--untimed]
 
 Upgrades a cluster of three under load from an older release, with RAFTD_MAX_FORMAT on all nodes but one. They take
 snapshots, compare their states and are backed up, and then return to the older binary. A second upgrade is finished,
@@ -10,6 +10,7 @@ With --mb, the cluster's conversations must survive, also in backups, and only h
 import argparse
 import subprocess
 from dataclasses import replace
+from itertools import takewhile
 from pathlib import Path
 
 from testbed.cluster import Cluster
@@ -20,6 +21,7 @@ from testbed.running import Arguments, conclude, fresh_folder
 
 from scenarios.promises.load import Load
 from scenarios.promises.rolling import Restarts, add_size
+from scenarios.slow_links import add_links, three_nodes
 from scenarios.timings import HANG_SECONDS, STEADY_FLAGS, add_untimed, election_flags
 from scenarios.torture.comparison import compare_hashes, contents
 from scenarios.upgrade import CONTENTS, HEAP, put_heap, refusal_of_directory, start_mixed_load, write_conversations
@@ -42,7 +44,7 @@ def main() -> int:
 def roll_back_cluster(
     old: Programs, new: Programs, folder: Path, flags: list[str], options: argparse.Namespace
 ) -> list[str]:
-    with Cluster.on_free_ports(old, folder, flags) as cluster:
+    with three_nodes(old, folder, flags, options.links) as cluster:
         cluster.start()
         conversations = write_conversations(cluster, options.mb)
         restarts = Restarts(cluster)
@@ -115,7 +117,9 @@ def roll_back_lone_node(old: Programs, new: Programs, folder: Path, flags: list[
 
 def hold(node: Node, disk_format: int | None) -> None:
     """Sets the variable for later starts, or removes it. Older releases ignore it."""
-    node.site = replace(node.site, launcher=("env", f"RAFTD_MAX_FORMAT={disk_format}") if disk_format else ())
+    others = tuple(takewhile(lambda word: word != "env", node.site.launcher))
+    variable = ("env", f"RAFTD_MAX_FORMAT={disk_format}") if disk_format else ()
+    node.site = replace(node.site, launcher=others + variable)
 
 
 def status(node: Node) -> dict:
@@ -198,6 +202,7 @@ def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
     add_untimed(parser)
     add_size(parser)
+    add_links(parser)
     parser.add_argument("--from", dest="old", type=Path, required=True, metavar="RAFTD", help="the older binary")
     parser.add_argument("--seed", type=int, default=1, metavar="S", help="of the load (default: 1)")
     return parser.parse_args()

@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/upgrade --from RAFTD [--rounds N] [--mb N] [--seed S] [--untimed]
+"""Usage: scripts/prove/upgrade --from RAFTD [--rounds N] [--mb N] [--seed S] [--links RTT,MBIT] [--untimed]
 
 Upgrades a cluster of three under load, node by node, from an older program to this one; on the way one node goes back
 to the old one, as operators do who have doubts. From release 0.4 on, the load includes etcd's API and uploads of heap
@@ -23,6 +23,7 @@ from testbed.running import Arguments, conclude, fresh_folder
 from scenarios.promises.load import Load
 from scenarios.promises.mixed_load import MixedLoad
 from scenarios.promises.rolling import Restarts, add_size
+from scenarios.slow_links import add_links, three_nodes
 from scenarios.timings import HANG_SECONDS, add_untimed, election_flags
 from scenarios.torture.comparison import agreement
 
@@ -46,7 +47,7 @@ def main() -> int:
 
 def upgrade(old: Programs, new: Programs, folder: Path, options: argparse.Namespace, seed: int) -> list[str]:
     """The violations of one upgrade."""
-    with Cluster.on_free_ports(old, folder, election_flags(options)) as cluster:
+    with three_nodes(old, folder, election_flags(options), options.links) as cluster:
         cluster.start()
         first, second, third = cluster.nodes
         # Release 0.4 brought both contents and etcd's API.
@@ -165,6 +166,7 @@ def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
     add_untimed(parser)
     add_size(parser)
+    add_links(parser)
     parser.add_argument("--from", dest="old", type=Path, required=True, metavar="RAFTD", help="the older program")
     parser.add_argument(
         "--rounds", type=int, default=5, metavar="N", help="upgrades, each of a new cluster (default: 5)"

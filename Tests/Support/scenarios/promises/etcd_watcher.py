@@ -8,7 +8,7 @@ from http.client import HTTPConnection, HTTPException
 from typing import Any, NamedTuple
 
 from testbed.etcd_server import EVERY_KEY, to_json
-from testbed.ports import LOOPBACK
+from testbed.node import Node
 
 
 class Change(NamedTuple):
@@ -25,8 +25,8 @@ class Change(NamedTuple):
 class EtcdWatcher:
     """For a load that changes one key in each revision."""
 
-    def __init__(self, port: int, after: int):
-        self.port = port
+    def __init__(self, node: Node, after: int):
+        self.node = node
         self.revision = after
         """The last revision that it has received."""
         self.changes: list[Change] = []
@@ -35,7 +35,8 @@ class EtcdWatcher:
     def run(self, stopping: threading.Event) -> None:
         """Notices `stopping` with the next message."""
         while not stopping.wait(0.02):
-            with suppress(OSError, HTTPException), closing(HTTPConnection(LOOPBACK, self.port, timeout=30)) as stream:
+            stream = HTTPConnection(self.node.site.host, self.node.client_port, timeout=30)
+            with suppress(OSError, HTTPException), closing(stream):
                 self._follow(stream, stopping)
 
     def _follow(self, stream: HTTPConnection, stopping: threading.Event) -> None:
@@ -48,7 +49,7 @@ class EtcdWatcher:
             result = json.loads(line).get("result")
             if result is None or result.get("canceled"):
                 if result is not None or b"release" in line:
-                    self.violations.append(f"the watch on port {self.port} was rejected: {line!r}")
+                    self.violations.append(f"the watch at {self.node.node_id} was rejected: {line!r}")
                 return
             for event in result.get("events", []):
                 self._take(Change.of(event["kv"]))
@@ -56,7 +57,7 @@ class EtcdWatcher:
     def _take(self, change: Change) -> None:
         if change.revision != self.revision + 1:
             self.violations.append(
-                f"the watch on port {self.port} got revision {change.revision} after {self.revision}"
+                f"the watch at {self.node.node_id} got revision {change.revision} after {self.revision}"
             )
         self.changes.append(change)
         self.revision = change.revision

@@ -117,7 +117,8 @@ class Load:
         client.close()
 
     def _connect(self, dice: random.Random) -> Client:
-        return Client(dice.choice(self._nodes).client_port, TIMEOUT_SECONDS)
+        node = dice.choice(self._nodes)
+        return Client(node.client_port, TIMEOUT_SECONDS, node.site.host)
 
     def _send(self, number: int, client: Client, request: Request) -> bool:
         """Records the request. Returns whether it succeeded."""

@@ -4,6 +4,7 @@ import random
 import threading
 from collections import Counter
 from collections.abc import Callable
+from functools import partial
 from hashlib import sha256
 from typing import Any
 
@@ -28,7 +29,7 @@ class MixedClient:
     def __init__(self, node: Node, seed: int):
         self.node = node
         # A node holds a request for 5 s before it rejects it for the release of another member.
-        self.connection = Client(node.client_port, timeout=30)
+        self.connection = Client(node.client_port, timeout=30, host=node.site.host)
         self.random = random.Random(f"{seed}/{node.node_id}")
         self.begun = 0
         self.completed = 0
@@ -125,11 +126,12 @@ class MixedLoad:
 
     def __init__(self, cluster: Cluster, seed: int):
         self.cluster = cluster
-        self.port = cluster.nodes[0].client_port
-        call(self.port, "lease/grant", ID=LEASE, TTL=LEASE_SECONDS)
-        revision = int(call(self.port, "kv/put", key=LEASED_KEY, lease=LEASE)["header"]["revision"])
+        first = cluster.nodes[0]
+        self.call = partial(call, first.client_port, host=first.site.host)
+        self.call("lease/grant", ID=LEASE, TTL=LEASE_SECONDS)
+        revision = int(self.call("kv/put", key=LEASED_KEY, lease=LEASE)["header"]["revision"])
         self.clients = [MixedClient(node, seed) for node in cluster.nodes]
-        self.watchers = [EtcdWatcher(node.client_port, revision) for node in cluster.nodes]
+        self.watchers = [EtcdWatcher(node, revision) for node in cluster.nodes]
         self.stop_clients, self.stop_watchers = threading.Event(), threading.Event()
         self.client_threads = [_start(client.run, self.stop_clients) for client in self.clients]
         self.watcher_threads = [_start(watcher.run, self.stop_watchers) for watcher in self.watchers]
@@ -172,28 +174,28 @@ class MixedLoad:
             thread.join()
         self._keep_alive()
         self.cluster.wait_caught_up()
-        self._wait_watched(int(call(self.port, "kv/range", key=LEASED_KEY)["header"]["revision"]))
+        self._wait_watched(int(self.call("kv/range", key=LEASED_KEY)["header"]["revision"]))
         self.stop_watchers.set()
         violations = [text for node in self.cluster.nodes for text in self._lost_keys(node)]
-        call(self.port, "kv/deleterange", key=b"etcd/", range_end=b"etcd0")
+        self.call("kv/deleterange", key=b"etcd/", range_end=b"etcd0")
         for thread in self.watcher_threads:
             thread.join()
         violations += [text for node in self.cluster.nodes for text in self._lost_uploads(node)]
         writes = {write for client in self.clients for write in client.writes}
         for watcher in self.watchers:
             missed = sorted(writes.difference(watcher.changes))
-            violations += [f"the watch on port {watcher.port} missed {write}" for write in missed]
+            violations += [f"the watch at {watcher.node.node_id} missed {write}" for write in missed]
             if watcher.changes != self.watchers[0].changes:
-                violations.append(f"the watches on ports {watcher.port} and {self.port} differ")
+                violations.append(f"the watches at {watcher.node.node_id} and {self.cluster.nodes[0].node_id} differ")
         return self.violations + violations
 
     def _keep_alive(self) -> None:
         """In place of the clients, once they have stopped."""
-        call(self.port, "lease/keepalive", ID=LEASE)
+        self.call("lease/keepalive", ID=LEASE)
 
     def _lost_keys(self, node: Node) -> list[str]:
         self._keep_alive()
-        pairs = list(every_key(node.client_port))
+        pairs = list(every_key(node.client_port, host=node.site.host))
         held = {change.key: change for change in map(Change.of, pairs)}
         expected = {write.key: write for client in self.clients for write in client.writes}
         for client in self.clients:

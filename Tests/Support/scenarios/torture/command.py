@@ -1,4 +1,4 @@
-"""Usage: scripts/prove/torture [--minutes M] [--seed S] [--founders N] [--only WORD…] [--state FILE]
+"""Usage: scripts/prove/torture [--minutes M] [--seed S] [--founders N] [--only WORD…] [--links RTT,MBIT] [--state FILE]
 
 Five nodes, and two more that come and go, under everything at once: SIGKILL, SIGSTOP, SIGTERM, partitions of all kinds,
 delays, reset and refused connections, full disks, wiped disks, joins, leaves and transfers, while clients at all nodes
@@ -16,6 +16,7 @@ from testbed.node import NodeFailure
 from testbed.programs import Programs, find_simulator
 from testbed.running import Arguments, fresh_folder
 
+from scenarios.slow_links import add_links
 from scenarios.torture import summary
 from scenarios.torture.network import has_disks, has_network, seclude
 from scenarios.torture.state import State
@@ -32,11 +33,12 @@ def main() -> int:
     state = open_state(path, options)
     where = "in network namespaces" if has_network() else "on loopback, so no packet is lost"
     where += ", each on a disk of its own" if has_disks() else ", without full disks: those take root"
+    where += f", on links of {options.links}" if options.links else ""
     print(
         f"seed {state.seed}; nodes {where}; all is in {state.data}; go on after an interruption with --state {path}",
         flush=True,
     )
-    torture = Torture(programs, simulator, state, path, options.rate)
+    torture = Torture(programs, simulator, state, path, options.rate, options.links)
     try:
         torture.run()
     except NodeFailure as failure:
@@ -91,4 +93,5 @@ def parse() -> argparse.Namespace:
         "--state", type=Path, metavar="FILE", help="where progress is kept (default: a temporary folder)"
     )
     parser.add_argument("--rate", type=float, default=700, metavar="R", help="operations a second (default: 700)")
+    add_links(parser)
     return parser.parse_args()

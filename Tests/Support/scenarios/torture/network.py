@@ -3,8 +3,9 @@
 import os
 import subprocess
 import sys
+from collections.abc import Set
 
-from testbed import children
+from testbed import children, links
 from testbed.node import Site
 from testbed.packages import require_debian
 from testbed.ports import LOOPBACK
@@ -140,17 +141,51 @@ class SecludedNetwork:
             self._inside(sender, "route", "add", "blackhole", self.source(recipient))
         for sender, recipient in self.swallowed - swallowed:
             self._inside(sender, "route", "delete", "blackhole", self.source(recipient))
+        self._unplug(unplugged)
+        self.swallowed, self.unplugged = set(swallowed), set(unplugged)
+
+    def _unplug(self, unplugged: Set[str]) -> None:
         for node_id in unplugged - self.unplugged:
             _ip("link", "set", f"cable{self._number(node_id)}", "down")
         for node_id in self.unplugged - unplugged:
             _ip("link", "set", f"cable{self._number(node_id)}", "up")
-        self.swallowed, self.unplugged = set(swallowed), set(unplugged)
+
+
+class SlowNetwork(SecludedNetwork):
+    """The same addresses on slow links. A packet crosses its link on the way to the proxy, which acknowledges it
+    immediately: so messages take the whole round trip, but TCP sees half of it."""
+
+    def __init__(self, ids: list[str], link: links.Link):
+        super().__init__(ids)
+        self._link = link
+        self._network = links.Network(len(ids))
+
+    def __enter__(self) -> "SlowNetwork":
+        self._network.__enter__()
+        self._network.set_all(self._link)
+        for node_id in self.ids:
+            _ip("address", "add", f"{self.source(node_id)}/32", "dev", "lo")
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._network.__exit__()
+
+    def _site(self, node_id: str) -> Site:
+        return self._network.sites[self.ids.index(node_id)]
+
+    def _enter(self, node_id: str) -> tuple[str, ...]:
+        return self._site(node_id).launcher
+
+    def _unplug(self, unplugged: Set[str]) -> None:
+        self._network.isolate(*map(self._site, unplugged))
 
 
 Network = LoopbackNetwork | SecludedNetwork
 
 
-def network(ids: list[str], has_namespaces: bool, ports: list[int]) -> Network:
+def network(ids: list[str], has_namespaces: bool, ports: list[int], link: links.Link | None) -> Network:
     """`ports`: on loopback, where the proxy stands in for the nodes; members know each other by them, so they must
     stay."""
+    if link is not None:
+        return SlowNetwork(ids, link)
     return SecludedNetwork(ids) if has_namespaces else LoopbackNetwork(ids, ports)

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from testbed.archive import ARCHIVED, gauge
 from testbed.cluster import Cluster
+from testbed.links import Link
 from testbed.node import NodeFailure
 from testbed.programs import Programs
 from testbed.small_disk import SmallDisk
@@ -42,11 +43,12 @@ DISK_MEBIBYTES = 320
 
 
 class Torture:
-    def __init__(self, programs: Programs, simulator: Path, state: State, path: Path, rate: float):
+    def __init__(self, programs: Programs, simulator: Path, state: State, path: Path, rate: float, link: Link | None):
         self.programs = programs
         self.state = state
         self.path = path
         self.rate = rate
+        self.link = link
         self.data = Path(state.data)
         self.histories = self.data / "histories"
         self.histories.mkdir(parents=True, exist_ok=True)
@@ -80,7 +82,7 @@ class Torture:
 
     def set_up(self, stack: ExitStack) -> None:
         ids = list(self.state.roster)
-        lines = network(ids, has_network(), self.state.proxy_ports)
+        lines = network(ids, has_network(), self.state.proxy_ports, self.link)
         stack.enter_context(lines)
         disks = {node_id: self.disk(node_id) for node_id in ids} if has_disks() else {}
         for disk in disks.values():
