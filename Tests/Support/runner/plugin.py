@@ -15,7 +15,7 @@ MARKERS = {
     "serial": ("serial", "runs in the extended tier, while no other test runs"),
     "extended": ("extended", "takes over about 2 s of CPU time, or waits for a timer of 10 s or more"),
     "debian": ("extended", "needs the Debian packages that are its arguments"),
-    "root": ("extended", "mounts file systems; is skipped for other users"),
+    "root": ("extended", "mounts file systems or creates network namespaces; is skipped for other users"),
 }
 """The tier that each marker implies, and its meaning. The first one that a test has decides."""
 
@@ -52,7 +52,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
     if item.get_closest_marker("root") and os.geteuid() != 0:
-        pytest.skip("needs root, to mount a file system")
+        pytest.skip("needs root, to mount a file system or create a network namespace")
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:

@@ -18,6 +18,7 @@ SCENARIOS = {
 } | {
     "backups": Part("backups", "scripts/prove/processes backups -n 3"),
     "erasure": Part("erasure", "scripts/prove/processes erasure -n 3"),
+    "slow-links": Part("slow-links", "scripts/prove/processes network -n 3"),
     "streams": Part("streams", "scripts/prove/processes streams -n 3"),
     "instructions": Part("instructions", "scripts/prove/processes long/test_instructions.py"),
 }

@@ -72,7 +72,7 @@ EXTENDED = [
 ]
 
 NIGHTLY_TESTS = "scripts/prove/processes --tier nightly"
-OF_OTHER_JOBS = "--ignore backups --ignore streams --ignore erasure --ignore archive"
+OF_OTHER_JOBS = "--ignore backups --ignore streams --ignore erasure --ignore archive --ignore network"
 FUZZ = "scripts/prove/fuzz --all --seconds"
 FLEET = "scripts/prove/conversation-fleet"
 # Above the mutants' builds, so that those still fill the cores while the upgrade waits for its nodes.
@@ -94,6 +94,8 @@ NIGHTLY = [
     Part("streams", f"{NIGHTLY_TESTS} streams && scripts/prove/page --tier nightly live"),
     Part("erasure", f"{NIGHTLY_TESTS} erasure"),
     Part("archive", f"{NIGHTLY_TESTS} archive -s"),
+    Part("network", "scripts/measure/network"),
+    Part("leader-placement", f"{NIGHTLY_TESTS} network -n 6"),
     Part("kubernetes", f"{NIGHTLY_TESTS} {OF_OTHER_JOBS}", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
     Part("tutorial", "scripts/prove/page --tier nightly chat -s"),
