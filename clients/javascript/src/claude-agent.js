@@ -1,6 +1,7 @@
 // A SessionStore for the Claude Agent SDK. The SDK's types are declared here, so the package does not depend on it.
 
 import { check, checkOptions, checkWriteOptions, TEXT } from "./arguments.js";
+import { Renewals } from "./claude-renewals.js";
 import { ClaudeTranscript, summaryOf } from "./claude-transcript.js";
 import { UserData } from "./claude-user.js";
 import { LeaseLost, NotFound } from "./errors.js";
@@ -27,14 +28,6 @@ export { UserData };
 
 /** The store remembers the ids of so many recently used transcripts. */
 const CACHED_TRANSCRIPTS = 1000;
-const MAX_RENEWAL_SECONDS = 60;
-/**
- * A log can expire so much before its `expiresIn`: the cluster's clock ticks every 30 s, and a new leader can advance it
- * by 60 s.
- */
-const EXPIRY_ERROR_SECONDS = 90;
-/** A log that expires sooner is renewed before the run starts. */
-const SHORT_EXPIRY_SECONDS = 120;
 
 /** Keeps each transcript in a session log: `PREFIX` + `PROJECT/SESSION/`, followed by the subpath for a subagent. */
 export class RaftdSessionStore {
@@ -131,10 +124,10 @@ export class RaftdSessionStore {
     const { ttl } = this.#options;
     const grant = await client._grant(name, { wait, ttl: leaseTtl, owner, signal, releaseOn });
     const { lease } = grant;
-    const renew = () => renewLogs(client, client._sessionDetails(name), Infinity, lease, ttl);
+    const renewals = new Renewals(client, name, grant, { ttl, releaseOn });
     try {
-      const seconds = await renewLogs(client, client._sessionDetails(name, grant), SHORT_EXPIRY_SECONDS, lease, ttl);
-      const run = new ExclusiveSessionStore(client, { ...this.#options, lease }, renew, seconds);
+      const seconds = await renewals.start();
+      const run = new ExclusiveSessionStore(client, { ...this.#options, lease }, renewals, seconds);
       run.#grant = grant;
       return run;
     } catch (error) {
@@ -181,17 +174,21 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
   #released = new AbortController();
   /** @type {Set<Promise<void>>} */
   #appends = new Set();
+  #prefix;
+  #renewals;
 
   /**
-   * @param {Client} client @param {StoreOptions & { lease: import("./lease.js").Lease }} options
-   * @param {() => Promise<number>} renew Returns the seconds until the next renewal. @param {number} seconds
+   * @param {Client} client @param {StoreOptions & { prefix: string, lease: import("./lease.js").Lease }} options
+   * @param {Renewals} renewals @param {number} seconds Until the next renewal.
    */
-  constructor(client, options, renew, seconds) {
+  constructor(client, options, renewals, seconds) {
     super(client, options);
     /** @type {import("./lease.js").Lease} */
     this.lease = options.lease;
+    this.#prefix = options.prefix;
+    this.#renewals = renewals;
     forwardAbort(this.lease.signal, this.abortController);
-    this.#keepRenewing(renew, seconds);
+    this.#keepRenewing(seconds);
   }
 
   /** The signal of `abortController`. Its reason is LeaseLost or NotFound. */
@@ -203,10 +200,12 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
 
   /** @param {SessionKey} key @param {SessionStoreEntry[]} entries */
   async append(key, entries) {
+    const isEmpty = entries?.length === 0;
     const appending = super.append(key, entries);
     this.#appends.add(appending);
     try {
       await appending;
+      if (!isEmpty) this.#renewals.restarted(nameOf(this.#prefix, key));
     } catch (error) {
       if (error instanceof LeaseLost || error instanceof NotFound) this.abortController.abort(error);
       throw error;
@@ -215,10 +214,11 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
     }
   }
 
-  /** Waits for the appends in flight, then lets the next run begin. */
+  /** Waits for the appends in flight, restarts each TTL that the run has not, then lets the next run begin. */
   async release() {
     await Promise.allSettled(this.#appends);
     this.#released.abort();
+    await this.#renewals.finish();
     await this.lease.release();
   }
 
@@ -226,34 +226,18 @@ export class ExclusiveSessionStore extends RaftdSessionStore {
     return this.release();
   }
 
-  /** @param {() => Promise<number>} renew @param {number} seconds */
-  async #keepRenewing(renew, seconds) {
+  /** @param {number} seconds */
+  async #keepRenewing(seconds) {
     forwardAbort(this.lease.signal, this.#released);
     await sleep(seconds, this.#released.signal);
     while (!this.#released.signal.aborted && this.lease.isHeld) {
       // After a failure the next round tries again. If the log expires meanwhile, the next append reports it.
-      seconds = await renew().catch(() => seconds);
+      seconds = await this.#renewals.renewLogs().catch(() => seconds);
       await sleep(seconds, this.#released.signal);
     }
+    // After `releaseOn`, the program need not call `release`.
+    await this.#renewals.finish();
   }
-}
-
-/**
- * Renews the logs that expire within so many seconds. Returns the seconds until the next renewal.
- * @param {Client} client @param {ReturnType<Client["_sessionDetails"]>} logs @param {number} within
- * @param {import("./lease.js").Lease} lease @param {number} [ttl] The one that writes set.
- */
-async function renewLogs(client, logs, within, lease, ttl) {
-  const due = [];
-  let shortest = ttl ?? Infinity;
-  for await (const log of logs) {
-    if (log.ttl === null) continue;
-    const isDue = Number(log.expiresIn) < within;
-    if (isDue) due.push(log.name);
-    shortest = Math.min(shortest, isDue ? Number(log.ttl) : Number(log.expiresIn) - EXPIRY_ERROR_SECONDS);
-  }
-  await Promise.all(due.map((name) => client.session(name).renew({ lease })));
-  return Math.min(shortest / 3, MAX_RENEWAL_SECONDS);
 }
 
 /** @param {string} prefix @param {SessionKey} key */

@@ -32,6 +32,7 @@ async function newScene() {
     const kind = kindOf(request);
     if (kind) scene.requests.push(kind);
     if (kind === "write" && scene.onWrite) return scene.onWrite();
+    if (kind === "renew" && scene.onRenew) return scene.onRenew(response);
     if (kind !== "stale") return pass(request, response, answer);
     const present = { revision: answer.headers["raftd-revision"], body: await text(answer) };
     if (!frozen.has(request.url)) frozen.set(request.url, present);
@@ -55,7 +56,8 @@ async function newScene() {
       }
       laggingReads = reads;
     },
-    hold: () => new RaftdSessionStore(client, { prefix, ttl: DAY }).exclusive(CHAT, { leaseTtl: 600 }),
+    hold: (options) =>
+      new RaftdSessionStore(client, { prefix, ttl: DAY }).exclusive(CHAT, { leaseTtl: 600, ...options }),
     async holding(body) {
       const run = await scene.hold();
       return await body(run).finally(() => run.release());
@@ -181,3 +183,54 @@ for (const expiresIn of [0, 60, 150]) {
     });
   });
 }
+
+for (const [ttl, expected] of [[DAY, "stale stale renew"], [100, "stale renew stale"], [null, "stale stale"]]) {
+  test(`a hold that only reads restarts a TTL of ${ttl} once`, async () => {
+    const scene = await newScene();
+    await scene.foreign.write({ append: NEW, ttl });
+    const run = await scene.hold();
+    await run.load(CHAT);
+    await run.append(CHAT, []);
+    await Promise.all([run.release(), run.release()]);
+    assert.equal(scene.requests.join(" "), `acquire ${expected} release`);
+  });
+}
+
+test("a hold renews the logs that it has not written", async () => {
+  const scene = await newScene();
+  for (const subpath of ["", "idle"]) await other.session(scene.name + subpath).write({ append: NEW, ttl: DAY });
+  await scene.turn(said("input"));
+  assert.equal(scene.requests.join(" "), "acquire stale stale write renew release");
+});
+
+test("a failed append does not count as a renewal", async () => {
+  const scene = await newScene();
+  await scene.foreign.write({ append: NEW, ttl: DAY });
+  const circular = { type: "circular" };
+  circular.self = circular;
+  await assert.rejects(scene.turn([circular]));
+  assert.deepEqual(scene.requests.slice(-2), ["renew", "release"]);
+});
+
+test("a hold that ends by releaseOn restarts the TTL", async () => {
+  const scene = await newScene();
+  await scene.foreign.write({ ttl: DAY });
+  const request = new AbortController();
+  const run = await scene.hold({ releaseOn: request.signal });
+  request.abort();
+  await until(() => scene.requests.includes("renew"));
+  await run.release();
+  assert.deepEqual(scene.requests.sort(), ["acquire", "release", "renew", "stale"]);
+});
+
+test("a failed last renewal is only a warning", async (t) => {
+  const scene = await newScene();
+  await scene.foreign.write({ ttl: DAY });
+  scene.onRenew = (response) =>
+    response.writeHead(403, { "content-type": "application/json" }).end('{"error":"No.","code":"forbidden"}');
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const failure = new Error("of the body");
+  await assert.rejects(scene.holding(() => Promise.reject(failure)), failure);
+  assert.deepEqual(scene.requests.slice(-2), ["renew", "release"]);
+  assert.match(mock.calls.at(-1).arguments[0], /could not restart the TTL/);
+});

@@ -50,19 +50,20 @@ export class RaftdSessionStore {
 /** The store of one run, as `exclusive` returns it. Its writes fail once another run may hold the conversation. */
 export class ExclusiveSessionStore extends RaftdSessionStore {
     /**
-     * @param {Client} client @param {StoreOptions & { lease: import("./lease.js").Lease }} options
-     * @param {() => Promise<number>} renew Returns the seconds until the next renewal. @param {number} seconds
+     * @param {Client} client @param {StoreOptions & { prefix: string, lease: import("./lease.js").Lease }} options
+     * @param {Renewals} renewals @param {number} seconds Until the next renewal.
      */
     constructor(client: Client, options: StoreOptions & {
+        prefix: string;
         lease: import("./lease.js").Lease;
-    }, renew: () => Promise<number>, seconds: number);
+    }, renewals: Renewals, seconds: number);
     /** Aborts when the lease is lost or the transcript has vanished. Pass it to `query`, which then stops. */
     abortController: AbortController;
     /** @type {import("./lease.js").Lease} */
     lease: import("./lease.js").Lease;
     /** The signal of `abortController`. Its reason is LeaseLost or NotFound. */
     get signal(): AbortSignal;
-    /** Waits for the appends in flight, then lets the next run begin. */
+    /** Waits for the appends in flight, restarts each TTL that the run has not, then lets the next run begin. */
     release(): Promise<void>;
     [Symbol.asyncDispose](): Promise<void>;
     #private;
@@ -104,3 +105,4 @@ export type StoreOptions = {
 };
 export type Client = import("./client.js").Client;
 import { UserData } from "./claude-user.js";
+import { Renewals } from "./claude-renewals.js";

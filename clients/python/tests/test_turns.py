@@ -3,14 +3,17 @@
 import asyncio
 import json
 import re
+import threading
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import AbstractAsyncContextManager
+from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import replace
 from math import inf
 from types import SimpleNamespace
 from typing import Any
+from urllib.parse import unquote
 from uuid import uuid4
 
+import anyio
 import pytest
 from raftd import AsyncClient, SessionChanged, Unavailable
 from raftd._conversations import Conversations
@@ -91,9 +94,13 @@ class Scene:
         self.other = other
         self.foreign = other.session(self.name)
 
-    def holding(self, is_prefix: bool = False, ttl: float | None = DAY) -> AbstractAsyncContextManager[Conversations]:
+    def holding(
+        self, is_prefix: bool = False, ttl: float | None = DAY, lease_ttl: float = 600
+    ) -> AbstractAsyncContextManager[Conversations]:
         conversations = Conversations(self.client, "", ttl, None)
-        return conversations.exclusive(self.name, wait=0, lease_ttl=600, owner=None, on_lost=None, is_prefix=is_prefix)
+        return conversations.exclusive(
+            self.name, wait=0, lease_ttl=lease_ttl, owner=None, on_lost=None, is_prefix=is_prefix
+        )
 
     async def load(self, held: Conversations, last: int | None = None) -> list[Any] | None:
         view = await held.log(self.name, "").load(last)
@@ -278,6 +285,110 @@ def test_the_first_renewal_comes_before_the_expiry(
     patched = SimpleNamespace(**vars(asyncio) | {"sleep": sleep})
     monkeypatch.setattr("raftd._conversations.conversations.asyncio", patched)
     run(follower, scenario)
+
+
+@pytest.mark.parametrize("is_prefix", [False, True])
+@pytest.mark.parametrize(
+    ("ttl", "expected"),
+    [(DAY, "stale stale renew"), (100, "stale renew stale"), (None, "stale stale")],
+    ids=["long", "short", "none"],
+)
+def test_a_hold_that_only_reads_restarts_the_ttl_once(
+    follower: Follower, is_prefix: bool, ttl: float | None, expected: str
+) -> None:
+    async def scenario(scene: Scene) -> None:
+        await scene.foreign.write(append=["kept"], ttl=ttl)
+        assert await scene.turn(is_prefix=is_prefix) == ["kept"]
+        assert follower.requests == ["acquire", *expected.split(), "release"]
+
+    run(follower, scenario)
+
+
+def test_a_hold_renews_the_logs_that_it_has_not_written(follower: Follower) -> None:
+    renewed: list[str] = []
+
+    def record(request: Request, response: Response) -> Response:
+        if kind_of(request) == "renew" and response.status == 200:
+            renewed.append(unquote(request.path).rpartition("/")[2])
+        return response
+
+    async def scenario(scene: Scene) -> None:
+        for suffix in ("", "/idle", "/popped", "/deleted"):
+            await scene.other.session(scene.name + suffix).write(append=[1], ttl=DAY)
+        follower.rewrite = record
+        async with scene.holding(is_prefix=True) as held:
+            await held.log(scene.name, "").write(append=[2])
+            await held.log(f"{scene.name}/popped", "").pop(lambda _: asyncio.sleep(0))
+            await held.log(f"{scene.name}/deleted", "").delete()
+        assert renewed == ["idle"]
+        assert await scene.other.session(f"{scene.name}/deleted").info() is None
+
+    run(follower, scenario)
+
+
+def test_a_rejected_write_does_not_count_as_a_renewal(follower: Follower) -> None:
+    async def scenario(scene: Scene) -> None:
+        await scene.foreign.write(ttl=DAY)
+        with pytest.raises(SessionChanged):
+            async with scene.holding() as held:
+                await held.log(scene.name, "").write(append=[1], if_revision=0)
+        assert follower.requests[-2:] == ["renew", "release"]
+
+    run(follower, scenario)
+
+
+def test_a_cancelled_hold_restarts_the_ttl(follower: Follower) -> None:
+    async def scenario(scene: Scene) -> None:
+        await scene.foreign.write(ttl=DAY)
+        with anyio.CancelScope() as scope:
+            async with scene.holding():
+                scope.cancel()
+                await asyncio.Event().wait()
+        assert follower.requests == ["acquire", "stale", "renew", "release"]
+
+    run(follower, scenario)
+
+
+@pytest.mark.parametrize("body_fails", [False, True])
+def test_a_failed_last_renewal_is_only_logged(
+    follower: Follower, caplog: pytest.LogCaptureFixture, body_fails: bool
+) -> None:
+    async def scenario(scene: Scene) -> None:
+        await scene.foreign.write(ttl=DAY)
+        hastened(scene.client)
+        follower.rewrite = lambda request, response: Response(502) if kind_of(request) == "renew" else response
+        with pytest.raises(KeyError) if body_fails else nullcontext():
+            async with scene.holding():
+                if body_fails:
+                    raise KeyError
+        assert follower.requests[-2:] == ["renew", "release"]
+        assert await scene.other.holder(scene.name) is None
+        assert "could not restart the TTL" in caplog.text
+
+    run(follower, scenario)
+
+
+def test_a_last_renewal_that_hangs_is_abandoned(follower: Follower, caplog: pytest.LogCaptureFixture) -> None:
+    is_over = threading.Event()
+
+    def hang(request: Request, response: Response) -> Response:
+        if kind_of(request) == "renew":
+            is_over.wait(60)
+        return response
+
+    async def scenario(scene: Scene) -> None:
+        await scene.foreign.write(ttl=DAY)
+        follower.rewrite = hang
+        with pytest.raises(KeyError):
+            async with scene.holding(lease_ttl=4):
+                raise KeyError
+        assert follower.requests == ["acquire", "stale", "release"]
+        assert "could not restart the TTL" in caplog.text
+
+    try:
+        run(follower, scenario)
+    finally:
+        is_over.set()
 
 
 @pytest.mark.extended

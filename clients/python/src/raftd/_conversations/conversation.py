@@ -36,6 +36,7 @@ class Conversation:
         ttl: float | None,
         lease: Callable[[], Claim | str | None],
         grant: Grant | None,
+        on_written: Callable[[str], None],
     ):
         self.name = name
         self._transport = transport
@@ -45,6 +46,8 @@ class Conversation:
         self._is_held = grant is not None
         self._grant = grant
         """Until the first load of entries. Later loads are linearizable, to notice writers that take no lease."""
+        self._on_written = on_written
+        """Called with the name after each successful write, which has restarted the TTL."""
         self._subject = f"write to session {name}"
         self.exists = False
         """Whether the log existed at the last read or write."""
@@ -205,6 +208,8 @@ class Conversation:
         self.exists = head is not None
         self._has_vanished = False
         self._head = None if head is None else (head.revision, head.epoch, head.next_index)
+        if isinstance(head, WriteResult):
+            self._on_written(self.name)
 
     async def _send(self, write: Write, call: Call[WriteResult]) -> WriteResult:
         is_retry = self._unsettled is not None and call is self._unsettled[1]

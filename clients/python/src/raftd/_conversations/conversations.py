@@ -1,8 +1,9 @@
 """The logs of one adapter, and holding one of them for a run."""
 
 import asyncio
+import logging
 from collections import OrderedDict
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Iterable
 from contextlib import asynccontextmanager
 from math import inf
 from urllib.parse import quote, unquote
@@ -11,6 +12,7 @@ from weakref import WeakValueDictionary
 from .. import _sessions as sessions
 from .._arguments import check
 from .._async.client import AsyncClient
+from .._async.holding import despite_cancellation
 from .._errors import RaftdError
 from .._lease import Claim, Lease
 from .._messages import Call, Page
@@ -55,6 +57,8 @@ class Conversations:
         self.held: Lease | None = None
         """The lease of `exclusive`, in the instance that it yields."""
         self._grant: Grant | None = None
+        self._unrenewed: set[str] = set()
+        """The held logs that have a TTL, and that the run has neither written nor renewed."""
         self._lease = lease
         self._logs: OrderedDict[str, Conversation] = OrderedDict()
         self._turns: WeakValueDictionary[tuple[asyncio.AbstractEventLoop, str], asyncio.Lock] = WeakValueDictionary()
@@ -74,7 +78,12 @@ class Conversations:
     def log(self, name: str, session_id: str) -> Conversation:
         """The same object for a name, as long as it is among the most recently used."""
         log = self._logs.pop(name, None) or Conversation(
-            self.client._transport, name, self.ttl, lambda: self.lease_of(session_id), self._grant
+            self.client._transport,
+            name,
+            self.ttl,
+            lambda: self.lease_of(session_id),
+            self._grant,
+            self._unrenewed.discard,
         )
         self._logs[name] = log
         if len(self._logs) > MAX_CACHED_LOGS:
@@ -102,7 +111,8 @@ class Conversations:
         is_prefix: bool = False,
     ) -> AsyncIterator["Conversations"]:
         """Holds the lease with the log's name, and yields a copy whose writes depend on it. Meanwhile it renews the TTL
-        of the log, or with `is_prefix` of all logs whose names begin so. The rest is as in `AsyncClient.lease`."""
+        of the log, or with `is_prefix` of all logs whose names begin so. Each TTL restarts at least once, at the latest
+        before the release. The rest is as in `AsyncClient.lease`."""
         if self._lease is not None:
             raise ValueError(f"session {name} has a lease already, and a write takes only one: omit exclusive()")
         gaps = self.client._transport.cluster.revisions.gaps
@@ -110,7 +120,9 @@ class Conversations:
             held = Conversations(self.client, self.prefix, self.ttl, lease)
             held.held = lease
             held._grant = grant = Grant(lease.token, gaps)
-            pause = await held._renew(await held._expiring(name, is_prefix, grant), SHORT_EXPIRY_SECONDS)
+            expiring = await held._expiring(name, is_prefix, grant)
+            held._unrenewed.update(log.name for log in expiring)
+            pause = await held._renew(expiring, SHORT_EXPIRY_SECONDS)
             keeper = asyncio.create_task(held._keep(name, is_prefix, pause), name=f"TTL of {name}")
             try:
                 yield held
@@ -119,6 +131,8 @@ class Conversations:
                 keeper.cancel()
                 # What this instance saw before the run is out of date.
                 self._forget(lambda other: other.startswith(name) if is_prefix else other == name)
+                if held._unrenewed and not lease.lost:
+                    await despite_cancellation(held._renew_remaining(lease))
                 await asyncio.wait([keeper])
 
     def _forget(self, is_chosen: Callable[[str], bool]) -> None:
@@ -153,14 +167,30 @@ class Conversations:
     async def _renew(self, logs: list[SessionInfo], within: float) -> float:
         """Renews the logs that expire within so many seconds. Returns the seconds until the next renewal."""
         lifetimes = [self.ttl or inf]
-        renewals = []
+        due: list[str] = []
         for log in logs:
             if log.expires_in is not None and log.expires_in >= within:
                 lifetimes.append(log.expires_in - EXPIRY_ERROR_SECONDS)
             else:
                 lifetimes.append(log.ttl or inf)
-                renewals.append(self.client.session(log.name).renew(lease=self.held))
-        for outcome in await asyncio.gather(*renewals, return_exceptions=True):
+                due.append(log.name)
+        await self._restart_ttls(due, self.held)
+        return min(lifetimes) / 3
+
+    async def _renew_remaining(self, lease: Lease) -> None:
+        """Only logs a failure. LeaseLost would replace the body's exception, so this ends before the lease can expire,
+        and is not fenced: a renewal changes no data."""
+        try:
+            async with asyncio.timeout(lease.seconds_left / 2 if lease.is_held else None):
+                await self._restart_ttls(list(self._unrenewed), None)
+        except Exception as error:
+            logging.getLogger("raftd").warning("session %s: could not restart the TTL: %r", lease.name, error)
+
+    async def _restart_ttls(self, names: Iterable[str], lease: Lease | None) -> None:
+        async def restart(name: str) -> None:
+            await self.client.session(name).renew(lease=lease)
+            self._unrenewed.discard(name)
+
+        for outcome in await asyncio.gather(*map(restart, names), return_exceptions=True):
             if isinstance(outcome, BaseException):
                 raise outcome
-        return min(lifetimes) / 3
