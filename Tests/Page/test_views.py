@@ -1,7 +1,8 @@
 """What should be seen is seen, while all members are well."""
 
+import pytest
 from playwright.sync_api import expect
-from world import LONG_NUMBER, Filler, World
+from world import DESKTOP, LONG_NUMBER, PHONE, Filler, World
 
 
 def test_verdict_and_members(world: World) -> None:
@@ -36,6 +37,31 @@ def test_members_show_the_size_of_their_contents(world: World) -> None:
     report["members"][0] |= {"sessions_resident": 200 << 10, "sessions_archived": 500 << 20}
     del report["members"][1]["sessions_archived"]
     expect(world.open(report=report).locator(".portion")).to_have_text(["200 KiB resident", "500 MiB archived"])
+
+
+def test_members_show_their_round_trip_and_backlog(world: World) -> None:
+    followers = world.open().locator(".members tbody").filter(has_text="follower")
+    expect(followers.locator("td[data-label='Round trip']")).to_contain_text([" ms"] * 2)
+    expect(followers.locator("td[data-label=Backlog]")).to_contain_text(["B"] * 2)
+
+    report = world.cluster.nodes[0].get("/v1/cluster").json()
+    report["members"][0] |= {"round_trip": 0.062, "backlog": 3 << 20}
+    report["members"][1] |= {"round_trip": None, "backlog": None}
+    del report["members"][2]["round_trip"], report["members"][2]["backlog"]
+    page = world.open(report=report)
+    expect(page.locator("td[data-label='Round trip']")).to_have_text(["62 ms", "", ""])
+    expect(page.locator("td[data-label=Backlog]")).to_have_text(["3 MiB", "", ""])
+
+
+@pytest.mark.parametrize("viewport", [DESKTOP, PHONE], ids=["desktop", "phone"])
+def test_members_fit_without_scrolling(world: World, viewport: dict[str, int]) -> None:
+    report = world.cluster.nodes[0].get("/v1/cluster").json()
+    for member in report["members"]:
+        member |= {"round_trip": 0.162, "backlog": 300 << 20, "lag": 12_345, "state_size": 300 << 20}
+        member |= {"address": "192.168.100.101:7000", "contents_size": 300 << 20, "contents_garbage": 20 << 20}
+    page = world.open(report=report, viewport=viewport)
+    expect(page.locator("td[data-label=Backlog]")).to_have_text(["300 MiB"] * 3)
+    assert page.locator(".wide").evaluate("wide => wide.scrollWidth - wide.clientWidth") == 0
 
 
 def test_one_level_of_keys_at_a_time(world: World) -> None:

@@ -14,7 +14,8 @@ function cluster() {
 function members({ members }) {
   const columns = columnsOf(
     "Member", "Addresses:addresses", "Role", "Last contact", "Lag:number", "Fsync p99:number", "Request p99:number",
-    "Disk free:number", "State:number", "Contents:number", "Version", "Uptime");
+    "Disk free:number", "State:number phrases", "Contents:number phrases", "Version", "Uptime", "Round trip:number",
+    "Backlog:number");
   const rows = members.map((member) => row(columns, memberCells(member)));
   return el("div", { class: "wide" }, table(columns, "members", rows));
 }
@@ -37,20 +38,27 @@ function memberCells(member) {
     told(member.contents_size ?? null, () => contentsOf(member)),
     told(member.version, String),
     told(member.started, (time) => age(time, "")),
+    told(member.round_trip ?? null, milliseconds),
+    told(member.backlog ?? null, bytes),
   ];
 }
 
 /** Shows the two parts of the conversations once some are archived. */
 function stateOf({ state_size: size, state_limit: limit, sessions_resident: resident, sessions_archived: archived }) {
-  const total = `${bytes(size)} of ${bytes(limit)}`;
+  const total = phrases([bytes(size), `of ${bytes(limit)}`], " ");
   if (!archived) return total;
   const part = (kind, count) => el("span", { class: "portion" }, bytes(count), soft(` ${kind}`));
   return [total, part("resident", resident), part("archived", archived)];
 }
 
 function contentsOf({ contents_size: size, contents_missing: missing, contents_garbage: garbage }) {
-  return [bytes(size), missing && `${bytes(missing)} missing`, garbage && `${bytes(garbage)} garbage`]
-    .filter(Boolean).join(", ");
+  const texts = [bytes(size), missing && `${bytes(missing)} missing`, garbage && `${bytes(garbage)} garbage`];
+  return phrases(texts.filter(Boolean), ", ");
+}
+
+/** In a cell of the class `phrases`, a line breaks only between these texts. */
+function phrases(texts, separator) {
+  return el("span", {}, texts.map((text, place) => [place > 0 && separator, el("span", { class: "phrase" }, text)]));
 }
 
 /** One line, or nothing if the member is too old to report backups. */
