@@ -23,6 +23,13 @@ public struct MetricsDocument {
         line(name, "", MetricsDocument.seconds(nanoseconds))
     }
 
+    /// Adds a gauge in seconds, with one series for each label value.
+    public mutating func add(_ name: String, _ help: String, by label: String, nanoseconds values: [(String, UInt64)]) {
+        guard !values.isEmpty else { return }
+        header(name, "gauge", help)
+        for (labelValue, value) in values { line(name, "\(label)=\"\(labelValue)\"", MetricsDocument.seconds(value)) }
+    }
+
     /// Adds a metric with one series for each label value.
     public mutating func add(
         _ name: String, _ type: String, _ help: String, by label: String, _ values: [(String, UInt64)]

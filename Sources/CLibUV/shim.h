@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <malloc.h> // malloc_trim, which Swift's Glibc lacks
+#include <linux/sockios.h>
 #include <sys/ioctl.h>
 #include <uv.h>
 
@@ -77,6 +78,12 @@ static inline int clibuv_start(pid_t *child, char *const words[]) {
 static inline int clibuv_unacknowledged_bytes(int descriptor) {
     int count = 0;
     return ioctl(descriptor, TIOCOUTQ, &count) == 0 ? count : 0;
+}
+
+/// The part of that queue which TCP has not sent yet; 0 on failure.
+static inline int clibuv_unsent_bytes(int descriptor) {
+    int count = 0;
+    return ioctl(descriptor, SIOCOUTQNSD, &count) == 0 ? count : 0;
 }
 
 // glibc keeps small freed blocks in "fast bins", and merges them all in one later call: tens of milliseconds after a

@@ -65,11 +65,18 @@ public struct ClusterHealth {
                         leader.hears(name, report) != false && leader.lagBytes(of: name) == nil
                     }
             } ?? false
+        // A node that cannot reach the leader learns from the others that there is one.
+        let unreached: String? =
+            leader == nil && own.isLeaderless
+            ? reports.first { $0.leaderID != nil && $0.number("term") >= own.number("term") }?.leaderID : nil
         members = all.map { name, address, report, hasAnswered in
             let isMissed = isOneMissed || leader?.redundancy?.shortfalls[name] == .unresponsive
-            let isHeard = isMissed && !hasAnswered ? false : leader?.hears(name, report)
+            let isKnown: Bool? =
+                unreached == nil ? nil : name == unreached ? true : name == node.status.nodeID ? false : nil
+            let isHeard = isMissed && !hasAnswered ? false : isKnown ?? leader?.hears(name, report)
             let silence =
-                (isHeard == false ? leader : nil)?.silence(of: name)
+                (isKnown == false ? own.document["leaderless_for"]?.double : nil)
+                ?? (isHeard == false ? leader : nil)?.silence(of: name)
                 ?? reports.compactMap { $0.silence(of: name) }.min()
             // A node that has lost its disk responds, but not as the member.
             let isEmpty = own.clusterID != nil && report.map { $0.clusterID == nil && $0.role != "starting" } == true
@@ -121,9 +128,27 @@ public struct ClusterHealth {
         guard members.count(where: { $0.isVoter && !$0.isSilent }) >= node.status.configuration.quorum else {
             return .noMajority(for: leaderID, silent: silent.filter(\.isVoter).map(\.name))
         }
+        if silent.count == 1, isCutOff(silent[0]) { return .cutOff(silent[0].name, leader: leaderID) }
         let vacant = silent.filter { node.status.configuration.member(named: $0.name)?.instance == nil }
         if vacant.count == silent.count { return .vacant(vacant.map(\.name), outlook: outlook) }
         return .silent(silent.map(\.name), outlook: outlook)
+    }
+
+    /// True if a member that the leader does not hear has no leader, although it exchanges pings with a follower.
+    private func isCutOff(_ member: Member) -> Bool {
+        reports.contains { $0.role != "leader" && $0.link(to: member.name)?["leaderless"] == .bool(true) }
+    }
+
+    /// The links that limit transfers, each once. That is no problem in itself, so it does not change the status.
+    private var saturatedLinks: [(String, String)] {
+        func isSaturated(_ from: Member, _ to: Member) -> Bool {
+            from.report?.link(to: to.name)?["saturated"] == .bool(true)
+        }
+        return members.indices.flatMap { place in
+            let first: Member = members[place]
+            return members[(place + 1)...].filter { isSaturated(first, $0) || isSaturated($0, first) }
+                .map { (first.name, $0.name) }
+        }
     }
 
     /// The reasons why a cluster without other problems lacks the fault tolerance that its size allows.
@@ -174,9 +199,10 @@ public struct ClusterHealth {
 
     /// One or two sentences, such as `DEGRADED for 4 min: node3 is unreachable. Writes continue; …`
     var verdict: String {
-        guard let worst = troubles.first else { return "Healthy. \(tolerated)" }
+        let links: String = saturatedLinks.map { " The link between \($0) and \($1) is saturated." }.joined()
+        guard let worst = troubles.first else { return "Healthy. \(tolerated)\(links)" }
         let duration = worst == membersTrouble ? silenceDuration.map { " for \($0)" } ?? "" : ""
-        return "\(worst.severity.rawValue.uppercased())\(duration): \(worst.message)"
+        return "\(worst.severity.rawValue.uppercased())\(duration): \(worst.message)\(links)"
     }
 
     private var tolerated: String {
@@ -207,6 +233,7 @@ public struct ClusterHealth {
         document["leader_id"] = leaderID.map { .string($0) } ?? .null
         document["term"] = JSONValue(reports.map { $0.number("term") }.max() ?? 0)
         document["fault_tolerance"] = JSONValue(UInt64(redundancy.faultTolerance))
+        document["saturated_links"] = .array(saturatedLinks.map { [.string($0), .string($1)] })
         document["members"] = .array(members.map(row))
         let informed: [MemberReport] = reports.filter { $0.document["backups"] != nil }
         document["backups"] =
@@ -228,6 +255,9 @@ public struct ClusterHealth {
         row["role"] = .string(member.report?.role ?? (member.isSilent ? "silent" : presumed))
         row["silent_for"] = member.isSilent ? member.silence.map { .number($0) } ?? .null : .null
         row["lag"] = member.report.flatMap(lag).map { JSONValue($0) } ?? .null
+        let link: JSONObject? = member.isSilent ? nil : leaderReport?.link(to: member.name)
+        row["round_trip"] = link?["round_trip"] ?? .null
+        row["backlog"] = (member.name == leaderID ? leaderReport?.document["backlog"] : link?["backlog"]) ?? .null
         for field in MemberReport.shown { row[field] = member.report?.document[field] ?? .null }
         return .object(row)
     }

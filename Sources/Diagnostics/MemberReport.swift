@@ -32,6 +32,7 @@ public struct MemberReport {
         document["sessions_archived"] = JSONValue(UInt64(status.archivedSessionBytes))
         document["log_format"] = JSONValue(status.logContents.rawValue)
         document["held_format"] = status.heldFormat.map { JSONValue($0.rawValue) } ?? .null
+        document["leader_priority"] = JSONValue(UInt64(status.leaderPriority))
         // The others are for whoever makes the whole of the parts.
         document["backups"] = status.backups.document(now: figures.now)
         document["purge_obstacle"] = status.purge.obstacle.map { .string($0) }
@@ -43,7 +44,9 @@ public struct MemberReport {
         document["fault_tolerance"] = JSONValue(UInt64(status.faultTolerance))
         document["leaderless_for"] = .number(Double(status.leaderlessMilliseconds) / 1000)
         document["heard"] = .object(MemberReport.silences(status.peers))
+        document["links"] = .object(MemberReport.links(status.peers))
         if status.role == .leader {
+            document["backlog"] = JSONValue(UInt64(status.backlogBytes))
             document["silent"] = .array(status.peers.filter { $0.isSilent == true }.map { .string($0.name) })
             var lagging = JSONObject()
             for peer in status.peers { if let bytes = peer.lagBytes { lagging[peer.name] = JSONValue(bytes) } }
@@ -79,7 +82,7 @@ public struct MemberReport {
     static let shown = [
         "client_address", "version", "started", "last_applied", "sync_p99", "request_p99", "requests", "disk_free",
         "disk_free_inodes", "state_size", "state_limit", "contents_size", "contents_limit", "contents_missing",
-        "contents_garbage", "log_format", "held_format", "sessions_resident", "sessions_archived",
+        "contents_garbage", "log_format", "held_format", "sessions_resident", "sessions_archived", "leader_priority",
     ]
 
     var role: String { document["role"]?.string ?? "?" }
@@ -114,6 +117,26 @@ public struct MemberReport {
 
     /// The seconds since this member has heard another one; nil if it has not since its start.
     func silence(of name: String) -> Double? { document["heard"]?.object?[name]?.double }
+
+    /// This member's view of its link to another one; nil for a release before 0.7.
+    func link(to name: String) -> JSONObject? { document["links"]?.object?[name]?.object }
+
+    /// True if this member has had no leader for longer than an election explains.
+    var isLeaderless: Bool {
+        document["leaderless_for"]?.double ?? 0 >= Double(PeerStatus.leaderlessMilliseconds) / 1000
+    }
+
+    private static func links(_ peers: [PeerStatus]) -> JSONObject {
+        var links: JSONObject = JSONObject()
+        for peer in peers {
+            links[peer.name] = [
+                "round_trip": peer.roundTripMicroseconds.map { .number(Double($0) / 1e6) } ?? .null,
+                "backlog": peer.backlogBytes.map { JSONValue($0) } ?? .null, "saturated": .bool(peer.isSaturated),
+                "leaderless": .bool(peer.isLeaderless),
+            ]
+        }
+        return links
+    }
 
     private static func silences(_ peers: [PeerStatus]) -> JSONObject {
         var silences = JSONObject()

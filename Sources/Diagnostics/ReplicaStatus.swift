@@ -29,6 +29,10 @@ public struct ReplicaStatus: Sendable {
     /// The time for which it has known no leader, in milliseconds; 0 while it knows one.
     public var leaderlessMilliseconds: UInt64 = 0
     public var peers: [PeerStatus] = []
+    /// The size of the entries that this leader has not committed yet.
+    public var backlogBytes: Int = 0
+    /// `--leader-priority`
+    public var leaderPriority: UInt32 = 0
     /// `nil` on a node that does not lead.
     public var redundancy: Redundancy?
     /// The size of the state as `--max-state-size` counts it, and the smallest limit of the members, in bytes.
@@ -80,6 +84,9 @@ public struct ReplicaStatus: Sendable {
 
 /// The state of another member, as far as a node knows it.
 public struct PeerStatus: Sendable {
+    /// The time without a leader that no election explains.
+    public static let leaderlessMilliseconds: UInt64 = 3_000
+
     public let name: String
     public let address: String
     /// The time since it was heard last, or since it fails to answer; `nil` if it was not asked since this process began.
@@ -90,6 +97,14 @@ public struct PeerStatus: Sendable {
     public let lag: UInt64?
     /// About their size, if it is so large that the member counts as lagging; else `nil`.
     public var lagBytes: UInt64?
+    /// About their size in any case; `nil` if it is not known.
+    public var backlogBytes: UInt64?
+    /// `nil` unless it responds to pings, which came with release 0.7.
+    public var roundTripMicroseconds: UInt32?
+    /// True if the link has limited transfers for some seconds.
+    public var isSaturated: Bool = false
+    /// True if it responds to pings, and has had no leader for ``leaderlessMilliseconds``.
+    public var isLeaderless: Bool = false
 
     public init(
         name: String, address: String, silentMilliseconds: UInt64?, isSilent: Bool?, lag: UInt64?,

@@ -26,6 +26,9 @@ extension TCPConnection {
     /// The bytes in the kernel that the peer has not acknowledged.
     public var kernelQueueBytes: Int { isClosed ? 0 : Int(clibuv_unacknowledged_bytes(descriptor)) }
 
+    /// The written bytes that TCP has not sent yet, in this process and in the kernel.
+    public var unsentBytes: Int { isClosed ? 0 : pendingBytes + Int(clibuv_unsent_bytes(descriptor)) }
+
     /// True while the peer is slower than the writer; see `highWaterMark`. Writing is still possible, but a writer should wait for
     /// ``TCPConnectionDelegate/drained(_:)``.
     public var isCongested: Bool { outgoing.isCongested }

@@ -1,4 +1,5 @@
 import Raft
+import StateMachine
 
 // Messages of other nodes: a request is answered here or by the engine, an answer goes to the part that has asked.
 
@@ -15,11 +16,12 @@ extension Replica {
             return refuse(.otherCluster, request, token: token)
         }
         guard isFromAnother(request) else { return refuse(.otherInstance, request, token: token) }
+        if case .ping(let ping) = request.body { return answer(ping, request, token: token, now: now) }
         if let member = raft.configuration.member(of: request.header.sender.instance) {
             reachability.heard(address(of: member), now: now)
         }
         switch request.body {
-        case .invite: break
+        case .invite, .ping: break
         case .hello(let hello):
             if raft.isFormed { noteAddresses(in: hello, from: request.header.sender) }
             reply(.hello(answer(hello, request.header)), to: request.header, token: token)
@@ -29,6 +31,9 @@ extension Replica {
             raft.step(.request(request, token: token), now: now)
             if case .heartbeat(let heartbeat) = request.body {
                 noteObstacle(in: heartbeat, from: request.header.sender.instance)
+            } else if case .timeoutNow = request.body, !runs(.withPings, request.header.sender.instance) {
+                // An older leader does not tell why it hands over.
+                leadershipTransfer.placement.noteTransfer(.byOperator, from: request.header.term)
             }
         case .readIndex, .renewLeases:
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
@@ -37,7 +42,6 @@ extension Replica {
                 return reply(.readIndex(.notLeader), to: request.header, token: token)
             }
             let leases = if case .renewLeases(let leases) = request.body { leases } else { [UInt64]() }
-            commitNotices.noteReader(request.header.sender.instance, now: now)
             reads.fromPeers.append(.peer(header: request.header, token: token, leases: leases))
         case .propose(let propose):
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
@@ -53,6 +57,14 @@ extension Replica {
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
             handleAdminRequest(admin, header: request.header, token: token, now: now)
         }
+    }
+
+    private func answer(_ ping: Ping, _ request: PeerRequest, token: UInt64, now: Instant) {
+        if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
+        if ping.transfer != .none {
+            leadershipTransfer.placement.noteTransfer(ping.transfer, from: request.header.term)
+        }
+        reply(.ping(condition(now: now)), to: request.header, token: token)
     }
 
     /// True once a leader has sent entries that contradict committed ones.
@@ -136,6 +148,9 @@ extension Replica {
         if case .dial(let number) = context { return dialAnswered(number, response, now: now) }
         if case .invite(let number) = context { return invitationAnswered(number, response, now: now) }
         if case .reminder = context { return }
+        if case .ping(let instance, let time) = context {
+            return pingEnded(of: instance, response, sentAt: time, now: now)
+        }
         if case .refused(.otherCluster) = response.body, case .consensus(let member) = context {
             remindIfMember(member, response.header, now: now)
         }
@@ -146,7 +161,7 @@ extension Replica {
                 context, .notSent(reason: "belongs to another cluster, \(response.header.clusterID)"), now: now)
         }
         if isFromWipedMember(response), let address = address(of: context) {
-            reachability.failed(address, .notSent(reason: "responds with another data directory"), now: now)
+            reachability.failed(address, "responds with another data directory", now: now)
         } else {
             noteHeard(context, now: now)
         }
@@ -179,9 +194,10 @@ extension Replica {
     }
 
     func sendFailed(_ context: SendContext, _ failure: SendFailure, now: Instant) {
-        if let address = address(of: context) { reachability.failed(address, failure, now: now) }
+        if let address = address(of: context) { reachability.failed(address, failure.reason, now: now) }
         switch context {
-        case .consensus(let member): raft.step(.unreachable(member), now: now)
+        case .consensus(let member): raft.step(.requestFailed(member), now: now)
+        case .ping(let instance, let time): pingEnded(of: instance, nil, sentAt: time, now: now)
         case .append(let member):
             // One that was sent and not answered in time may be with a slow disk.
             if case .notSent(let reason) = failure { confirmation.logFailures[member] = reason }
@@ -244,7 +260,7 @@ extension Replica {
         case .consensus(let number), .append(let number), .snapshot(let number, _):
             member(number).map { address(of: $0) }
         case .hello(let address), .search(let address), .greeting(let address), .namesake(let address): address
-        case .forward, .readIndex, .administer, .dial, .knock, .chunks, .leaseTime, .invite, .reminder: nil
+        case .forward, .readIndex, .administer, .dial, .knock, .chunks, .leaseTime, .invite, .reminder, .ping: nil
         }
     }
 }

@@ -8,6 +8,7 @@ public struct ReplicaStatistics: Sendable {
     public internal(set) var batchedEntries: UInt64 = 0
     public internal(set) var forwardedWrites: UInt64 = 0
     public internal(set) var retriedWrites: UInt64 = 0
+    public internal(set) var rejectedWrites: UInt64 = 0
     public internal(set) var leaderChanges: UInt64 = 0
     public internal(set) var electionsStarted: UInt64 = 0
 }
@@ -57,6 +58,8 @@ extension Replica {
             faultTolerance: faultTolerance(now: now), isReady: reason == nil, reason: reason ?? "")
         status.leaderlessMilliseconds = raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0
         status.peers = peerStatuses(configuration, now: now)
+        status.backlogBytes = raft.uncommittedBytes
+        status.leaderPriority = settings.placement.priority
         status.redundancy = redundancy(now: now)
         status.contentBytes = admission.contentBytes
         status.contentLimit = admission.stateLimit

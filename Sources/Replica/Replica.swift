@@ -36,12 +36,12 @@ public final class Replica {
     var forwards: Forwards
     var proposals = Proposals()
     var reads = PendingReads()
-    var commitNotices: CommitNotices = CommitNotices()
-    var flowControl = FlowControl()
+    var flowControl: FlowControl
     var freshness = Freshness()
     var tokenKnowledge = TokenKnowledge()
     var leases = LeaseCountdowns()
     var reachability = Reachability()
+    var links: LinkMonitor = LinkMonitor()
 
     var addressBook: AddressBook
     /// The time at which this node last knew a leader.
@@ -50,7 +50,7 @@ public final class Replica {
     var membership = Membership()
     var publication = AttributePublication()
     var corruptionCheck = CorruptionCheckSchedule()
-    var leadershipTransfer = LeadershipTransfer()
+    var leadershipTransfer: LeadershipTransfer
     /// The check of a leader's port that is under way.
     var leaderProbe: ProbeContext?
 
@@ -115,6 +115,8 @@ public final class Replica {
             addressBook.note(identity.instance, at: address)
         }
         forwards = Forwards(instance: start.identity.instance, boot: boot)
+        flowControl = FlowControl(window: WriteWindow(maximum: settings.maxBacklogBytes))
+        leadershipTransfer = LeadershipTransfer(placement: Placement(settings.placement))
         storage = Storage(logContents: start.logContents)
         recordedLogContents = start.logContents
         recordedConfiguration = .none
@@ -160,6 +162,7 @@ public final class Replica {
         case .peerRequest(let request, let token): handlePeerRequest(request, token: token, now: now)
         case .peerResponse(let response, let context): handlePeerResponse(response, context: context, now: now)
         case .sendFailed(let context, let failure): sendFailed(context, failure, now: now)
+        case .slowTransfer(let instance, let channel): noteSlowTransfer(with: instance, on: channel, now: now)
         case .entryApplied(let result): entryApplied(result)
         case .diskCompleted(let id): diskCompleted(id, now: now)
         case .diskStalled(let id, let completed, let reason): diskStalled(id, completed, reason: reason, now: now)
@@ -189,6 +192,7 @@ public final class Replica {
         needsFlush = false
         budget?.begin("replication")
         watchStorage(now: now)
+        driveLinks(now: now)
         noteCorruptMembers(now: now)
         noteLaggingMembers(now: now)
         driveConfirmation(now: now)
@@ -215,10 +219,10 @@ public final class Replica {
         routeWrites(now: now, wallClock: wallClock)
         routeReads(now: now)
         let ready = raft.takeReady(now: now)
-        noteProposed(ready.proposed)
+        noteProposed(ready.proposed, now: now)
         emit(disk.add(ready))
         apply(ready.committed, now: now)
-        if commitNotices.isDue { sendCommitNotices(now: now) }
+        if !forwards.unapplied.isEmpty { answerAppliedForwards(now: now) }
         settleReconfiguration(ready.reconfiguration, now: now)
         settleChange(now: now)
         reportLostEntries(ready.lostEntries)
@@ -277,7 +281,7 @@ public final class Replica {
     /// True when nothing waits for the disk, no client waits for an answer, and leadership is with another node or could not be transferred.
     public var isQuiet: Bool {
         disk.isIdle && !wantsSeal && writes.isEmpty && reads.isEmpty && leadershipTransfer.stopDeadline == nil
-            && !chunks.isReadingBlocks
+            && !chunks.isReadingBlocks && forwards.unapplied.isEmpty
     }
 
     // MARK: Messages

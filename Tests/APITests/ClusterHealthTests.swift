@@ -23,6 +23,9 @@ import Testing
         var lagging: [String: UInt64] = [:]
         /// The member whose place has no disk.
         var vacant: String?
+        /// The members to which its links are saturated, and those that report to it that they have no leader.
+        var saturated: [String] = []
+        var leaderless: [String] = []
         /// Nil for a leader of 0.5.
         var redundancy: Redundancy?
     }
@@ -46,6 +49,11 @@ import Testing
                 name: $0, address: "\($0):1", silentMilliseconds: (seen.silent[$0] ?? 0) * 1000,
                 isSilent: seen.role == .leader ? seen.silent[$0] != nil : nil, lag: nil, lagBytes: seen.lagging[$0])
         }
+        for place in status.peers.indices {
+            status.peers[place].roundTripMicroseconds = 80_000
+            status.peers[place].isSaturated = seen.saturated.contains(status.peers[place].name)
+            status.peers[place].isLeaderless = seen.leaderless.contains(status.peers[place].name)
+        }
         status.redundancy = seen.redundancy
         var figures = NodeFigures()
         figures.troubles = seen.troubles
@@ -67,6 +75,23 @@ import Testing
         #expect(document["status"] == "healthy" && document["cure"] == .null && document["troubles"] == [])
         #expect(document["verdict"] == "Healthy. Tolerates the loss of 1 node.")
         #expect(document["members"]?.array?.compactMap { $0.object?["role"] } == ["leader", "follower", "follower"])
+    }
+
+    @Test func aSaturatedLinkIsNamedAndChangesNoStatus() throws {
+        let document = try document(Seen(role: .leader, saturated: ["n3"]), [Seen(), Seen(saturated: ["n1"])])
+        #expect(document["status"] == "healthy" && document["saturated_links"] == [["n1", "n3"]])
+        #expect(
+            document["verdict"] == "Healthy. Tolerates the loss of 1 node. The link between n1 and n3 is saturated.")
+        #expect(document["members"]?.array?.map { $0.object?["round_trip"]?.double } == [nil, 0.08, 0.08])
+    }
+
+    @Test func aFollowerThatReachesOthersButNotTheLeaderIsNamed() throws {
+        let leader = Seen(role: .leader, silent: ["n3": 40], faultTolerance: 0)
+        let atLeader = try document(leader, [Seen(leaderless: ["n3"]), nil])
+        #expect(atLeader["verdict"]?.string?.contains("n3 reaches other members, but not the leader n1") == true)
+        let atFollower = try document(Seen(leader: nil), [Seen(leader: "n3", leaderless: ["n1"]), nil])
+        #expect(atFollower["verdict"]?.string?.contains("n1 reaches other members, but not the leader n3") == true)
+        #expect(atLeader["status"] == "degraded" && atFollower["status"] == "degraded")
     }
 
     @Test func aSilentMemberIsNamedWithItsCure() throws {

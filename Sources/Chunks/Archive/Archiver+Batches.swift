@@ -77,7 +77,8 @@ extension Archiver {
         let isLate: Bool = obstacles.count == lacking.count || waited >= Self.voterGraceMilliseconds
         guard upload.ending == nil, lacking.count <= (needsOnlyMajority && isLate ? spareVoters : 0) else {
             let isHopeless: Bool = upload.ending != nil || obstacles.count > (needsOnlyMajority ? spareVoters : 0)
-            guard isHopeless || waited >= settings.contents.uploadTimeoutMilliseconds else { return }
+            let stalled: UInt64 = min(waited, turn.now.milliseconds(since: upload.lastStored))
+            guard isHopeless || stalled >= settings.contents.uploadTimeoutMilliseconds else { return }
             let reasons: [String] = obstacles.isEmpty ? lacking.map { "\($0.name) is too slow" } : obstacles
             let lacksMajority: Bool = needsOnlyMajority || obstacles.count > spareVoters
             return abandon(upload, reasons: reasons, lacksMajority: lacksMajority, now: turn.now)

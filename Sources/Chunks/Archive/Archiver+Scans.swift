@@ -7,8 +7,11 @@ extension Archiver {
     /// The disk space that archiving may still take. The last tenth is for rewriting, by which deletions free space.
     private var freeBytes: Int { store.capacity / 10 * 9 - store.ledger.liveBytes }
 
+    /// False if this node could not archive as the leader.
+    public var hasSpace: Bool { freeBytes > 0 }
+
     private var spaceObstacle: String? {
-        freeBytes > 0 ? nil : "\(store.identity.nodeID) uses 90 % of its disk space or --max-contents-size"
+        hasSpace ? nil : "\(store.identity.nodeID) uses 90 % of its disk space or --max-contents-size"
     }
 
     /// True if space is so short that even a few deleted entries are worth a rewrite, on a majority if need be.

@@ -139,6 +139,7 @@ extension ChunkStore {
         uploads.windows[call.holder] = window
         guard var holder = upload.holders[call.holder], holder.round == call.round else { return }
         defer { upload.holders[call.holder] = holder }
+        if response == .held, call.weight > 0 { upload.lastStored = now }
         if response == .held { return holder.confirm(call.position) }
         let obstacle: Upload.Holder.Obstacle =
             if case .noRoom(let reason) = response { .noSpace(reason: reason) } else { .unreachable }

@@ -1,6 +1,6 @@
 import Bytes
 import Diagnostics
-import Raft
+public import Raft
 import ReplicaTypes
 import StateMachine
 
@@ -21,7 +21,7 @@ final class Fetch {
         case client(ClientRequest.ID)
         case excerpt(Excerpt)
         case blocks(BlockRead)
-        case repair
+        case repair(size: Int)
         case scrubber
     }
 
@@ -31,6 +31,8 @@ final class Fetch {
     fileprivate var waiters: [Waiter] = []
     /// The sources that have not responded yet.
     fileprivate var inFlight: Int = 0
+    /// The members among them.
+    fileprivate var awaited: [Member.Number] = []
     /// The names of the members that gave no response.
     fileprivate var unreachable: [String] = []
 
@@ -38,7 +40,7 @@ final class Fetch {
 }
 
 struct Fetches {
-    /// The time after which the next source is tried in addition to a slow member, in milliseconds.
+    /// The time without progress after which the next source is tried in addition to a member, in milliseconds.
     static let hedgeMilliseconds: UInt64 = 1_000
 
     /// Looked up.
@@ -47,6 +49,8 @@ struct Fetches {
     fileprivate var requests: FIFO<(fetch: Fetch, member: Member.Number, deadline: Instant)> = FIFO()
     /// The members whose last response was late or missing. They are tried last.
     fileprivate var slow: Set<Member.Number> = []
+    /// The time at which bytes last arrived from each member, which responds in order. Looked up.
+    fileprivate var lastProgress: [Member.Number: Instant] = [:]
 
     /// In any order.
     var ids: [Chunk.ID] { Array(running.keys) }
@@ -94,32 +98,48 @@ extension ChunkStore {
         case .memory: sourceAnswered(fetch, bytesInMemory(of: fetch.id), view)
         case .inline(let bytes): startJob(.digest(bytes), for: .fetched(fetch))
         case .member(let member):
-            let deadline: Instant = view.now.advanced(byMilliseconds: Fetches.hedgeMilliseconds)
-            fetches.requests.append((fetch, member.number, deadline))
-            wake(at: deadline)
+            fetch.awaited.append(member.number)
+            watch(fetch, at: member.number, now: view.now)
             send(.fetch(fetch.id), to: member, for: .fetch(fetch, from: member))
         }
     }
 
     private func bytesInMemory(of id: Chunk.ID) -> [UInt8]? { uploads.bytes(of: id) ?? writer.bytes(of: id) }
 
-    /// Tries further sources in addition to slow members.
+    private func watch(_ fetch: Fetch, at member: Member.Number, now: Instant) {
+        let deadline: Instant = now.advanced(byMilliseconds: Fetches.hedgeMilliseconds)
+        fetches.requests.append((fetch, member, deadline))
+        wake(at: deadline)
+    }
+
+    /// Takes the news that a part of a member's response to a fetch has arrived.
+    public func noteFetchProgress(of member: Member.Number, now: Instant) { fetches.lastProgress[member] = now }
+
+    /// Tries further sources in addition to members that deliver nothing.
     func driveFetches(_ view: ClusterView) {
         while let (fetch, member, deadline) = fetches.requests.first {
             guard fetch.waiters.isEmpty || view.now >= deadline else { return wake(at: deadline) }
             fetches.requests.removeFirst()
-            guard !fetch.waiters.isEmpty else { continue }
+            guard !fetch.waiters.isEmpty, fetch.awaited.contains(member) else { continue }
+            if let progress = fetches.lastProgress[member],
+                view.now.milliseconds(since: progress) < Fetches.hedgeMilliseconds
+            {
+                watch(fetch, at: member, now: view.now)
+                continue
+            }
             fetches.slow.insert(member)
             tryNextSource(of: fetch, view)
         }
     }
 
     func fetchAnswered(_ fetch: Fetch, by member: Member, _ response: ChunkResponse?, _ view: ClusterView) {
+        fetch.awaited.removeAll { $0 == member.number }
         if response == nil {
             fetches.slow.insert(member.number)
             if !fetch.unreachable.contains(member.name) { fetch.unreachable.append(member.name) }
         } else {
             fetches.slow.remove(member.number)
+            noteFetchProgress(of: member.number, now: view.now)
         }
         guard case .bytes(let bytes) = response, !fetch.waiters.isEmpty else { return sourceAnswered(fetch, nil, view) }
         startJob(.digest(bytes), for: .fetched(fetch))
@@ -154,7 +174,7 @@ extension ChunkStore {
             case .client(let request): answer(result, to: request)
             case .excerpt(let excerpt): chunkFetched(result, for: excerpt)
             case .blocks(let read): packFetched(id, bytes, unreachable: fetch.unreachable, for: read, view)
-            case .repair: repair.running -= 1
+            case .repair(let size): repair.running = (repair.running.count - 1, repair.running.bytes - size)
             case .scrubber: scrubber.isReading = false
             }
         }

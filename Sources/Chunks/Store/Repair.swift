@@ -5,13 +5,13 @@ import StateMachine
 
 /// The fetching of chunks that the state refers to and this disk lacks: after downtime, a join, or corruption.
 struct Repair {
-    /// The most concurrent fetches, and the queued bytes from which on no further one starts.
-    static let maximumRunning: Int = 4
+    /// No further fetch starts while so many, or so many bytes, are being fetched, or so many bytes wait for the disk.
+    static let maximumRunning: (count: Int, bytes: Int) = (96, 4 << 20)
     static let maximumPendingBytes: Int = 8 << 20
     /// The most chunks that one turn checks.
     static let maximumChecks: Int = 1000
 
-    var running: Int = 0
+    var running: (count: Int, bytes: Int) = (0, 0)
     /// The chunks that this pass has tried. Those that are still missing make up the next pass.
     fileprivate var tried: [Chunk.ID] = []
     fileprivate var nextPass: Instant = .zero
@@ -58,15 +58,16 @@ extension ChunkStore {
         if view.now >= repair.nextPass { beginRepairPass(view) }
         wake(at: repair.nextPass)
         for _ in 0..<Repair.maximumChecks {
-            guard repair.running < Repair.maximumRunning, writer.pendingBytes < Repair.maximumPendingBytes,
-                !ledger.wanted.isEmpty
+            guard repair.running.count < Repair.maximumRunning.count,
+                repair.running.bytes < Repair.maximumRunning.bytes,
+                writer.pendingBytes < Repair.maximumPendingBytes, !ledger.wanted.isEmpty
             else { return }
             let id: Chunk.ID = ledger.wanted.removeFirst()
             guard let entry = ledger[id], entry.isMissing else { continue }
             repair.tried.append(id)
             guard lackOfSpace(for: Chunk(id: id, size: entry.size), now: view.now) == nil else { continue }
-            repair.running += 1
-            fetch(id, for: .repair, view)
+            repair.running = (repair.running.count + 1, repair.running.bytes + entry.size)
+            fetch(id, for: .repair(size: entry.size), view)
         }
         wake(at: view.now.advanced(byMilliseconds: settings.retryMilliseconds))
     }

@@ -108,6 +108,8 @@ final class Upload {
     private(set) var sweep: UInt64 = 0
     /// The time since which its client has waited without progress.
     var waitingSince: Instant = .zero
+    /// The time at which a member last stored one of its chunks.
+    var lastStored: Instant = .zero
     /// The response to all further requests, once it has ended.
     var ending: Answer?
 

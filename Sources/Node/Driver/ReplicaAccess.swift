@@ -18,6 +18,8 @@ protocol ReplicaAccess: ReplicaClient {
     func submit(_ message: PeerRequest, for handle: ResponseHandle)
     /// Reports that an instance has closed its connection to the cluster port.
     func connectionClosed(by instance: InstanceID)
+    /// A large transfer on a connection from this instance is slow, but advancing.
+    func noteSlowTransfer(with instance: InstanceID)
     /// Forwards a client's message to the node that holds its stream.
     func relay(_ message: RelayedMessage, completion: @escaping (HTTPResponse) -> Void)
 

@@ -14,6 +14,7 @@ extension ReplicaDriver {
             labels: "version=\"\(Version.current)\"")
         document.add("raftd_check_ok", "1 while this check of /readyz passes.", by: "check", node.passedChecks)
         addConsensus(node.status, to: &document)
+        addLinks(node.status, to: &document)
         addStorage(node.figures, to: &document)
         addContents(node.status.heapContents, to: &document)
         addState(node.status, to: &document)
@@ -56,6 +57,25 @@ extension ReplicaDriver {
             "raftd_peer_lag_entries", "Entries that this member has not acknowledged. Reported only by the leader.",
             by: "peer",
             status.peers.map { ($0.name, $0.lag ?? 0) })
+    }
+
+    private func addLinks(_ status: ReplicaStatus, to document: inout MetricsDocument) {
+        document.add("raftd_raft_backlog_bytes", "Size of the leader's uncommitted entries.", status.backlogBytes)
+        document.add(
+            "raftd_raft_rejected_writes_total", "Writes rejected because the links between members were congested.",
+            replica.statistics.rejectedWrites)
+        document.add(
+            "raftd_link_round_trip_seconds", "Shortest of the last ten round trips to this member.", by: "peer",
+            nanoseconds: status.peers.compactMap { peer in
+                peer.roundTripMicroseconds.map { (peer.name, UInt64($0) * 1000) }
+            })
+        document.add(
+            "raftd_link_saturated", "1 while the link to this member limits transfers.", by: "peer",
+            status.peers.map { ($0.name, $0.isSaturated ? 1 : 0) })
+        document.add(
+            "raftd_peer_lag_bytes",
+            "Size of the log that this member has not acknowledged. Reported only by the leader.",
+            by: "peer", status.peers.compactMap { peer in peer.backlogBytes.map { (peer.name, $0) } })
     }
 
     private func addStorage(_ figures: NodeFigures, to document: inout MetricsDocument) {

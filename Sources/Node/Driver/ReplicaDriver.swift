@@ -70,7 +70,7 @@ final class ReplicaDriver: ReplicaAccess {
             slackMilliseconds: timing.electionTimeoutMinMilliseconds
                 - min(timing.heartbeatIntervalMilliseconds, timing.electionTimeoutMinMilliseconds / 2))
         replica.budget = LoopBudget(on: loop)
-        links = PeerLinks(on: loop, resolver: resolver, settings: replica.settings, random: random)
+        links = PeerLinks(on: loop, resolver: resolver, replica: replica, random: random)
         survey = ClusterSurvey(on: loop, links)
         probe = LeaderProbe(
             loop: loop, resolver: resolver,
@@ -183,6 +183,8 @@ final class ReplicaDriver: ReplicaAccess {
     }
 
     func connectionClosed(by instance: InstanceID) { receive(.connectionClosed(instance)) }
+
+    func noteSlowTransfer(with instance: InstanceID) { receive(.slowTransfer(instance, nil)) }
 
     /// A session has ended if the node that holds its stream is no longer a member.
     func relay(_ message: RelayedMessage, completion: @escaping (HTTPResponse) -> Void) {

@@ -9,7 +9,7 @@ import Transport
 /// The request `POST /raft/join` to another node.
 struct JoinCall {
     /// Longer than a node needs to find a leader and commit the change.
-    static let timeoutMilliseconds: UInt64 = 15_000
+    static let timeoutMilliseconds: UInt64 = PeerTimeouts.administrationMilliseconds
 
     let nodeID: String
     let address: String

@@ -29,7 +29,8 @@ final class PeerLinks {
 
     private let loop: EventLoop
     private let resolver: NameResolver
-    private let settings: ReplicaSettings
+    /// Only for its settings, its members and its time limits.
+    private let replica: Replica
     private var random: SeededRandom
     private var clients: [Key: HTTPClient] = [:]
     /// Nil for connections without TLS.
@@ -38,12 +39,14 @@ final class PeerLinks {
     /// Called with the answer to each message, or its failure.
     var onInput: ((Input) -> Void)?
 
-    init(on loop: EventLoop, resolver: NameResolver, settings: ReplicaSettings, random: SeededRandom) {
+    init(on loop: EventLoop, resolver: NameResolver, replica: Replica, random: SeededRandom) {
         self.loop = loop
         self.resolver = resolver
-        self.settings = settings
+        self.replica = replica
         self.random = random
     }
+
+    private var settings: ReplicaSettings { replica.settings }
 
     func send(_ request: PeerRequest, to address: String, _ channel: Channel, _ context: SendContext) {
         guard let client = client(for: Key(address: address, lane: .channel(channel))) else {
@@ -186,8 +189,24 @@ final class PeerLinks {
     private func client(for key: Key) -> HTTPClient? {
         if let client = clients[key] { return client }
         let client = makeClient(for: key.address)
+        switch key.lane {
+        case .channel(let channel): client?.progress = progressTimeouts(of: channel, to: key.address)
+        case .report, .relay: client?.progress = progressTimeouts(of: nil, to: key.address)
+        case .join: break
+        }
         clients[key] = client
         return client
+    }
+
+    private func progressTimeouts(of channel: Channel?, to address: String) -> ProgressTimeouts {
+        let progress: ProgressTimeouts = ProgressTimeouts(roundTrips: PeerTimeouts.roundTrips)
+        progress.timeoutExtension = { [replica, loop] in
+            replica.timeoutExtension(for: channel, to: address, now: Instant(nanoseconds: loop.nowNanoseconds))
+        }
+        progress.onSlowTransfer = { [weak self] in
+            if let instance = self?.replica.instance(at: address) { self?.onInput?(.slowTransfer(instance, channel)) }
+        }
+        return progress
     }
 
     /// - Returns: nil for an invalid address.
@@ -205,16 +224,10 @@ final class PeerLinks {
             random: SeededRandom(seed: random.next()))
     }
 
-    /// The time limit for a response. Heartbeats need one within an election timeout; log writes may take longer on a slow disk.
+    /// The time limit for a response, which progress restarts on all lanes but `join`.
     private func timeout(of lane: Lane) -> UInt64 {
         switch lane {
-        case .channel(.control): settings.raft.electionTimeoutMaxMilliseconds
-        case .channel(.log): max(5_000, 4 * settings.raft.electionTimeoutMaxMilliseconds)
-        case .channel(.propose), .channel(.proposeLarge), .channel(.read): settings.requestTimeoutMilliseconds
-        // A chunk has to be transferred and written to a busy disk.
-        case .channel(.bulk), .channel(.hold): 30_000
-        case .channel(.fetch): 15_000
-        case .channel(.administration): JoinCall.timeoutMilliseconds
+        case .channel(let channel): replica.timeouts.milliseconds(for: channel)
         case .join: JoinCall.timeoutMilliseconds
         case .relay: settings.requestTimeoutMilliseconds
         case .report: max(300, settings.raft.electionTimeoutMinMilliseconds)

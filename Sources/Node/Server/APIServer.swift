@@ -132,6 +132,9 @@ final class APIServer {
         port.onClientGone = { [unowned self] tag in
             if let instance = tag.base as? InstanceID { replica.connectionClosed(by: instance) }
         }
+        port.onSlowTransfer = { [unowned self] tag in
+            if let instance = tag.base as? InstanceID { replica.noteSlowTransfer(with: instance) }
+        }
     }
 
     private func serve(_ port: Route.Ports, on server: HTTPServer, _ options: HTTPServerOptions) {

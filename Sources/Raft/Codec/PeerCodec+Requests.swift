@@ -18,6 +18,7 @@ import Bytes
 ///    13 Chunks, see `PeerCodec+Chunks.swift`
 ///    14 LeaseTime      token (8)
 ///    15 Invite, see `PeerCodec+Invitations.swift`
+///    16 Ping, see `PeerCodec+Pings.swift`
 ///
 /// A position is index (8) and term (8). Peers are a count (varint), then each: named (1), node id (text) if named,
 /// address (text).
@@ -38,6 +39,7 @@ extension PeerCodec {
         case chunks = 13
         case leaseTime = 14
         case invite = 15
+        case ping = 16
     }
 
     private enum VoteFlags {
@@ -72,6 +74,7 @@ extension PeerCodec {
         case .chunks: .chunks
         case .leaseTime: .leaseTime
         case .invite: .invite
+        case .ping: .ping
         }
     }
 
@@ -84,7 +87,9 @@ extension PeerCodec {
         case .installSnapshot(let piece): 64 + piece.bytes.count
         case .renewLeases(let leases): 256 + leases.count * 8
         case .chunks(.hold(let hold)): 64 + hold.bytes.count
-        case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks, .leaseTime, .invite: 256
+        case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks, .leaseTime, .invite,
+            .ping:
+            256
         }
     }
 
@@ -107,6 +112,7 @@ extension PeerCodec {
         case .installSnapshot(let piece): append(piece, to: &writer)
         case .timeoutNow: break
         case .invite(let invitation): append(invitation, to: &writer)
+        case .ping(let ping): writer.append(ping.transfer.rawValue)
         case .chunks(let request): append(request, to: &writer)
         case .administer(let request): append(request, to: &writer)
         }
@@ -141,6 +147,7 @@ extension PeerCodec {
         case .installSnapshot: return .installSnapshot(try readInstallSnapshot(header, from: &reader))
         case .timeoutNow: return .timeoutNow
         case .invite: return .invite(try readInvitation(from: &reader))
+        case .ping: return .ping(try readPing(from: &reader))
         case .leaseTime: return .leaseTime(try reader.uint64("lease"))
         case .chunks: return .chunks(try readChunkRequest(from: &reader))
         case .administer: return .administer(try readAdminRequest(from: &reader))

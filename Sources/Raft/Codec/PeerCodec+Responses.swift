@@ -18,6 +18,7 @@ import Bytes
 ///     0x8D Chunks, see `PeerCodec+Chunks.swift`
 ///     0x8E LeaseTime      milliseconds (8)
 ///     0x8F Invite, see `PeerCodec+Invitations.swift`
+///     0x90 Ping, see `PeerCodec+Pings.swift`
 ///     0xFF refused        reason (1)
 extension PeerCodec {
     enum ResponseKind: UInt8 {
@@ -34,6 +35,7 @@ extension PeerCodec {
         case chunks = 0x8D
         case leaseTime = 0x8E
         case invite = 0x8F
+        case ping = 0x90
         case refused = 0xFF
     }
 
@@ -81,6 +83,7 @@ extension PeerCodec {
         case .chunks: .chunks
         case .leaseTime: .leaseTime
         case .invite: .invite
+        case .ping: .ping
         case .refused: .refused
         }
     }
@@ -115,6 +118,7 @@ extension PeerCodec {
         case .installSnapshot(let response): append(response, to: &writer)
         case .timeoutNow: break
         case .invite(let response): append(response, to: &writer)
+        case .ping(let condition): append(condition, to: &writer)
         case .leaseTime(let milliseconds): writer.append(milliseconds)
         case .chunks(let response): append(response, to: &writer)
         case .administer(let response): append(response, to: &writer)
@@ -145,6 +149,7 @@ extension PeerCodec {
         case .installSnapshot: return .installSnapshot(try readInstallSnapshotResponse(from: &reader))
         case .timeoutNow: return .timeoutNow
         case .invite: return .invite(try readInvitationResponse(from: &reader))
+        case .ping: return .ping(try readCondition(from: &reader))
         case .leaseTime: return .leaseTime(try reader.uint64("milliseconds"))
         case .chunks: return .chunks(try readChunkResponse(from: &reader))
         case .administer: return .administer(try readAdminResponse(from: &reader))

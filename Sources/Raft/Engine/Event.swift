@@ -6,8 +6,13 @@ public enum Event: Sendable {
     case request(PeerRequest, token: UInt64)
     /// A response from the process at the address of member `from`.
     case response(PeerResponse, from: Member.Number)
-    /// A request to the member was lost: whatever was in flight to it has to be sent again.
+    /// The connection for the member's log has failed: whatever was in flight to it has to be sent again.
     case unreachable(Member.Number)
+    /// Another request to the member has failed. Its entries are still on their way.
+    case requestFailed(Member.Number)
+    /// A large transfer to or from this instance is slow, but advancing.
+    case congested(InstanceID)
+    case roundTrips(RoundTrips)
     /// Payloads for command entries. Only a leader takes them: see `Ready.proposed`.
     case propose([[UInt8]])
     /// All hard state of the `Ready` values so far is durable.
@@ -16,8 +21,8 @@ public enum Event: Sendable {
     case persisted(LogPosition)
     /// A linearizable read that has just arrived.
     case read(id: UInt64)
-    /// A member is to learn the present commit index before the next regular heartbeat.
-    case commitAwaited(by: InstanceID)
+    /// A member is to learn the present commit index without delay; `nil` stands for all.
+    case commitAwaited(by: InstanceID?)
     /// The leader's response to a ReadIndex request: the index, with the term of the response.
     case readIndexHeard(LogPosition)
     /// Entries that a `Ready.LogRead` asked for, read from disk; empty when the disk or the log no longer had them.

@@ -54,10 +54,11 @@ public struct Progress: Sendable, Equatable {
     public private(set) var lastAdvance: Instant
     /// The time of its last answer; at first the time of the leader's election.
     public var lastContact: Instant
+    /// The time until which congestion excuses its silence.
+    var graceEnd: Instant = .zero
     private(set) var inflight: [Inflight] = []
     private(set) var inflightBytes = 0
-    /// The time at which the oldest append in flight was sent, or of the last acknowledgement. Silence beyond an election timeout counts
-    /// as loss.
+    /// The time at which the oldest append in flight was sent, or of the last acknowledgement or check.
     private var inflightSince = Instant.zero
     /// The time at which the last append was sent.
     private var lastAppend = Instant.zero
@@ -84,14 +85,17 @@ public struct Progress: Sendable, Equatable {
     public var isMissingEntries: Bool { matchIndex < lostIndex }
 
     /// The time from which on another append may be sent; `.never` while that takes an answer.
-    func nextAppend(_ settings: RaftSettings) -> Instant {
+    func nextAppend(_ settings: RaftSettings, _ roundTrips: RoundTrips) -> Instant {
         guard hasSpace else { return .never }
         switch state {
         case .probe: return inflight.isEmpty && !isPaused ? .zero : .never
         case .replicate:
             if inflight.isEmpty { return .zero }
             let hasRoom = inflight.count < settings.maxInflightAppends && inflightBytes < settings.maxInflightBytes
-            return hasRoom ? lastAppend.advanced(byMilliseconds: settings.appendPauseMilliseconds) : .never
+            // On a long link the window has to last for a round trip.
+            let isLong: Bool = roundTrips.isDistant && inflight.count >= settings.maxInflightAppends / 4
+            let pause: UInt64 = max(settings.appendPauseMilliseconds, isLong ? roundTrips.pauseMilliseconds : 0)
+            return hasRoom ? lastAppend.advanced(byMilliseconds: pause) : .never
         case .reading, .snapshot: return .never
         }
     }
@@ -191,6 +195,14 @@ public struct Progress: Sendable, Equatable {
     mutating func pause() { isPaused = true }
 
     mutating func resume() { isPaused = false }
+
+    /// True if it has responded within this time, or congestion excuses its silence.
+    func isHeard(withinMilliseconds limit: UInt64, now: Instant) -> Bool {
+        now.milliseconds(since: lastContact) < limit || now < graceEnd
+    }
+
+    /// The member was asked where its log ends.
+    mutating func checked(now: Instant) { inflightSince = now }
 
     func isStalled(now: Instant, afterMilliseconds timeout: UInt64) -> Bool {
         !inflight.isEmpty && now.milliseconds(since: inflightSince) >= timeout

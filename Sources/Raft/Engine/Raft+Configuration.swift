@@ -141,7 +141,7 @@ extension Raft {
         }
         quorumProof = QuorumProof(
             next: next, index: appendOwn(.noop, payload: []),
-            deadline: now.advanced(byMilliseconds: settings.electionTimeoutMaxMilliseconds))
+            deadline: now.advanced(byMilliseconds: silenceMilliseconds))
     }
 
     /// Puts the change in force as soon as its proof is complete, or gives it up after its deadline.

@@ -5,8 +5,8 @@ import Bytes
 extension Raft {
     /// Draws a new election timeout (thesis 3.4: random, so that split votes are rare).
     mutating func resetElectionDeadline(now: Instant) {
-        let low = settings.electionTimeoutMinMilliseconds * 1_000_000
-        let high = max(low, settings.electionTimeoutMaxMilliseconds * 1_000_000)
+        let low = (settings.electionTimeoutMinMilliseconds + 2 * roundTrips.election) * 1_000_000
+        let high = max(low, (settings.electionTimeoutMaxMilliseconds + 2 * roundTrips.election) * 1_000_000)
         electionDeadline = Instant(nanoseconds: now.nanoseconds &+ UInt64.random(in: low...high, using: &random))
     }
 
@@ -91,14 +91,15 @@ extension Raft {
             // The election deadline stays: a reset would let a candidate that cannot win keep others from starting an election.
         }
         role = .follower
+        if leaderGraceEnd != .zero, leader != newLeader { leaderGraceEnd = .zero }
         leader = newLeader
     }
 
     /// True if a leader was heard within the shortest election timeout: then no other is needed (thesis 4.2.3, 6.2).
     private func hearsLeader(now: Instant) -> Bool {
-        if isLeader { return hearsQuorum(within: settings.electionTimeoutMinMilliseconds, now: now) }
+        if isLeader { return hearsQuorum(within: contactMilliseconds, now: now) }
         guard let contact = leaderContact else { return false }
-        return now.milliseconds(since: contact) < settings.electionTimeoutMinMilliseconds
+        return now.milliseconds(since: contact) < settings.electionTimeoutMinMilliseconds || excusesLeader(now: now)
     }
 
     // MARK: Voting
@@ -185,21 +186,26 @@ extension Raft {
         return Instant(nanoseconds: now.nanoseconds &+ wait)
     }
 
-    /// Schedules the next election attempt before an election timeout has passed, as long as fast attempts are left.
+    /// Schedules the next election attempt before an election timeout has passed, as long as fast attempts are left. On long
+    /// links the responses to the last one need time to arrive.
     mutating func scheduleFastElection(_ tenths: ClosedRange<UInt64>, now: Instant) {
         guard fastElectionAttempts > 0 else { return }
         fastElectionAttempts -= 1
-        electionDeadline = fastElectionDeadline(tenths, now: now)
+        electionDeadline = fastElectionDeadline(tenths, now: now).advanced(byMilliseconds: 2 * roundTrips.election)
     }
 
     /// Lets a node whose pre-vote was just granted go first, since two candidates at once split the votes. Of two that ask each other,
-    /// the one with the lower member number goes on.
+    /// the one with the lower member number goes on. Timeouts on long links often fall within a round trip of each other, so
+    /// there a node also gives way once after it has lost its leader.
     mutating func giveWay(to candidate: InstanceID, now: Instant) {
-        guard fastElectionAttempts > 0, let other = configuration.member(of: candidate),
+        guard fastElectionAttempts > 0 || roundTrips.election > 0 && leaderContact != nil,
+            let other = configuration.member(of: candidate),
             let own = configuration.member(of: identity.instance),
             role == .follower || role == .preCandidate && other.number < own.number
         else { return }
         role = .follower
+        leaderContact = nil
+        electionDeadline = max(electionDeadline, now.advanced(byMilliseconds: 2 * roundTrips.election))
         scheduleFastElection(1...2, now: now)
     }
 

@@ -48,7 +48,7 @@ extension Raft {
 
     /// Commits what a majority of voters holds, and only by counting entries of the current term (thesis 3.6.2). This node's own disk
     /// counts like any other.
-    mutating func advanceCommit() {
+    mutating func advanceCommit(now: Instant) {
         guard commitIndex < log.lastIndex else { return }
         var matches: [LogIndex] = []
         matches.reserveCapacity(progress.count + 1)
@@ -60,29 +60,48 @@ extension Raft {
             uncommittedBytes -= min(uncommittedBytes, log.entry(at: committed)?.byteCount ?? 0)
         }
         commitIndex = index
+        lastCommit = now
     }
 
-    mutating func noteAwaitedCommit(by instance: InstanceID) {
-        for place in progress.indices where progress[place].instance == instance {
+    mutating func noteAwaitedCommit(by instance: InstanceID?) {
+        for place in progress.indices where instance == nil || progress[place].instance == instance {
             progress[place].awaitedCommit = commitIndex
         }
     }
 
-    /// Sends an early heartbeat if a follower waits for a commit, and no append will carry it.
+    /// Tells followers of a commit that no append will carry soon: at once if they wait for it, and else after a pause. On a
+    /// LAN, a leader with uncommitted entries leaves that to the next commit.
     mutating func announceCommit(now: Instant) {
-        let isDue = progress.indices.contains {
-            progress[$0].awaitedCommit > progress[$0].sentCommit && progress[$0].matchIndex == log.lastIndex
+        guard roundTrips.isDistant || commitIndex == log.lastIndex else { return }
+        for place in progress.indices where progress[place].sentCommit < min(commitIndex, progress[place].nextIndex - 1)
+        {
+            guard progress[place].state == .replicate, progress[place].hasSpace else { continue }
+            let isAwaited: Bool = progress[place].awaitedCommit > progress[place].sentCommit
+            if progress[place].nextIndex <= log.lastIndex {
+                guard isAwaited, progress[place].nextAppend(settings, roundTrips) != .never else { continue }
+            }
+            let due: Instant = isAwaited ? now : lastCommit.advanced(byMilliseconds: settings.commitNoticeMilliseconds)
+            if now >= due { sendEmptyAppend(at: place) } else { appendDeadline = min(appendDeadline, due) }
         }
-        if isDue { broadcastHeartbeat(now: now) }
+    }
+
+    /// Sends the commit index behind the entries that are on their way. The response tells whether those have arrived.
+    private mutating func sendEmptyAppend(at place: Int) {
+        let before: LogIndex = progress[place].nextIndex - 1
+        guard let member = member(progress[place].number), let term = log.term(at: before) else {
+            return progress[place].lose()
+        }
+        let previous: LogPosition = LogPosition(index: before, term: term)
+        send(.appendEntries(AppendEntries(previous: previous, entries: [], leaderCommit: commitIndex)), to: member)
+        progress[place].sentCommit = min(commitIndex, before)
     }
 
     // MARK: Replication
 
     mutating func replicate(now: Instant) {
-        appendDeadline = .never
         for place in progress.indices where progress[place].instance != nil && !isVacantYet(progress[place].number) {
             while progress[place].nextIndex <= log.lastIndex {
-                let due = progress[place].nextAppend(settings)
+                let due = progress[place].nextAppend(settings, roundTrips)
                 guard now >= due else {
                     appendDeadline = min(appendDeadline, due)
                     break
@@ -106,12 +125,14 @@ extension Raft {
             askForSnapshot(at: place)
             return false
         }
-        guard let entries = log.slice(from: next, through: log.lastIndex, maxBytes: settings.maxBytesPerAppend) else {
+        let isProbe: Bool = progress[place].state == .probe
+        let limit: Int = min(settings.maxBytesPerAppend, isProbe ? settings.maxBytesPerProbe : .max)
+        guard let entries = log.slice(from: next, through: log.lastIndex, maxBytes: limit) else {
             progress[place].awaitRead()
             ready.logReads.append(Ready.LogRead(member: progress[place].number, from: next))
             return false
         }
-        send(entries, at: place, now: now)
+        send(isProbe && entries[0].byteCount > settings.maxBytesPerProbe ? [] : entries, at: place, now: now)
         return true
     }
 
@@ -181,13 +202,15 @@ extension Raft {
     /// Sends a heartbeat round to all members. Steps down if no majority was heard for an election timeout (thesis 6.2).
     mutating func sendHeartbeats(now: Instant) {
         heartbeatDeadline = now.advanced(byMilliseconds: settings.heartbeatIntervalMilliseconds)
-        guard hearsQuorum(within: settings.electionTimeoutMaxMilliseconds, now: now) else {
+        guard hearsQuorum(within: silenceMilliseconds, now: now) else {
             return becomeFollower(term: currentTerm, leader: nil, now: now)
         }
         endRemovalNotices(now: now)
-        for place in progress.indices
-        where progress[place].isStalled(now: now, afterMilliseconds: settings.electionTimeoutMaxMilliseconds) {
-            progress[place].lose()
+        // Entries are never resent behind themselves: on a slow link that would only add to the queue.
+        for place in progress.indices where progress[place].isStalled(now: now, afterMilliseconds: silenceMilliseconds)
+        {
+            progress[place].checked(now: now)
+            sendEmptyAppend(at: place)
         }
         for place in progress.indices { advanceCatchUp(at: place, now: now) }
         promoteIfCaughtUp(now: now)
@@ -195,7 +218,7 @@ extension Raft {
     }
 
     mutating func broadcastHeartbeat(now: Instant) {
-        let round = readRounds.begin()
+        let round = readRounds.begin(now: now)
         noteRemovalNotices(round: round)
         let faultTolerance = faultTolerance(now: now)
         for place in progress.indices {
@@ -251,19 +274,19 @@ extension Raft {
         return max(0, answering + (isVoter ? 1 : 0) - configuration.quorum)
     }
 
-    /// True if this leader has not heard the member for the longest election timeout, counted from its election at the earliest.
+    /// True if this leader has not heard the member for ``silenceMilliseconds``, counted from its election at the earliest.
     @inline(__always)
     public func isSilent(_ member: Member.Number, now: Instant) -> Bool {
         progress.first { $0.number == member }.map { isSilent($0, now: now) } ?? false
     }
 
     private func isSilent(_ progress: Progress, now: Instant) -> Bool {
-        now.milliseconds(since: progress.lastContact) >= settings.electionTimeoutMaxMilliseconds
+        !progress.isHeard(withinMilliseconds: silenceMilliseconds, now: now)
     }
 
     func hearsQuorum(within milliseconds: UInt64, now: Instant) -> Bool {
         let heard = progress.count {
-            !$0.isLearner && $0.instance != nil && now.milliseconds(since: $0.lastContact) < milliseconds
+            !$0.isLearner && $0.instance != nil && $0.isHeard(withinMilliseconds: milliseconds, now: now)
         }
         return heard + (isVoter ? 1 : 0) >= configuration.quorum
     }

@@ -37,13 +37,13 @@ extension Raft {
     mutating func advanceCatchUp(at place: Int, now: Instant) {
         progress[place].catchUp.advance(
             matchIndex: progress[place].matchIndex, lastIndex: log.lastIndex,
-            limitMilliseconds: settings.electionTimeoutMinMilliseconds, now: now)
+            limitMilliseconds: contactMilliseconds, now: now)
     }
 
     /// Promotes one learner that has caught up, if there is one and a change is possible.
     mutating func promoteIfCaughtUp(now: Instant) {
         guard canReconfigure, storage == .healthy else { return }
-        let limit = settings.electionTimeoutMinMilliseconds
+        let limit = contactMilliseconds
         let ready = progress.first { progress in
             configuration[progress.number]?.isToBePromoted == true && progress.instance != nil && progress.hasSpace
                 && !unpromotable.contains(progress.number)

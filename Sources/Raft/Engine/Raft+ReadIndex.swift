@@ -14,6 +14,7 @@ struct ReadRounds: Sendable {
     }
 
     private(set) var current: UInt64 = 0
+    private(set) var currentStart: Instant = .zero
     private var waiting: [Waiting] = []
     /// Reads that arrived before an entry of this term was committed.
     private var early: [UInt64] = []
@@ -28,7 +29,8 @@ struct ReadRounds: Sendable {
         waiting.first.map { $0.round <= current && $0.round > confirmed() } ?? false
     }
 
-    mutating func begin() -> UInt64 {
+    mutating func begin(now: Instant) -> UInt64 {
+        currentStart = now
         current += 1
         return current
     }
@@ -67,10 +69,16 @@ extension Raft {
         }
     }
 
-    /// Sends a round for the reads that wait, unless one is under way: then they wait for the next.
+    /// Sends a round for the reads that wait, unless one is under way: then they wait for the next, or on long
+    /// links for a pause.
     mutating func startReadRound(now: Instant) {
         if hasCommittedInTerm { readRounds.admitEarly(commitIndex: commitIndex) }
-        guard !isHandingOver, readRounds.wantsRound, !readRounds.isUnderWay(confirmed: confirmedRound) else { return }
+        guard !isHandingOver, readRounds.wantsRound else { return }
+        if readRounds.isUnderWay(confirmed: confirmedRound) {
+            guard roundTrips.isDistant else { return }
+            let due: Instant = readRounds.currentStart.advanced(byMilliseconds: roundTrips.pauseMilliseconds)
+            guard now >= due else { return appendDeadline = min(appendDeadline, due) }
+        }
         broadcastHeartbeat(now: now)
     }
 

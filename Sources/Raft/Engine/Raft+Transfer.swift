@@ -23,15 +23,18 @@ extension Raft {
 
     /// The best target for a transfer: of the members that may lead, the one with the most entries; `nil` if there is none.
     public func bestTransferee(now: Instant) -> Member.Number? {
-        progress.filter { canTransfer(to: $0, now: now) }.max { $0.matchIndex < $1.matchIndex }?.number
+        transferees(now: now).max { $0.matchIndex < $1.matchIndex }?.number
     }
+
+    /// The members that may lead.
+    public func transferees(now: Instant) -> [Progress] { progress.filter { canTransfer(to: $0, now: now) } }
 
     /// True if leadership may go to this member: a voter that was heard within the election timeout, has space, and whose state is not
     /// corrupt.
     private func canTransfer(to progress: Progress, now: Instant) -> Bool {
         guard let instance = progress.instance, !corrupt.contains(instance) else { return false }
         return !progress.isLearner && progress.hasSpace
-            && now.milliseconds(since: progress.lastContact) < settings.electionTimeoutMinMilliseconds
+            && progress.isHeard(withinMilliseconds: contactMilliseconds, now: now)
     }
 
     mutating func transfer(to target: Member.Number, now: Instant) {
@@ -41,7 +44,7 @@ extension Raft {
         quorumProof = nil
         transfer = Transfer(
             target: target, round: readRounds.current + 1,
-            deadline: now.advanced(byMilliseconds: settings.electionTimeoutMaxMilliseconds))
+            deadline: now.advanced(byMilliseconds: silenceMilliseconds))
         broadcastHeartbeat(now: now)
     }
 
@@ -51,7 +54,7 @@ extension Raft {
         guard isLeader, transfer == nil, let best = bestTransferee(now: now) else { return nil }
         if progress.contains(where: { $0.number == best && $0.matchIndex == log.lastIndex }) { return (best, true) }
         let others = progress.count {
-            !$0.isLearner && now.milliseconds(since: $0.lastContact) < settings.electionTimeoutMinMilliseconds
+            !$0.isLearner && $0.isHeard(withinMilliseconds: contactMilliseconds, now: now)
         }
         return others >= configuration.quorum ? (best, false) : nil
     }

@@ -41,8 +41,11 @@ public struct Raft: Sendable {
 
     var electionDeadline: Instant
     var heartbeatDeadline = Instant.never
-    /// The time at which entries are sent that wait for the answer to an append.
+    /// The time at which an append, a commit notice or a read round is sent that waits for a pause to end.
     var appendDeadline = Instant.never
+    public internal(set) var roundTrips: RoundTrips = RoundTrips()
+    /// The time until which congestion excuses the leader's silence.
+    var leaderGraceEnd: Instant = .zero
     /// The time at which a leader of the current term was last heard.
     var leaderContact: Instant?
     var random: SeededRandom
@@ -72,6 +75,8 @@ public struct Raft: Sendable {
     public internal(set) var progress: [Progress] = []
     /// The index of the first entry of this leader's term: reads wait until it is committed (thesis 6.4).
     var termStartIndex: LogIndex = 0
+    /// The time at which this leader last advanced the commit index.
+    var lastCommit: Instant = .zero
     var readRounds = ReadRounds()
     var transfer: Transfer?
     var quorumProof: QuorumProof?
@@ -143,6 +148,9 @@ public struct Raft: Sendable {
         case .request(let request, let token): handlePeerRequest(request, token: token, now: now)
         case .response(let response, let member): handlePeerResponse(response, from: member, now: now)
         case .unreachable(let member): markUnreachable(member)
+        case .requestFailed(let member): if transferTarget == member { giveUpTransfer() }
+        case .congested(let instance): noteCongestion(with: instance, now: now)
+        case .roundTrips(let measured): roundTrips = measured
         case .propose(let payloads): propose(payloads)
         case .hardStatePersisted: countOwnVote(now: now)
         case .persisted(let position): markPersisted(position)
@@ -173,7 +181,8 @@ public struct Raft: Sendable {
     /// Hands out the work that has followed from events since the last call.
     public mutating func takeReady(now: Instant) -> Ready {
         if isLeader {
-            advanceCommit()
+            appendDeadline = .never
+            advanceCommit(now: now)
             settleQuorumProof(now: now)
             startReadRound(now: now)
             replicate(now: now)
@@ -185,7 +194,7 @@ public struct Raft: Sendable {
         }
         handOutCommitted()
         checkInvariants()
-        ready.deadline = isLeader ? leaderDeadline : electionDeadline
+        ready.deadline = isLeader ? leaderDeadline : followerDeadline
         var work = Ready()
         swap(&work, &ready)
         return work
@@ -195,11 +204,13 @@ public struct Raft: Sendable {
         min(heartbeatDeadline, appendDeadline, transfer?.deadline ?? .never, quorumProof?.deadline ?? .never)
     }
 
+    private var followerDeadline: Instant { leader == nil ? electionDeadline : max(electionDeadline, leaderGraceEnd) }
+
     private mutating func tick(now: Instant) {
         if isLeader {
             if let transfer, now >= transfer.deadline { giveUpTransfer() }
             if now >= heartbeatDeadline { sendHeartbeats(now: now) }
-        } else if now >= electionDeadline {
+        } else if now >= followerDeadline {
             electionTimedOut(now: now)
         }
     }
@@ -210,7 +221,8 @@ public struct Raft: Sendable {
         case .appendEntries(let append): handleAppendEntries(append, header: request.header, token: token, now: now)
         case .heartbeat(let heartbeat): handleHeartbeat(heartbeat, header: request.header, token: token, now: now)
         case .timeoutNow: handleTimeoutNow(header: request.header, token: token, now: now)
-        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite:
+        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
+            .ping:
             preconditionFailure("not a message of the engine: \(request.body)")
         }
     }
@@ -231,7 +243,8 @@ public struct Raft: Sendable {
         case .appendEntries(let append): handleAppendEntriesResponse(append, header: response.header, now: now)
         case .heartbeat(let heartbeat): handleHeartbeatResponse(heartbeat, header: response.header, now: now)
         case .refused, .timeoutNow: break
-        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite:
+        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
+            .ping:
             preconditionFailure("not a message of the engine: \(response.body)")
         }
     }

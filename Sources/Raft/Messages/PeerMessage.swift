@@ -25,6 +25,7 @@ public struct PeerRequest: Sendable, Equatable {
         case administer(AdminRequest)
         indirect case chunks(ChunkRequest)
         case invite(Invitation)
+        case ping(Ping)
     }
 }
 
@@ -53,6 +54,7 @@ public struct PeerResponse: Sendable, Equatable {
         case administer(AdminResponse)
         case chunks(ChunkResponse)
         case invite(InvitationResponse)
+        case ping(MemberCondition)
         /// The recipient refused the message because of its header, and changed nothing.
         case refused(Refusal)
     }

@@ -1,4 +1,6 @@
+import Bytes
 import Raft
+import StateMachine
 
 /// The attempts of a leader to have another voter lead in its place (thesis 3.10).
 struct LeadershipTransfer {
@@ -13,6 +15,7 @@ struct LeadershipTransfer {
     /// The time that a node which is about to end has for the transfer, in milliseconds.
     static let stopMilliseconds: UInt64 = 1000
 
+    var placement: Placement
     /// The end of that time; `nil` when nothing is left to transfer.
     var stopDeadline: Instant?
     /// The time of the last attempt for another reason: such attempts are a pause apart.
@@ -31,7 +34,8 @@ extension Replica {
     /// Gives this node, which is about to end, some time to have another voter lead, if one answers.
     func prepareTransfer(now: Instant) {
         guard raft.isLeader, raft.bestTransferee(now: now) != nil else { return }
-        leadershipTransfer.stopDeadline = now.advanced(byMilliseconds: LeadershipTransfer.stopMilliseconds)
+        leadershipTransfer.stopDeadline = now.advanced(
+            byMilliseconds: LeadershipTransfer.stopMilliseconds + 4 * links.roundTrips.longest)
     }
 
     /// Transfers leadership if there is a reason to. Once a turn, before the engine's.
@@ -43,7 +47,8 @@ extension Replica {
             guard leadershipTransfer.lastAttempt.map({ now.milliseconds(since: $0) >= pause }) ?? true else { return }
             leadershipTransfer.lastAttempt = now
         }
-        guard let transferee = raft.bestTransferee(now: now) else {
+        let placed: Member.Number? = Placement.best(of: placementVoters(now: now).filter(\.isReady))?.number
+        guard let transferee = placed ?? raft.bestTransferee(now: now) else {
             leadershipTransfer.stopDeadline = nil
             return
         }
@@ -54,6 +59,31 @@ extension Replica {
         case .corruptState: report(.info, "transferring leadership to \(name), whose state matches the majority's")
         }
         raft.step(.transfer(to: transferee), now: now)
+    }
+
+    /// The voters that have responded to a ping lately, those with the most entries first.
+    private func placementVoters(now: Instant) -> [Placement.Voter] {
+        let able: [Member.Number] = raft.transferees(now: now).map(\.number)
+        return raft.progress.filter { !$0.isLearner }.sorted { $0.matchIndex > $1.matchIndex }.compactMap { progress in
+            guard let condition = links[progress.instance]?.condition(now: now) else { return nil }
+            let isLevel: Bool = progress.state == .replicate && lagBytes(progress) ?? .max <= flowControl.window.size
+            let isReady: Bool = able.contains(progress.number) && (isLevel || progress.matchIndex >= raft.commitIndex)
+            return Placement.Voter(number: progress.number, condition: condition, isReady: isReady)
+        }
+    }
+
+    /// Hands over to a voter that is better placed. Once a second.
+    func drivePlacement(now: Instant) {
+        guard raft.canReconfigure, membership.current == nil, runs(.withPings, identity.instance),
+            let (number, reason) = leadershipTransfer.placement.takeMove(
+                of: condition(now: now), needsSpace: archiver.obstacle != nil && !archiver.hasSpace,
+                in: raft.currentTerm,
+                to: placementVoters(now: now), quorum: raft.configuration.quorum, now: now),
+            let member = raft.configuration[number]
+        else { return }
+        report(.info, "transferring leadership to \(member.name), which \(reason.phrase)")
+        ping(member, announcing: .forPlacement, now: now)
+        raft.step(.transfer(to: number), now: now)
     }
 
     /// Ends the wait of a node that is about to end: another leads, which may have needed this node's vote, or the time is up.
@@ -85,7 +115,10 @@ extension Replica {
             let voters = raft.configuration.voters.map(\.name).joined(separator: ", ")
             return refuseChange(.conflict, "there is no member \(name); the voters are \(voters)", now: now)
         }
-        if member.instance == identity.instance { return endChange(.done, now: now) }
+        if member.instance == identity.instance {
+            leadershipTransfer.placement.pin(in: raft.currentTerm, now: now)
+            return endChange(.done, now: now)
+        }
         guard !member.isLearner else {
             return refuseChange(
                 .conflict, "\(name) is a learner, and only a voter can lead. Join it as a voter first", now: now)
@@ -94,6 +127,16 @@ extension Replica {
             return refuseChange(
                 .conflict, "the state of \(name) differs from the majority's: it cannot lead", now: now)
         }
+        // An attempt would stop writes until it has failed.
+        if links[member.instance]?.isCongested(now: now) == true,
+            let progress = raft.progress.first(where: { $0.number == member.number }),
+            progress.matchIndex < raft.commitIndex, let bytes = backlogBytes(progress),
+            bytes > raft.uncommittedBytes + settings.raft.maxBytesPerAppend
+        {
+            let reason: String =
+                "it lacks \(Printable.size(bytes)) of the log, on a slow link. Wait until it has caught up"
+            return refuseChange(.unavailable, "\(name) cannot lead now: \(reason)", now: now)
+        }
         raft.step(.transfer(to: member.number), now: now)
         guard raft.transferTarget == member.number else {
             let state = reachability.describe(address(of: member), now: now, settings: settings.raft)
@@ -101,6 +144,8 @@ extension Replica {
             let reason = isReachable ? "it does not acknowledge heartbeats" : "it is \(state)"
             return refuseChange(.unavailable, "\(name) cannot lead now: \(reason), or its disk is full", now: now)
         }
+        // It precedes the heartbeat of this transfer on the same connection.
+        ping(member, announcing: .byOperator, now: now)
         report(.info, "transferring leadership to \(name)")
         membership.current?.step = .transferring(member, raft.currentTerm)
     }

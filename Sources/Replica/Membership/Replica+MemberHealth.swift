@@ -33,7 +33,7 @@ extension Replica {
     /// The reason why this leader does not hear a member. Other messages from its address do not count.
     private func cause(ofSilent member: Member, now: Instant) -> String {
         reachability.isReachable(address(of: member), now: now, settings: settings.raft)
-            ? "has acknowledged no heartbeat for \(settings.raft.electionTimeoutMaxMilliseconds) ms"
+            ? "has acknowledged no heartbeat for \(raft.silenceMilliseconds) ms"
             : reachability.describe(address(of: member), now: now, settings: settings.raft)
     }
 
@@ -68,12 +68,18 @@ extension Replica {
     func peerStatuses(_ configuration: Configuration, now: Instant) -> [PeerStatus] {
         configuration.members.filter { $0.nodeID != identity.nodeID }.map { member in
             let progress = raft.isLeader ? raft.progress.first { $0.number == member.number } : nil
-            return PeerStatus(
+            let link: Link? = links[member.instance]
+            var status: PeerStatus = PeerStatus(
                 name: member.name, address: address(of: member),
                 silentMilliseconds: reachability.silence(address(of: member), now: now),
                 isSilent: progress.map { raft.isSilent($0.number, now: now) },
                 lag: progress.map { raft.log.lastIndex - min($0.matchIndex, raft.log.lastIndex) },
                 lagBytes: progress.flatMap { raft.lagging.contains($0.number) ? lagBytes($0) : nil })
+            status.backlogBytes = progress.flatMap(backlogBytes)
+            status.roundTripMicroseconds = link?.condition(now: now) == nil ? nil : link?.roundTripMicroseconds
+            status.isSaturated = link?.isSaturated(now: now) ?? false
+            status.isLeaderless = link?.condition(now: now)?.isLeaderless ?? false
+            return status
         }
     }
 
@@ -129,6 +135,9 @@ extension Replica {
     /// A connection from this instance's process has closed. When the leader's process dies, a refused connection to its port proves it, and
     /// nobody has to wait for an election timeout. Anything else proves nothing.
     func connectionClosed(_ instance: InstanceID) {
+        if let member = raft.configuration.member(of: instance) {
+            leadershipTransfer.placement.noteInterruption(of: member.number)
+        }
         guard raft.leader?.instance == instance, !raft.isLeader, !isStopping,
             let address = address(of: instance)
         else { return }
@@ -146,46 +155,5 @@ extension Replica {
             report(.info, "the leader \(raft.leader?.nodeID ?? "") is down: its port refuses connections")
         }
         raft.step(.leaderRefused(leader: context.leader, term: context.term), now: now)
-    }
-}
-
-/// The last answer or failure of each peer, by address: for people, never for decisions.
-struct Reachability {
-    private struct State {
-        var heard: Instant?
-        /// The reason of the last failure since then.
-        var failure: String?
-        /// The time of the first one.
-        var failedAt: Instant?
-    }
-
-    private var states: [String: State] = [:]
-
-    mutating func heard(_ address: String, now: Instant) { states[address] = State(heard: now) }
-
-    mutating func failed(_ address: String, _ failure: SendFailure, now: Instant) {
-        var state = states[address] ?? State()
-        state.failure = failure.reason
-        state.failedAt = state.failedAt ?? now
-        states[address] = state
-    }
-
-    mutating func keep(_ addresses: [String]) { states = states.filter { addresses.contains($0.key) } }
-
-    func isReachable(_ address: String, now: Instant, settings: RaftSettings) -> Bool {
-        guard let state = states[address], state.failure == nil, let heard = state.heard else { return false }
-        return now.milliseconds(since: heard) < 2 * settings.electionTimeoutMaxMilliseconds
-    }
-
-    /// The time since its last answer, in milliseconds; `nil` if it was not asked yet. Followers ask each other only when there is no leader: so
-    /// what counts is since when it fails to answer, if it does.
-    func silence(_ address: String, now: Instant) -> UInt64? {
-        states[address].flatMap { $0.failedAt ?? $0.heard }.map { now.milliseconds(since: $0) }
-    }
-
-    func describe(_ address: String, now: Instant, settings: RaftSettings) -> String {
-        if let failure = states[address]?.failure { return "unreachable (\(failure))" }
-        guard let silence = silence(address, now: now) else { return "not contacted yet" }
-        return isReachable(address, now: now, settings: settings) ? "reachable" : "unreachable for \(silence) ms"
     }
 }

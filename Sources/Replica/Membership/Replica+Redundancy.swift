@@ -9,6 +9,9 @@ struct VoterAudit {
     /// The time between two inventory requests to a voter that has confirmed its contents, in milliseconds.
     static let intervalMilliseconds: UInt64 = 500
 
+    /// The time by which a voter behind a congested link may trail the commit index, in milliseconds.
+    static let delayMilliseconds: UInt64 = 5_000
+
     struct Record {
         /// The index that the voter must have applied before its inventory counts.
         var requiredIndex: LogIndex
@@ -19,6 +22,9 @@ struct VoterAudit {
         var countsFrom: Instant
         /// Its match index while that is below the commit index, and since when it has not changed.
         var standstill: (index: LogIndex, since: Instant)?
+        /// A commit index that it has not reached, and since when. It is delayed if this one or the last took too long.
+        var target: (index: LogIndex, since: Instant)?
+        var isDelayed: Bool = false
     }
 
     /// The term and the configuration index to which the records apply.
@@ -76,6 +82,7 @@ extension Replica {
         else { return .unresponsive }
         if !progress.hasSpace { return .diskFull }
         if progress.isMissingEntries || raft.lagging.contains(voter.number) { return .lagging }
+        if record?.isDelayed == true, links[voter.instance]?.isCongested(now: now) == true { return .lagging }
         guard isGraceOver(since: record?.standstill?.since, now: now) else { return nil }
         return progress.state == .snapshot ? .lagging : .stalled
     }
@@ -142,7 +149,10 @@ extension Replica {
 
 extension VoterAudit.Record {
     fileprivate mutating func note(matchIndex: LogIndex, commitIndex: LogIndex, now: Instant) {
-        guard matchIndex < commitIndex else { return standstill = nil }
+        guard matchIndex < commitIndex else { return (standstill, target, isDelayed) = (nil, nil, false) }
+        let isLate: Bool = target.map { now.milliseconds(since: $0.since) >= VoterAudit.delayMilliseconds } ?? false
+        isDelayed = isDelayed || isLate
+        if matchIndex >= target?.index ?? 0 { (target, isDelayed) = ((commitIndex, now), isLate) }
         if standstill?.index != matchIndex { standstill = (matchIndex, now) }
     }
 

@@ -19,6 +19,8 @@ struct ApplyQueue {
     var worker: Worker = .idle
     /// No request expires before this time: the leader's worker may take longer than this node's.
     var graceEnd: Instant = .zero
+    /// True if a session log has changed in this turn. Followers learn of that at once, for the readers of their streams.
+    var hasChangedSession: Bool = false
 
     /// True while a worker applies the first entry, and until its result is taken.
     var isOnWorker: Bool { if case .idle = worker { false } else { true } }
@@ -67,8 +69,18 @@ extension Replica {
             if !isNext || unapplied.isOnWorker { unapplied.append(entry) }
         }
         if !unapplied.isEmpty, !unapplied.isOnWorker { needsFlush = true }
+        if unapplied.hasChangedSession { announceCommit(to: nil, now: now) }
+        unapplied.hasChangedSession = false
+        if !flowControl.window.isEmpty { flowControl.window.advance(to: stateMachine.lastApplied, links, now: now) }
         freshness.applied(stateMachine.lastApplied)
         answerReads()
+    }
+
+    /// - Parameter instance: `nil` for all members.
+    func announceCommit(to instance: InstanceID?, now: Instant) {
+        guard raft.isLeader, !raft.progress.isEmpty else { return }
+        raft.step(.commitAwaited(by: instance), now: now)
+        needsFlush = true
     }
 
     /// Takes the result of an ``ApplyJob``, unless a snapshot has replaced the state meanwhile.
@@ -105,7 +117,7 @@ extension Replica {
     private func finishApplying(_ entry: LogEntry, _ outcome: Outcome?, now: Instant) {
         noteGrants(now: now)
         if case .contents(let change) = outcome { contentsApplied(change) }
-        if case .session = outcome { commitNotices.isDue = true }
+        if case .session = outcome { unapplied.hasChangedSession = true }
         if case .backup = outcome { chunks.wake() }
         while let proposal = proposals.take(at: entry.index) {
             if proposal.index == entry.index, proposal.term == entry.term, let outcome {
@@ -116,7 +128,7 @@ extension Replica {
                 }
             } else {
                 // Another term's entry stands at that index for good: this command will never be committed.
-                neverAppended(proposal.source)
+                neverAppended(proposal.source, now: now)
             }
         }
     }

@@ -49,7 +49,8 @@ extension Replica {
     /// Answers every request whose time is up.
     func expireRequests(now: Instant) {
         guard now >= unapplied.graceEnd else { return }
-        let grace: UInt64 = deadlineGraceMilliseconds
+        let grace: UInt64 = deadlineGraceMilliseconds + links.writeExtensionMilliseconds
+        let readGrace: UInt64 = deadlineGraceMilliseconds + links.readExtensionMilliseconds
         // The reason is the same for all of them, and there may be thousands.
         lazy var reason = unavailability(now: now)
         lazy var lag = freshness.awaited == nil ? nil : staleness(now: now)
@@ -62,7 +63,7 @@ extension Replica {
                     ? .failed(.outcomeUnknown(reason: "no majority acknowledged the write in time; \(reason)"))
                     : .failed(.unavailable(reason: reason)))
         }
-        while let oldest = reads.deadlines.first, oldest.at.advanced(byMilliseconds: grace) <= now {
+        while let oldest = reads.deadlines.first, oldest.at.advanced(byMilliseconds: readGrace) <= now {
             reads.deadlines.removeFirst()
             guard reads.waiting.removeValue(forKey: oldest.id) != nil else { continue }
             answer(
@@ -76,26 +77,28 @@ extension Replica {
         }
         writes.forgetAnswered()
         reads.forgetAnswered()
-        expireForwarded(now: now)
+        expireForwarded(grace: grace, now: now)
     }
 
     /// The time of the next deadline, or of the next attempt at a leader that did not answer.
     func requestDeadline(now: Instant) -> Instant {
+        let grace: UInt64 = links.writeExtensionMilliseconds
         var first: Instant = min(
-            writes.deadlines.first?.at ?? .never, reads.deadlines.first?.at ?? .never,
-            forwards.received.first?.deadline ?? .never)
+            writes.deadlines.first?.at.advanced(byMilliseconds: grace) ?? .never,
+            reads.deadlines.first?.at.advanced(byMilliseconds: links.readExtensionMilliseconds) ?? .never,
+            forwards.received.first?.deadline.advanced(byMilliseconds: grace) ?? .never)
         if first != .never {
             if unapplied.isOnWorker { first = first.advanced(byMilliseconds: deadlineGraceMilliseconds) }
             first = max(first, unapplied.graceEnd)
         }
-        return min(first, retryDeadline(now: now) ?? .never)
+        return min(first, retryDeadline(now: now) ?? .never, forwards.unapplied.first?.until ?? .never)
     }
 
     private func retryDeadline(now: Instant) -> Instant? {
         guard writes.hasQueued || !reads.queue.isEmpty || !reads.renewals.isEmpty else { return nil }
         var due: Instant?
-        if !raft.isLeader, writes.hasQueued, let end = forwards.pause.end { due = end }
-        if !raft.isLeader, !reads.queue.isEmpty, let end = reads.pause.end { due = min(due ?? .never, end) }
+        if !raft.isLeader, writes.hasQueued { due = forwards.pause.end ?? (writes.queue.isEmpty ? nil : nextForward) }
+        if !raft.isLeader, !reads.queue.isEmpty { due = min(due ?? .never, reads.pause.end ?? nextQuestion) }
         if !reads.renewals.isEmpty { due = min(due ?? .never, reads.nextRenewals) }
         // A pause that is over ends with the next flush; without a leader there is nobody to ask.
         return raft.leader == nil ? nil : due.map { max($0, now.advanced(byMilliseconds: 1)) }
@@ -114,24 +117,4 @@ extension ContentsRequest {
 
 extension ClientRequest {
     var isStaleRead: Bool { if case .read(_, .stale) = body { true } else { false } }
-}
-
-/// The pause after a leader did not answer: the same leader is asked again after a while, another one at once.
-struct LeaderPause {
-    private(set) var end: Instant?
-    private var leader: InstanceID?
-
-    mutating func begin(for leader: InstanceID?, until end: Instant) {
-        self.leader = leader
-        self.end = end
-    }
-
-    /// Ends the pause if it is over, or if `leader` is another than the one that did not answer.
-    /// - Returns: false while the pause lasts
-    mutating func finish(for leader: InstanceID, now: Instant) -> Bool {
-        guard let end else { return true }
-        guard self.leader != leader || now >= end else { return false }
-        self.end = nil
-        return true
-    }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Etcd
 import Raft
 import StateMachine
 
@@ -58,6 +59,9 @@ struct Forwards {
     /// Those of them that carry large writes.
     var largeBatches: Set<UInt64> = []
     var pause = LeaderPause()
+    var pacer: Pacer = Pacer()
+    /// The results of etcd writes that this node is about to apply. Their clients expect to read them here at once.
+    var unapplied: [(client: ClientRequest.ID, result: EtcdResult, until: Instant)] = []
     /// The batches that other nodes have sent, and when, until they are appended or refused.
     var arrived: [(Propose, PeerHeader, token: UInt64, at: Instant)] = []
     /// In order of arrival, so in order of deadline.
@@ -95,8 +99,6 @@ struct Sequences {
     }
 }
 
-// MARK: From here to the leader
-
 extension Replica {
     /// Takes back the requests that an earlier leader has not answered, since it may stay silent. The new leader gets them with the same
     /// request ids, and a late answer of the old one is ignored.
@@ -107,10 +109,14 @@ extension Replica {
         forwards.inFlight = [:]
         writes.queue.prepend(numbers.filter(writes.isWaiting))
         statistics.retriedWrites += UInt64(numbers.count)
-        if let asked = reads.asked {
-            reads.asked = nil
-            reads.requeue(asked.ids)
-        }
+        reads.requeue(reads.asked.flatMap(\.ids))
+        reads.asked = []
+    }
+
+    var nextForward: Instant {
+        forwards.pacer.nextRequest(
+            inFlight: forwards.inFlight.count - forwards.largeBatches.count, unpaced: settings.maxForwardsInFlight,
+            links.roundTrips)
     }
 
     func forwardQueued(to leader: Identity, at address: String, now: Instant) {
@@ -119,10 +125,14 @@ extension Replica {
             forwards.largeBatches = forwards.largeBatches.filter { forwards.inFlight[$0] != nil }
         }
         // The leader may hold large writes back, and a connection answers in order. So they travel apart.
-        while !writes.queue.isEmpty,
-            forwards.inFlight.count - forwards.largeBatches.count < settings.maxForwardsInFlight
-        {
+        while !writes.queue.isEmpty, now >= nextForward {
+            forwards.pacer.sent(now: now)
             forwardBatch(isLarge: false, to: leader, at: address)
+        }
+        while let number = writes.largeQueue.first, let write = writes.waiting[number], !write.mayBeLogged,
+            links.isCongested, now.milliseconds(since: write.begun) >= WriteWindow.waitMilliseconds
+        {
+            rejectForCongestion(writes.largeQueue.removeFirst())
         }
         while !writes.largeQueue.isEmpty, forwards.largeBatches.count < settings.maxForwardsInFlight {
             forwardBatch(isLarge: true, to: leader, at: address)
@@ -179,7 +189,7 @@ extension Replica {
         for (number, result) in zip(numbers, response.results) {
             let isCopy = writes.waiting[number].map { $0.forwardCount > 1 } ?? false
             switch result {
-            case .applied(let bytes): finishForwarded(number, bytes, now: now)
+            case .applied(let bytes): finishForwarded(number, bytes, from: sender.instance, now: now)
             // The fate of an earlier copy is not known: this refusal says nothing about that one.
             case .overloaded where isCopy, .noSpace where isCopy, .quotaExceeded where isCopy,
                 .unavailable where isCopy:
@@ -197,12 +207,28 @@ extension Replica {
         if !again.isEmpty { retry(again, after: sender, now: now) }
     }
 
-    private func finishForwarded(_ number: PendingWrites.Number, _ outcome: [UInt8], now: Instant) {
+    private func finishForwarded(
+        _ number: PendingWrites.Number, _ bytes: [UInt8], from leader: InstanceID, now: Instant
+    ) {
         do {
-            finishWrite(number, try Outcome.decode(outcome), now: now)
+            let outcome: Outcome = try Outcome.decode(bytes)
+            guard case .etcd(let result) = outcome, result.revision > stateMachine.etcdRevision,
+                runs(.withPings, leader),
+                let client = removeWrite(number)?.client
+            else { return finishWrite(number, outcome, now: now) }
+            // The leader announces the commit at once. If that is late, the API falls back on a read barrier.
+            let wait: UInt64 = settings.retryDelayMilliseconds + links.roundTrips.longest / 2
+            forwards.unapplied.append((client, result, now.advanced(byMilliseconds: wait)))
         } catch {
             finishWrite(number, .failed(.outcomeUnknown(reason: "the leader's response cannot be read: \(error)")))
         }
+    }
+
+    func answerAppliedForwards(now: Instant) {
+        let revision: Int64 = stateMachine.etcdRevision
+        let due = forwards.unapplied.prefix { $0.result.revision <= revision || now >= $0.until }
+        for (client, result, _) in due { answer(.outcome(.etcd(result)), to: client) }
+        forwards.unapplied.removeFirst(due.count)
     }
 
     func forwardFailed(batch: UInt64, now: Instant) {
@@ -216,96 +242,5 @@ extension Replica {
         forwards.pause.begin(
             for: leader?.instance, until: now.advanced(byMilliseconds: settings.retryDelayMilliseconds))
         statistics.retriedWrites += UInt64(numbers.count)
-    }
-}
-
-// MARK: From another node to this one
-
-extension Replica {
-    /// Appends the commands that other nodes have forwarded, in the turn in which they arrive.
-    func proposeForwarded(now: Instant, wallClock: UInt64) {
-        // The next leader is known soon: the commands wait for it.
-        guard !raft.isHandingOver else { return }
-        guard !forwards.arrived.isEmpty else { return }
-        let arrived = forwards.arrived
-        forwards.arrived.removeAll(keepingCapacity: true)
-        for batch in arrived {
-            let (propose, header, token, time) = batch
-            let byteCount = propose.commands.reduce(0) { $0 + ($1.count > settings.smallWriteBytes ? $1.count : 0) }
-            if raft.isLeader,
-                awaitsArchiver(propose, since: time, now: now) || !mayAppend(byteCount, waitingSince: time, now: now)
-            {
-                forwards.arrived.append(batch)
-            } else {
-                self.propose(propose, header: header, token: token, now: now, wallClock: wallClock)
-            }
-        }
-    }
-
-    /// It decodes nothing, since it is asked in every turn. So deletes wait as well.
-    private func awaitsArchiver(_ propose: Propose, since start: Instant, now: Instant) -> Bool {
-        let growth = propose.commands.reduce(0) { max($0, $1.count) }
-        return admission.contentBytes + backlog + growth > admission.stateLimit && requestSpace(for: growth)
-            && mayAwaitArchiver(since: start, now: now)
-    }
-
-    private func propose(_ propose: Propose, header: PeerHeader, token: UInt64, now: Instant, wallClock: UInt64) {
-        guard raft.isLeader, !isCorrupt else {
-            return replyForwarded(
-                Array(repeating: .notLeader, count: propose.commands.count), header: header, token: token)
-        }
-        let refusals = refusals(of: propose.commands)
-        let accepted = refusals.indices.filter { refusals[$0] == nil }
-        guard !accepted.isEmpty else { return replyForwarded(refusals.compactMap { $0 }, header: header, token: token) }
-        forwards.received.append(
-            Forwards.Received(
-                token: token, header: header,
-                deadline: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds), results: refusals))
-        for place in accepted { proposals.proposed.append(.forwarded(token: token, place: place)) }
-        let mayTimeFall = mayTimeFall
-        let payloads = accepted.map {
-            Command.payload(timestamp: wallClock, mayFall: mayTimeFall, commandBytes: propose.commands[$0])
-        }
-        raft.step(.propose(payloads), now: now)
-    }
-
-    /// The commands that may not be logged now, with the reasons; `nil` for the others.
-    private func refusals(of commands: [[UInt8]]) -> [ProposeResponse.Result?] {
-        if let reason = spaceRefusal { return Array(repeating: .noSpace(reason: reason), count: commands.count) }
-        if backlog >= settings.maxPendingBytes { return Array(repeating: .overloaded, count: commands.count) }
-        // Only while a member is of another release are all commands decoded.
-        let isUniform = admission.isUpgraded && self.isUniform
-        let isFencing = isFencingUploads
-        return commands.map { command in
-            // discarded: what cannot be read is no upload. One that is turned away so is sent again in a moment
-            if isFencing, (try? Command.decode(command))?.operation.isUpload == true { return .notLeader }
-            if !isUniform, let reason = upgradeRefusal(ofCommand: command) { return .unavailable(reason: reason) }
-            return switch quotaRefusal(ofCommand: command) {
-            case .full(let reason): .quotaExceeded(reason: reason)
-            case .archiving: .unavailable(reason: QuotaRefusal.archivingReason)
-            case nil: nil
-            }
-        }
-    }
-
-    func finishForwarded(_ token: UInt64, _ place: Int, _ result: ProposeResponse.Result) {
-        guard let batch = forwards.received.firstIndex(where: { $0.token == token }) else { return }
-        forwards.received[batch].settle(place, result, limit: settings.maxBytesPerForwardAnswer)
-        if forwards.received[batch].missing == 0 { answerForwarded(forwards.received.remove(at: batch)) }
-    }
-
-    func expireForwarded(now: Instant) {
-        let grace: UInt64 = deadlineGraceMilliseconds
-        while let oldest = forwards.received.first, oldest.deadline.advanced(byMilliseconds: grace) <= now {
-            answerForwarded(forwards.received.removeFirst())
-        }
-    }
-
-    private func answerForwarded(_ batch: Forwards.Received) {
-        replyForwarded(batch.results.map { $0 ?? .unknown }, header: batch.header, token: batch.token)
-    }
-
-    private func replyForwarded(_ results: [ProposeResponse.Result], header: PeerHeader, token: UInt64) {
-        reply(.propose(ProposeResponse(results: results)), to: header, token: token)
     }
 }

@@ -6,8 +6,9 @@ import StateMachine
 
 /// The distance of this node's state from what the leader has confirmed.
 struct Freshness {
-    /// The time between two questions, in milliseconds.
-    private static let intervalMilliseconds: UInt64 = 1_000
+    /// The time between two questions, in milliseconds. On long links it is so short that the knowledge of the tokens never
+    /// expires, and no stale read waits for the leader.
+    private static let intervalMilliseconds: (near: UInt64, distant: UInt64) = (1_000, 200)
     /// The time for which fresh reads may wait for entries before clients should use another node, in milliseconds.
     private static let patienceMilliseconds: UInt64 = 1_000
 
@@ -19,7 +20,10 @@ struct Freshness {
 
     func isQuestionDue(now: Instant) -> Bool { now >= nextQuestion }
 
-    mutating func asked(now: Instant) { nextQuestion = now.advanced(byMilliseconds: Self.intervalMilliseconds) }
+    mutating func asked(isDistant: Bool, now: Instant) {
+        let (near, distant) = Self.intervalMilliseconds
+        nextQuestion = now.advanced(byMilliseconds: isDistant ? distant : near)
+    }
 
     /// The leader has confirmed entries up to `index`.
     mutating func confirmed(_ index: LogIndex, applied: LogIndex, at time: Instant) {

@@ -51,8 +51,9 @@ struct PendingReads {
     /// By id; looked up, never iterated.
     var rounds: [UInt64: Round] = [:]
     var nextRound: UInt64 = 1
-    /// The one question to the leader that is under way, and the reads that wait for it.
-    var asked: (round: UInt64, ids: [ClientRequest.ID], since: Instant)?
+    /// The questions to the leader that are under way, and the reads that wait for them. On a LAN there is at most one.
+    var asked: [(round: UInt64, ids: [ClientRequest.ID], since: Instant)] = []
+    var pacer: Pacer = Pacer()
     var pause = LeaderPause()
     /// Confirmed reads that wait for their index to be applied.
     var confirmed: [Confirmed] = []
@@ -101,6 +102,7 @@ extension Replica {
         tokenKnowledge.wantsRound = false
         guard !reads.queue.isEmpty || !reads.fromPeers.isEmpty || isWanted else { return }
         if raft.isLeader {
+            freshness.asked(isDistant: true, now: now)
             let ids = reads.queue.removeAll()
             let renewed = reads.mayRenew ? ids.flatMap(renewedLeases) : []
             let ending = renewLeases(renewed + reads.fromPeers.flatMap(\.leases), now: now)
@@ -159,18 +161,22 @@ extension Replica {
 
     /// True if the leader is to be asked although no client needs it.
     private func isQuestionDue(now: Instant) -> Bool {
-        !raft.isLeader && raft.leader != nil && (freshness.isQuestionDue(now: now) || confirmation.isTrialDue(now: now))
+        if raft.isLeader { return links.roundTrips.isDistant && freshness.isQuestionDue(now: now) }
+        return raft.leader != nil && (freshness.isQuestionDue(now: now) || confirmation.isTrialDue(now: now))
     }
 
+    var nextQuestion: Instant { reads.pacer.nextRequest(inFlight: reads.asked.count, unpaced: 1, links.roundTrips) }
+
     private func askLeader(now: Instant) {
-        guard reads.asked == nil, !reads.queue.isEmpty || isQuestionDue(now: now), let leader = raft.leader,
+        guard now >= nextQuestion, !reads.queue.isEmpty || isQuestionDue(now: now), let leader = raft.leader,
             let address = address(of: leader.instance)
         else { return }
         guard reads.pause.finish(for: leader.instance, now: now) else { return }
         if reads.queue.isEmpty { confirmation.tried(now: now) }
-        freshness.asked(now: now)
+        freshness.asked(isDistant: links.roundTrips.isDistant, now: now)
+        reads.pacer.sent(now: now)
         let (ids, leases) = takeQuestion()
-        reads.asked = (reads.nextRound, ids, now)
+        reads.asked.append((reads.nextRound, ids, now))
         let body: PeerRequest.Body = leases.isEmpty ? .readIndex : .renewLeases(leases)
         let request = PeerRequest(header: raft.header(for: leader.instance), body: body)
         effects.append(.send(request, to: address, .read, .readIndex(round: reads.nextRound)))
@@ -178,8 +184,8 @@ extension Replica {
     }
 
     func receiveReadIndex(_ response: ReadIndexResponse, round: UInt64, header: PeerHeader, now: Instant) {
-        guard let asked = reads.asked, asked.round == round else { return }
-        reads.asked = nil
+        guard let place = reads.asked.firstIndex(where: { $0.round == round }) else { return }
+        let asked = reads.asked.remove(at: place)
         switch response {
         case .index(let index, let ending):
             raft.step(.readIndexHeard(LogPosition(index: index, term: header.term)), now: now)
@@ -192,8 +198,8 @@ extension Replica {
     }
 
     func readIndexFailed(round: UInt64, now: Instant) {
-        guard let asked = reads.asked, asked.round == round else { return }
-        reads.asked = nil
+        guard let place = reads.asked.firstIndex(where: { $0.round == round }) else { return }
+        let asked = reads.asked.remove(at: place)
         retryReads(asked.ids, after: raft.leader, now: now)
     }
 

@@ -23,6 +23,8 @@ struct PendingWrites {
         var sequence: UInt64?
         /// The number of times it was forwarded to a leader, or lost from sight while this node led.
         var forwardCount = 0
+        /// Retries at this node that share its answer.
+        var retries: [ClientRequest.ID] = []
 
         init(
             client: ClientRequest.ID?, operation: Operation, key: IdempotencyKey?, begun: Instant, deadline: Instant
@@ -45,6 +47,8 @@ struct PendingWrites {
     var deadlines = FIFO<(at: Instant, number: Number)>()
     /// The size of all operations that wait.
     private(set) var byteCount = 0
+    /// The large writes that retries can join, by the scope of their key. Looked up.
+    var joinable: [[UInt8]: Number] = [:]
     private var nextNumber: Number = 1
     /// The last attempt of each ``OwnWrite``, by its raw value.
     var own: [OwnWrite.Attempt] = OwnWrite.allCases.map { _ in OwnWrite.Attempt() }
@@ -64,6 +68,7 @@ struct PendingWrites {
     mutating func remove(_ number: Number) -> Write? {
         guard let write = waiting.removeValue(forKey: number) else { return nil }
         byteCount -= write.byteCount
+        if !joinable.isEmpty, let scope = write.key?.scope, joinable[scope] == number { joinable[scope] = nil }
         return write
     }
 
@@ -103,14 +108,27 @@ extension Replica {
         upgradeIfAlone(before: operation, now: now)
         // The call copies the state machine, and few keys need it.
         let key = key.map { $0.formerFingerprints.isEmpty ? $0 : stateMachine.asRecorded($0) }
-        return writes.add(
-            PendingWrites.Write(
-                client: client, operation: operation, key: key, begun: now,
-                deadline: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds)))
+        let write = PendingWrites.Write(
+            client: client, operation: operation, key: key, begun: now,
+            deadline: now.advanced(byMilliseconds: settings.requestTimeoutMilliseconds))
+        guard write.byteCount > settings.smallWriteBytes, let client, let key, !operation.isUpload else {
+            return writes.add(write)
+        }
+        if let number = writes.joinable[key.scope], let first = writes.waiting[number], first.key == key,
+            first.operation == operation
+        {
+            first.retries.append(client)
+            return number
+        }
+        let number: PendingWrites.Number = writes.add(write)
+        writes.joinable[key.scope] = number
+        return number
     }
 
     func finishWrite(_ number: PendingWrites.Number, _ answer: Answer) {
-        if let client = removeWrite(number)?.client { self.answer(answer, to: client) }
+        guard let write = removeWrite(number), let client = write.client else { return }
+        self.answer(answer, to: client)
+        for retry in write.retries { self.answer(answer, to: retry) }
     }
 
     /// Ends a write that was carried out, now or when it was first asked for.
@@ -130,7 +148,7 @@ extension Replica {
         startRead(client, .regrant(LeaseClaim(name: name, token: token)), .linearizable, now: now)
     }
 
-    private func removeWrite(_ number: PendingWrites.Number) -> PendingWrites.Write? {
+    func removeWrite(_ number: PendingWrites.Number) -> PendingWrites.Write? {
         guard let write = writes.remove(number) else { return nil }
         if let sequence = write.sequence { forwards.sequences.complete(sequence) }
         if let client = write.client, write.operation.isUpload { chunks.writeEnded(of: client) }
@@ -158,6 +176,7 @@ extension Replica {
         let spaceRefusal = spaceRefusal
         let mayTimeFall = mayTimeFall
         var held: [PendingWrites.Number] = []
+        flowControl.oldestWaiting = .never
         if !writes.largeQueue.isEmpty { writes.queue.prepend(writes.largeQueue.removeAll()) }
         while !writes.queue.isEmpty, allows(.proposing) {
             let number: PendingWrites.Number = writes.queue.removeFirst()
@@ -170,18 +189,42 @@ extension Replica {
                 if waits { held.append(number) } else { finishWrite(number, refusal) }
                 continue
             }
-            guard !(write.operation.isUpload && isFencingUploads),
-                mayAppend(write.byteCount, waitingSince: write.begun, now: now)
-            else {
-                held.append(number)
+            let isFenced: Bool = write.operation.isUpload && isFencingUploads
+            guard !isFenced, admit(write, number, now: now, wallClock: wallClock) else {
+                if writes.isWaiting(number) { held.append(number) }
                 continue
             }
             write.mayBeLogged = true
+            noteAppended(write.byteCount, after: payloads.count, CommandName(command(for: write)))
             payloads.append(command(for: write).payload(timestamp: wallClock, mayFall: mayTimeFall))
             proposals.proposed.append(.local(number))
         }
         if writes.queue.isEmpty { writes.queue.prepend(held) } else { yieldProposing(after: held) }
         raft.step(.propose(payloads), now: now)
+    }
+
+    /// - Returns: false if the write waits, or has its answer without an entry.
+    private func admit(_ write: PendingWrites.Write, _ number: PendingWrites.Number, now: Instant, wallClock: UInt64)
+        -> Bool
+    {
+        if write.byteCount > settings.smallWriteBytes {
+            let name: CommandName = CommandName(command(for: write))
+            if awaitsFirstAttempt(name, since: write.begun, now: now) {
+                write.mayBeLogged = true
+                return false
+            }
+            if let outcome = stateMachine.recordedOutcome(
+                of: name, wallClock: wallClock, operation: { write.operation })
+            {
+                finishWrite(number, outcome, now: now)
+                return false
+            }
+        } else if write.client == nil || !links.isCongested {
+            return true
+        }
+        let verdict: FlowControl.Verdict = flow(write.byteCount, since: write.begun, isForwarded: false, now: now)
+        if verdict == .reject, !write.mayBeLogged { rejectForCongestion(number) }
+        return verdict == .append
     }
 
     /// Continues in the next turn with the writes that were not examined, so that held ones cannot starve them.
@@ -234,13 +277,13 @@ extension Replica {
 
     // MARK: Outcomes
 
-    func noteProposed(_ indexes: [LogIndex?]) {
+    func noteProposed(_ indexes: [LogIndex?], now: Instant) {
         guard !proposals.proposed.isEmpty else { return }
         for (source, index) in zip(proposals.proposed, indexes) {
             if let index {
                 proposals.add(Proposals.Appended(index: index, term: raft.currentTerm, source: source))
             } else {
-                neverAppended(source)
+                neverAppended(source, now: now)
             }
         }
         proposals.proposed.removeAll(keepingCapacity: true)
@@ -254,20 +297,20 @@ extension Replica {
             finishWrite(number, outcome, now: now)
         case .forwarded(let token, let place):
             // The outcome of a corrupt state is no answer: the other node asks the next leader, which finds the command done.
-            finishForwarded(token, place, isCorrupt ? .unknown : .applied(outcome: outcome.encode()))
+            finishForwarded(token, place, isCorrupt ? .unknown : .applied(outcome: outcome.encode()), now: now)
         case .leader: break
         }
     }
 
     /// The command is not in the log and will not be: a local write goes on to the next leader, a forwarded one back to its node.
-    func neverAppended(_ source: Proposals.Source) {
+    func neverAppended(_ source: Proposals.Source, now: Instant) {
         switch source {
         case .local(let number):
             guard let write = writes.waiting[number] else { return }
             // A forwarded copy of it may still be somewhere.
             write.mayBeLogged = write.sequence != nil
             writes.queue.append(number)
-        case .forwarded(let token, let place): finishForwarded(token, place, .notLeader)
+        case .forwarded(let token, let place): finishForwarded(token, place, .notLeader, now: now)
         case .leader: break
         }
     }

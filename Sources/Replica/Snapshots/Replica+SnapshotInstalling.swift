@@ -38,7 +38,7 @@ extension Replica {
                 state.position, configuration: state.configuration, configurationIndex: state.configurationIndex),
             now: now
         )
-        abandonProposals(through: state.position.index)
+        abandonProposals(through: state.position.index, now: now)
         answerReads()
         return true
     }
@@ -65,11 +65,11 @@ extension Replica {
 
     /// Ends the commands that this node appended as leader: the snapshot does not tell whether it contains them. A write with a request
     /// id or an idempotency key can be asked again; the outcome of others stays unknown.
-    private func abandonProposals(through index: LogIndex) {
+    private func abandonProposals(through index: LogIndex, now: Instant) {
         while let proposal = proposals.take(at: index) {
             switch proposal.source {
             case .leader: break
-            case .forwarded(let token, let place): finishForwarded(token, place, .unknown)
+            case .forwarded(let token, let place): finishForwarded(token, place, .unknown, now: now)
             case .local(let number):
                 guard let write = writes.waiting[number] else { continue }
                 if write.sequence != nil || write.key != nil {

@@ -29,6 +29,8 @@ struct SnapshotReceiver {
     /// The number of bytes that are durable here.
     var offset: UInt64 = 0
     var phase = Phase.taking
+    /// The chunks that have arrived while another is being written.
+    var queued: [(chunk: InstallSnapshot, header: PeerHeader, token: UInt64)] = []
     /// True while the file for the chunks exists.
     var hasFile = false
     var nextLoad: UInt64 = 1
@@ -100,6 +102,10 @@ extension Replica {
         let key = SnapshotReceiver.Key(position: chunk.position, size: chunk.size, checksum: chunk.checksum)
         // A leader that this node does not know yet asks again.
         let isLed = header.term == raft.currentTerm && raft.leader?.instance == header.sender.instance
+        if isLed, case .writing = receiver.phase, !chunk.bytes.isEmpty, receiver.queued.count < SnapshotTransfer.window
+        {
+            return receiver.queued.append((chunk, header, token))
+        }
         guard isLed, case .taking = receiver.phase else {
             return answer(.received(offset: receiver.offset(of: key)), to: header, token: token)
         }
@@ -129,7 +135,7 @@ extension Replica {
     }
 
     /// Acknowledges a chunk that is durable, or goes on after the file was removed.
-    func chunkWritten(_ job: DiskJob.ID) {
+    func chunkWritten(_ job: DiskJob.ID, now: Instant) {
         if case .removing(job) = receiver.phase { (receiver.hasFile, receiver.phase) = (false, .taking) }
         guard case .writing(job, let count, let header, let token) = receiver.phase, let key = receiver.key else {
             return
@@ -146,16 +152,24 @@ extension Replica {
             receiver.nextLoad += 1
         }
         answer(.received(offset: receiver.offset), to: header, token: token)
+        takeQueuedChunks(now: now)
+    }
+
+    private func takeQueuedChunks(now: Instant) {
+        let queued = receiver.queued
+        receiver.queued = []
+        for (chunk, header, token) in queued { handleInstallSnapshot(chunk, header: header, token: token, now: now) }
     }
 
     /// There was no space for a chunk. The leader sends it again.
-    func chunkStalled(_ job: DiskJob, completed: Int, reason: String) {
+    func chunkStalled(_ job: DiskJob, completed: Int, reason: String, now: Instant) {
         // The file stays, until the next one begins.
         if case .removing(job.id) = receiver.phase { receiver.phase = .taking }
         guard case .writing(job.id, _, let header, let token) = receiver.phase else { return }
         receiver.writeFailed(job.operations, completed: completed)
         refuseSnapshot(reason)
         answer(.noSpace, to: header, token: token)
+        takeQueuedChunks(now: now)
     }
 
     /// Drops what was received, and removes the file.

@@ -1,34 +1,27 @@
 import Raft
+import StateMachine
 
 /// A snapshot on its way from this leader to one follower.
 struct SnapshotTransfer {
-    enum Step: Equatable {
-        /// A chunk of so many bytes is on its way to the follower; with 0, a question for the follower's offset.
-        case sending(count: Int)
-        /// The chunk at `offset` is being read from disk.
-        case reading
-        /// The follower is asked again at this time: it is building its state, has no space, or did not answer.
-        case waiting(until: Instant)
-    }
+    /// The chunks in flight to a follower that queues them: about as much as TCP's send buffer takes.
+    static let window: Int = 4
 
-    /// The number that assigns answers to transfers, never used twice.
-    let number: UInt64
+    /// Assigns answers and reads to the transfer. It changes when the chunks in flight are abandoned.
+    var number: UInt64
     let member: Member.Number
     let snapshot: Snapshots.Stored
     /// The number of bytes that are durable at the follower.
     var offset: UInt64 = 0
-    var step: Step
+    /// The ends of the chunks in flight, ascending.
+    var chunkEnds: [UInt64] = []
+    var isReading: Bool = false
+    /// The time at which the follower is asked again: it is building its state, has no space, or did not answer.
+    var pauseEnd: Instant = .never
     /// The time at which the follower last took a chunk, or was seen to work on the snapshot.
     var lastProgress: Instant
 
     /// True once the greater part has arrived.
     var isMostlyDone: Bool { 2 * offset >= snapshot.size }
-
-    /// True if the follower was just sent the chunk at `offset`.
-    func hasSent(chunkAt offset: UInt64) -> Bool {
-        guard case .sending(let count) = step else { return false }
-        return count > 0 && offset == self.offset
-    }
 }
 
 /// The transfers of this leader, at most one for each follower.
@@ -41,20 +34,28 @@ struct SnapshotTransfers {
     /// The time of the next step without another input; in the past if it is due already.
     func deadline(timeoutMilliseconds: UInt64) -> Instant {
         all.reduce(.never) { earliest, transfer in
-            let timeout = transfer.lastProgress.advanced(byMilliseconds: timeoutMilliseconds)
-            guard case .waiting(let until) = transfer.step else { return min(earliest, timeout) }
-            return min(earliest, timeout, until)
+            min(earliest, transfer.lastProgress.advanced(byMilliseconds: timeoutMilliseconds), transfer.pauseEnd)
         }
     }
 
     /// Begins to send `snapshot`, in place of any other to that member.
     mutating func begin(_ snapshot: Snapshots.Stored, to member: Member.Number, now: Instant) -> SnapshotTransfer {
         defer { nextNumber += 1 }
-        let transfer = SnapshotTransfer(
-            number: nextNumber, member: member, snapshot: snapshot, step: .sending(count: 0), lastProgress: now)
+        let transfer = SnapshotTransfer(number: nextNumber, member: member, snapshot: snapshot, lastProgress: now)
         all.removeAll { $0.member == member }
         all.append(transfer)
         return transfer
+    }
+
+    /// Ignores the answers and reads that are still to come, and asks the follower again at `end`.
+    mutating func abandonChunks(at place: Int, pausingUntil end: Instant = .never) {
+        all[place].number = nextNumber
+        nextNumber += 1
+        (all[place].chunkEnds, all[place].isReading, all[place].pauseEnd) = ([], false, end)
+    }
+
+    mutating func noteProgress(of member: Member.Number, now: Instant) {
+        for place in all.indices where all[place].member == member { all[place].lastProgress = now }
     }
 
     mutating func end(_ member: Member.Number) { all.removeAll { $0.member == member } }
@@ -73,7 +74,7 @@ struct SnapshotTransfers {
 
 // MARK: Sending
 //
-// The follower decides what is sent: each answer names the offset up to which the snapshot is durable there, and the next chunk begins at
+// The follower decides what is sent: each answer names the offset up to which the snapshot is durable there, and chunks continue from
 // it. The first message has no bytes, so that an interrupted transfer continues at its offset. The same state has the same bytes on every
 // node, so another leader can continue it, too. When the follower has everything, messages without bytes are repeated until it has
 // installed the snapshot.
@@ -103,7 +104,7 @@ extension Replica {
             }
             if now.milliseconds(since: transfer.lastProgress) >= settings.snapshotTimeoutMilliseconds {
                 giveUp(transfer, "no data was delivered for \(settings.snapshotTimeoutMilliseconds) ms", now: now)
-            } else if case .waiting(let until) = transfer.step, until <= now {
+            } else if transfer.pauseEnd <= now {
                 send([], of: transfer)
             }
         }
@@ -128,10 +129,12 @@ extension Replica {
         guard raft.isLeader, let place = snapshotTransfers.place(of: transfer.member, number: transfer.number),
             let member = raft.configuration[transfer.member]
         else { return }
-        snapshotTransfers[place].step = .sending(count: bytes.count)
+        let offset: UInt64 = transfer.chunkEnds.last ?? transfer.offset
+        snapshotTransfers[place].pauseEnd = .never
+        if !bytes.isEmpty { snapshotTransfers[place].chunkEnds.append(offset + UInt64(bytes.count)) }
         let chunk = InstallSnapshot(
             position: transfer.snapshot.position, size: transfer.snapshot.size, checksum: transfer.snapshot.checksum,
-            offset: transfer.offset, bytes: bytes)
+            offset: offset, bytes: bytes)
         let request = PeerRequest(header: raft.header(for: member.instance ?? .none), body: .installSnapshot(chunk))
         effects.append(
             .send(request, to: address(of: member), .bulk, .snapshot(transfer.member, transfer: transfer.number)))
@@ -157,8 +160,8 @@ extension Replica {
             raft.step(.snapshotSent(to: member, transfer.snapshot.position), now: now)
         case .received(let offset): go(on: transfer, at: place, from: offset, now: now)
         case .noSpace:
-            snapshotTransfers[place].step = .waiting(
-                until: now.advanced(byMilliseconds: settings.stallRetryMilliseconds))
+            snapshotTransfers.abandonChunks(
+                at: place, pausingUntil: now.advanced(byMilliseconds: settings.stallRetryMilliseconds))
         case .staleTerm: giveUp(transfer, "its term is \(header.term)", now: now)
         }
     }
@@ -169,11 +172,27 @@ extension Replica {
         if offset != transfer.offset || offset == size { snapshotTransfers[place].lastProgress = now }
         snapshotTransfers[place].offset = offset
         // A follower that did not take the last chunk is busy with it: sending it again at once would not help.
-        guard offset < size, !transfer.hasSent(chunkAt: offset) else {
+        guard offset < size, offset != transfer.offset || transfer.chunkEnds.isEmpty else {
             let poll = now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds)
-            return snapshotTransfers[place].step = .waiting(until: poll)
+            return snapshotTransfers.abandonChunks(at: place, pausingUntil: poll)
         }
-        snapshotTransfers[place].step = .reading
+        if transfer.chunkEnds.first == offset {
+            snapshotTransfers[place].chunkEnds.removeFirst()
+        } else {
+            snapshotTransfers.abandonChunks(at: place)
+        }
+        readNextChunk(at: place)
+    }
+
+    private func readNextChunk(at place: Int) {
+        let transfer: SnapshotTransfer = snapshotTransfers[place]
+        let (offset, size): (UInt64, UInt64) = (transfer.chunkEnds.last ?? transfer.offset, transfer.snapshot.size)
+        let queues: Bool = raft.configuration[transfer.member]?.instance.map { runs(.withPings, $0) } ?? false
+        guard !transfer.isReading, offset < size, transfer.chunkEnds.count < (queues ? SnapshotTransfer.window : 1)
+        else {
+            return
+        }
+        snapshotTransfers[place].isReading = true
         effects.append(
             .readSnapshot(
                 SnapshotRead(
@@ -184,18 +203,20 @@ extension Replica {
 
     func snapshotRead(_ read: SnapshotRead, _ bytes: [UInt8]?, now: Instant) {
         guard raft.isLeader, let place = snapshotTransfers.place(of: read.member, number: read.transfer),
-            snapshotTransfers[place].step == .reading
+            snapshotTransfers[place].isReading
         else { return }
         guard let bytes, bytes.count == read.count else {
             return giveUp(snapshotTransfers[place], "\(read.path) cannot be read at offset \(read.offset)", now: now)
         }
+        snapshotTransfers[place].isReading = false
         send(bytes, of: snapshotTransfers[place])
+        readNextChunk(at: place)
     }
 
     func snapshotSendFailed(_ member: Member.Number, transfer number: UInt64, now: Instant) {
         guard let place = snapshotTransfers.place(of: member, number: number) else { return }
-        snapshotTransfers[place].step = .waiting(
-            until: now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds))
+        snapshotTransfers.abandonChunks(
+            at: place, pausingUntil: now.advanced(byMilliseconds: settings.raft.heartbeatIntervalMilliseconds))
     }
 
     // MARK: Bounds

@@ -189,10 +189,9 @@ extension Replica {
     /// need a snapshot otherwise. A bounded part of the log is kept for them.
     func retainedIndex(_ newest: Snapshots.Stored, now: Instant) -> LogIndex {
         guard raft.isLeader else { return .max }
-        let timeout = settings.raft.electionTimeoutMaxMilliseconds
         let lagging = raft.progress.lazy.filter {
-            $0.state != .snapshot && now.milliseconds(since: $0.lastContact) < timeout
-                && $0.matchIndex >= self.cleanup.releasedIndex
+            $0.state != .snapshot && $0.matchIndex >= self.cleanup.releasedIndex
+                && (!self.raft.isSilent($0.number, now: now) || self.links[$0.instance]?.isSlow(now: now) == true)
         }.map { (index: $0.matchIndex, limit: self.retainedBytes(of: newest)) }
         let needed =
             snapshotTransfers.all.map { (index: $0.snapshot.position.index, limit: retainedBytes(of: $0)) } + lagging

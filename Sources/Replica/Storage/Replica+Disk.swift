@@ -67,7 +67,7 @@ extension Replica {
             if work.restarts, !isStopping { effects.append(.restart) }
             return startNextSideJob()
         }
-        guard disk.inFlight?.id == id else { return chunkWritten(id) }
+        guard disk.inFlight?.id == id else { return chunkWritten(id, now: now) }
         if id == storage.stalledLogJob { storage.stalledLogJob = nil }
         let (work, released) = disk.completed(id)
         switch work {
@@ -144,6 +144,7 @@ extension Replica {
         guard configuration != recordedConfiguration else { return }
         recordedConfiguration = configuration
         reachability.keep(configuration.members.flatMap { [$0.address, address(of: $0)] })
+        links.keep(configuration.members)
         emitSideJob(SideWork(operations: PeersFile.operations(for: configuration.members), logContents: nil))
     }
 

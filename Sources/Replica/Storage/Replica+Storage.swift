@@ -78,7 +78,7 @@ extension Replica {
             let cleanUp = log.preparationFailed()
             if completed > 0, !cleanUp.isEmpty { emitJob(.preparation, cleanUp) }
         case .contents: stepChunks(.diskStalled(job.operations, completed: completed, reason: reason), now: now)
-        case .bulk: chunkStalled(job, completed: completed, reason: reason)
+        case .bulk: chunkStalled(job, completed: completed, reason: reason, now: now)
         // Another preparation job is one that removes a file: some file systems need space for that, too.
         case .log, .side, .preparation:
             if job.jobClass == .log {

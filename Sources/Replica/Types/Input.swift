@@ -12,6 +12,8 @@ public enum Input: Sendable {
     case peerResponse(PeerResponse, SendContext)
     /// An `Effect.send` that will not be answered.
     case sendFailed(SendContext, SendFailure)
+    /// A large transfer to or from a member is slow, but advancing. The channel is `nil` on a connection that the member made.
+    case slowTransfer(InstanceID, Channel?)
     /// The result of an `Effect.apply`.
     indirect case entryApplied(ApplyJob.Result)
 
@@ -85,6 +87,7 @@ public enum SendContext: Sendable, Equatable {
     case chunks(UInt64)
     /// The question for the time of a lease, for this request.
     case leaseTime(ClientRequest.ID)
+    case ping(InstanceID, sentAt: Instant)
 }
 
 /// The reason why a request to another node has no answer.

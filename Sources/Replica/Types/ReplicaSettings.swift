@@ -7,6 +7,7 @@ public struct ReplicaSettings: Sendable {
     public var contents = ContentsSettings()
     public var purge: PurgeSettings = PurgeSettings()
     public var archive: ArchiveSettings = ArchiveSettings()
+    public var placement: PlacementSettings = PlacementSettings()
     /// `--max-session-size`
     public var maxSessionSize: UInt64?
     /// The time after which a client's request is answered as unavailable or unknown.
@@ -26,13 +27,13 @@ public struct ReplicaSettings: Sendable {
     public var maxPendingRequests = 65_536
     /// The bytes of the log that a member may lack before large writes wait for it, and twice as many before it counts as lagging.
     public var maxLagBytes: UInt64 = 16 << 20
-    /// The uncommitted bytes from which on large writes wait, so that small ones pass them.
+    /// The uncommitted bytes from which on large writes wait, so that small ones pass them. Congested links lower it.
     public var maxBacklogBytes = 6 << 20
     /// The size up to which writes do not wait: they add little, and their clients expect an answer at once.
     public var smallWriteBytes = 16 << 10
     /// The longest time for which a write waits for a member that lags.
     public var maxHoldMilliseconds: UInt64 = 400
-    /// The number of forwarded batches under way at once, and the size of one.
+    /// The number of forwarded batches under way at once on a LAN, and the size of one.
     public var maxForwardsInFlight = 4
     public var maxBytesPerForward = 1 << 20
     /// The size of the outcomes in one answer to forwarded commands; a larger single one is sent alone. The others are asked for again.

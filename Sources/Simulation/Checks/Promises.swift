@@ -20,7 +20,7 @@ struct Promises {
             promise(request.header.term)
             self.vote = (request.header.term, request.header.sender.instance)
         case .appendEntries, .heartbeat, .installSnapshot, .timeoutNow: promise(request.header.term)
-        case .hello, .readIndex, .renewLeases, .propose, .administer, .chunks, .leaseTime, .invite: break
+        case .hello, .readIndex, .renewLeases, .propose, .administer, .chunks, .leaseTime, .invite, .ping: break
         }
     }
 
@@ -40,8 +40,7 @@ struct Promises {
         case .heartbeat(let answer): if answer.isAccepted { promise(response.header.term) }
         // A bare term promises nothing.
         case .appendEntries(.staleTerm), .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime,
-            .invite,
-            .refused:
+            .invite, .ping, .refused:
             break
         }
     }

@@ -25,7 +25,7 @@ extension Simulation {
         case .refused(.wiped): counters.add(.wipedNodeRefused)
         case .refused(.unbound), .refused(.otherInstance), .refused(.otherCluster): counters.add(.strangerRefused)
         case .appendEntries, .heartbeat, .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime,
-            .invite:
+            .invite, .ping:
             break
         }
     }

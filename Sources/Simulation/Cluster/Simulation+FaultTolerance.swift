@@ -42,7 +42,9 @@ extension Simulation {
         }
         node.observedTolerance.breach = (reason, since, now)
         let elapsed: UInt64 = now.milliseconds(since: since)
-        guard elapsed >= 3 * settings.replica.raft.electionTimeoutMaxMilliseconds + 1_500 else { return }
+        // A distant member is silent four round trips later.
+        let distance: UInt64 = 4 * nodes.reduce(0) { max($0, $1.isRunning ? $1.roundTrip.milliseconds : 0) }
+        guard elapsed >= 3 * settings.replica.raft.electionTimeoutMaxMilliseconds + 1_500 + distance else { return }
         fail(Violation("\(node.nodeID) has promised to tolerate \(promised) losses for \(elapsed) ms, but \(reason)"))
     }
 

@@ -34,6 +34,10 @@ extension Simulation {
         }
         for effect in effects { perform(effect, at: node) }
         noteVoters(of: replica.raft, node)
+        let roundTrip: UInt64 = replica.raft.roundTrips.longest
+        if roundTrip >= node.roundTrip.milliseconds || now.milliseconds(since: node.roundTrip.at) > 500 {
+            node.roundTrip = (roundTrip, now)
+        }
         checkDiagnostics(of: node, replica, after: effects)
         for observer in onTurnEnd { observer(node) }
         if node.stopMessage != nil { return end(node) }

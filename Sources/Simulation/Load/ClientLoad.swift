@@ -95,26 +95,35 @@ public final class ClientLoad {
     }
 
     /// A node that runs answers every request, if only with a refusal. One that was paused meanwhile, or
-    /// applies an entry on a worker, has its time again.
+    /// applies an entry on a worker, has its time again. Distance adds six round trips.
     private func expectAnswer(to id: ClientRequest.ID, readsBlocks: Bool = false) {
         let settings = simulation.settings.replica
         let limit = readsBlocks ? settings.archive.readTimeoutMilliseconds : settings.requestTimeoutMilliseconds + 500
         let since = simulation.now
-        simulation.after(milliseconds: limit) { [unowned self] in
-            guard let waiting = pending[id] else { return }
-            let node: SimulatedNode = simulation.nodes[waiting.node]
-            let isExtended: Bool =
-                node.replica?.workerGraceEnd.map { $0.advanced(byMilliseconds: 500) > node.clock.local(simulation.now) }
-                ?? (node.replica != nil)
-            if node.wasPaused(since: since) || isExtended { return expectAnswer(to: id) }
-            // Archived entries may wait for a slow disk or another member.
-            if !readsBlocks, case .read(.session, _) = waiting.attempt.body, simulation.counters[.packAdded] > 0 {
-                return expectAnswer(to: id, readsBlocks: true)
-            }
-            $0.fail(
-                Violation(
-                    "n\(waiting.node + 1) has not answered a request for \(limit) ms: \(waiting.attempt.body)"))
+        simulation.after(milliseconds: limit) { [unowned self] _ in
+            checkAnswer(to: id, since: since, limit: limit, readsBlocks: readsBlocks)
         }
+    }
+
+    private func checkAnswer(to id: ClientRequest.ID, since: Instant, limit: UInt64, readsBlocks: Bool) {
+        guard let waiting = pending[id] else { return }
+        let node: SimulatedNode = simulation.nodes[waiting.node]
+        let isExtended: Bool =
+            node.replica?.workerGraceEnd.map { $0.advanced(byMilliseconds: 500) > node.clock.local(simulation.now) }
+            ?? (node.replica != nil)
+        if node.wasPaused(since: since) || isExtended { return expectAnswer(to: id) }
+        let waited: UInt64 = simulation.now.milliseconds(since: since)
+        guard waited >= limit + PeerTimeouts.roundTrips * node.roundTrip.milliseconds else {
+            return simulation.after(milliseconds: 50) { [unowned self] _ in
+                checkAnswer(to: id, since: since, limit: limit, readsBlocks: readsBlocks)
+            }
+        }
+        // Archived entries may wait for a slow disk or another member.
+        if !readsBlocks, case .read(.session, _) = waiting.attempt.body, simulation.counters[.packAdded] > 0 {
+            return expectAnswer(to: id, readsBlocks: true)
+        }
+        simulation.fail(
+            Violation("n\(waiting.node + 1) has not answered a request for \(waited) ms: \(waiting.attempt.body)"))
     }
 
     // MARK: What they are told

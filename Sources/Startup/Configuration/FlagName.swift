@@ -12,6 +12,8 @@ enum FlagName: String, CaseIterable, Sendable {
     case heartbeatInterval = "heartbeat-interval"
     case electionTimeoutMin = "election-timeout-min"
     case electionTimeoutMax = "election-timeout-max"
+    case leaderPriority = "leader-priority"
+    case leaderPlacement = "leader-placement"
     case httpPort = "http-port"
     case ssePort = "sse-port"
     case metadataOnly = "metadata-only"

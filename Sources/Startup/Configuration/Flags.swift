@@ -55,6 +55,7 @@ struct DaemonFlags: SettingsCommand {
             .segmentSize: storage.segmentSize, .maxStateSize: storage.maxStateSize,
             .snapshotEntries: storage.snapshotEntries, .heartbeatInterval: timing.heartbeatInterval,
             .electionTimeoutMin: timing.electionTimeoutMin, .electionTimeoutMax: timing.electionTimeoutMax,
+            .leaderPriority: timing.leaderPriority, .leaderPlacement: timing.leaderPlacement,
             .drainWait: timing.drainWait, .logLevel: logging.logLevel, .logFormat: logging.logFormat,
             .maxFormat: storage.maxFormat, .config: logging.config,
         ]
@@ -256,6 +257,14 @@ struct TimingFlags: ParsableArguments {
 
     @Option(help: "The upper bound of the randomized election timeout. (default: 500)", value: "ms")
     var electionTimeoutMax: String?
+
+    @Option(help: "Leadership moves to the voter with the highest priority, 0 to 1000. (default: 0)", value: "n")
+    var leaderPriority: String?
+
+    @Option(
+        help: "Whether this node hands leadership over for archive space, priority and distance. (default: on)",
+        value: "on|off")
+    var leaderPlacement: String?
 
     @Option(
         help:

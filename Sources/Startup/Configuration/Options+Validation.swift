@@ -56,6 +56,9 @@ extension Options {
         clientURLs = try ClientURL.list(settings)
         maxConnections = try settings.number(.maxConnections, in: 1...1_000_000).map { Int($0) }
         raftSettings = try Self.raftSettings(settings)
+        leaderPriority = UInt32(try settings.number(.leaderPriority, in: 0...1000) ?? 0)
+        // YAML reads a bare `on` or `off` as a Boolean, and tools write that back.
+        placesLeader = try settings.choice(.leaderPlacement, synonyms: ["true": .on, "false": .off]) != Switch.off
         progressMilliseconds = try settings.milliseconds(.progressInterval, in: 100...3_600_000) ?? 5_000
         drainWaitMilliseconds = try settings.milliseconds(.drainWait, in: 0...600_000) ?? 0
         allowedHosts = try Self.allowList(settings, .allowedHosts)
@@ -227,4 +230,8 @@ extension Options {
             of: [.sessionID, .httpPort, .ssePort, .clusterPort],
             "--session-id is for MCP over stdio, without ports: omit it, and let clients send X-MCP-Session-Id")
     }
+}
+
+private enum Switch: String, CaseIterable {
+    case on, off
 }

@@ -29,6 +29,8 @@ extension Options {
         settings.archive.isEnabled = archives
         settings.archive.idleMilliseconds = archiveMilliseconds
         settings.archive.limits.takesShortTails = archiveMilliseconds == 0
+        settings.placement.priority = leaderPriority
+        settings.placement.isEnabled = placesLeader
         settings.maxFormat = maxFormat
         settings.clientURLs = clientURLs.map(\.description)
         if let maxContentsSize { settings.contents.maxSize = maxContentsSize }

@@ -27,6 +27,9 @@ public struct Options: Sendable, Equatable {
     let archives: Bool
     let archiveMilliseconds: UInt64?
     let maxSessionSize: UInt64?
+    let leaderPriority: UInt32
+    /// `--leader-placement`
+    let placesLeader: Bool
     public let segmentSize: UInt64
     /// The number of applied entries after which the log is compacted, if it is larger than the last snapshot.
     public let snapshotEntries: UInt64

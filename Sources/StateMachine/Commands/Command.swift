@@ -195,12 +195,12 @@ extension Command {
             idempotencyKey: header.idempotencyKey)
     }
 
-    private typealias Header = (
+    typealias Header = (
         isPlain: Bool, requestID: RequestID?, completedBelow: UInt64, idempotencyKey: IdempotencyKey?
     )
 
     @inline(__always)
-    private static func readHeader(from reader: inout ByteReader) throws(ByteReader.Failure) -> Header {
+    static func readHeader(from reader: inout ByteReader) throws(ByteReader.Failure) -> Header {
         let format = try reader.readUInt8()
         guard format == Command.plainFormat || format == Command.format else {
             throw .unknown("a command of the unknown format \(format)")

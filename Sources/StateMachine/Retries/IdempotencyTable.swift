@@ -84,6 +84,12 @@ struct IdempotencyTable: Sendable {
     /// The fingerprint of the request that had this key; `nil` if there was none.
     func fingerprint(of scope: [UInt8]) -> UInt64? { find(scope)?.kept.fingerprint }
 
+    /// The outcome of the same request, if it is so recent that no table has forgotten it by this time.
+    func recentOutcome(of key: IdempotencyKey, at now: UInt64) -> Outcome? {
+        guard let (_, known) = find(key.scope), known.fingerprint == key.fingerprint else { return nil }
+        return now - known.time < Self.guaranteedMilliseconds ? known.outcome : nil
+    }
+
     /// Tells whether a key is new.
     mutating func verdict(on key: IdempotencyKey, at now: UInt64) -> Verdict {
         guard let (scope, known) = find(key.scope) else { return .new }

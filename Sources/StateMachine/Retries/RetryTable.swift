@@ -79,6 +79,12 @@ public struct RetryTable: Sendable, Equatable {
         return sessions[place].outcome(of: request.sequence).map { .duplicate($0) } ?? .new
     }
 
+    /// The outcome of a command that was applied, while it is kept.
+    func outcome(of request: RequestID) -> Outcome? {
+        let place: Int = lowerBound(of: request)
+        return isSession(of: request, at: place) ? sessions[place].outcome(of: request.sequence) : nil
+    }
+
     /// Keeps the outcome of a command that ``admit(_:completedBelow:at:)`` has just called new.
     public mutating func record(_ outcome: Outcome, for request: RequestID) {
         let place = lowerBound(of: request)

@@ -24,6 +24,10 @@ public final class HTTPClient {
     /// Called when an established connection is lost, or closed by either side except by `close()`.
     public var onDisconnect: ((HTTPClientError) -> Void)?
 
+    /// Nil if timeouts limit the whole exchange. Otherwise the unsent requests also fail with those in flight, since they
+    /// would be useless without them. Set it before the first request.
+    public var progress: ProgressTimeouts?
+
     let loop: EventLoop
     private let dialler: Dialler
     private let options: HTTPClientOptions
@@ -52,6 +56,8 @@ public final class HTTPClient {
     private var pauseEnd: UInt64 = 0
     private var pauseTimer: Timer?
     private var deadlineTimer: Timer?
+    /// Exists while a large transfer is sampled.
+    private var sampleTimer: Timer?
     /// The deadline for which the timer is set.
     private var armedFor: UInt64?
 
@@ -99,8 +105,8 @@ public final class HTTPClient {
         _ request: HTTPClientRequest, timeoutMilliseconds: UInt64, _ recipient: HTTPExchange.Recipient,
         source: (() -> [UInt8]?)? = nil
     ) {
-        let deadline = loop.nowNanoseconds + timeoutMilliseconds * 1_000_000
-        let exchange = HTTPExchange(request, deadline: deadline, recipient: recipient)
+        let exchange = HTTPExchange(
+            request, begun: loop.nowNanoseconds, timeout: timeoutMilliseconds * 1_000_000, recipient: recipient)
         exchange.source = source
         if case .closed = state { return fail(exchange, .notSent("the client is closed")) }
         guard outstanding < options.maxRequests, queuedBytes + exchange.bytes <= options.maxBytes else {
@@ -108,7 +114,7 @@ public final class HTTPClient {
         }
         queuedBytes += exchange.bytes
         waiting.append(exchange)
-        arm(for: deadline)
+        arm(for: exchange.deadline)
         advance()
     }
 
@@ -131,6 +137,7 @@ public final class HTTPClient {
         state = .closed
         pauseTimer?.close()
         deadlineTimer?.close()
+        sampleTimer.take()?.close()
         (pauseTimer, deadlineTimer) = (nil, nil)
         for exchange in takeInFlight() { fail(exchange, .lost("the client was closed")) }
         for exchange in takeWaiting() { fail(exchange, .notSent("the client was closed")) }
@@ -159,12 +166,16 @@ public final class HTTPClient {
             let exchange: HTTPExchange = waiting[sent]
             let isCopied: Bool = exchange.request.body.count <= HTTPClient.copiedBodyBytes
             connection.send(exchange.request, takesParts: exchange.receiver != nil, withBody: isCopied)
-            tcp.write(connection.takeOutput())
+            let output: [UInt8] = connection.takeOutput()
+            progress?.writtenBytes += output.count + (isCopied ? 0 : exchange.request.body.count)
+            exchange.endOffset = progress?.writtenBytes ?? 0
+            tcp.write(output)
             if !isCopied { tcp.write(exchange.request.body) }
             inFlight.append(exchange)
             sent += 1
         }
         waiting.removeFirst(sent)
+        if queuedBytes >= TransferMeter.largeBytes { startSampling() }
         if inFlight.last?.source != nil { sendPart() }
     }
 
@@ -194,7 +205,7 @@ extension HTTPClient {
         state = .dialling
         dialler.dial { [weak self] result in
             switch result {
-            case .success(let tcp): if let self { connected(tcp) } else { tcp.close() }
+            case .success(let tcp): if let self { connected(tcp, dialledAt: now) } else { tcp.close() }
             case .failure(let error): self?.dialFailed(error)
             }
         }
@@ -206,7 +217,8 @@ extension HTTPClient {
         advance()
     }
 
-    private func connected(_ tcp: TCPConnection) {
+    private func connected(_ tcp: TCPConnection, dialledAt start: UInt64) {
+        progress?.connected(dialledAt: start, now: loop.nowNanoseconds)
         if let milliseconds = options.userTimeoutMilliseconds { tcp.setUserTimeout(milliseconds: milliseconds) }
         do throws(TLSError) {
             if let tls, !isFallingBack {
@@ -244,6 +256,8 @@ extension HTTPClient: TCPConnectionDelegate {
     public func received(_ bytes: UnsafeRawBufferPointer, on tcp: TCPConnection) {
         guard isCurrent(tcp) else { return }
         let (events, failure) = connection.receive(bytes.assumingMemoryBound(to: UInt8.self).span)
+        progress?.received(bytes.count, endsResponse: !events.isEmpty, now: loop.nowNanoseconds)
+        if events.isEmpty { startSampling() }
         handOn(events)
         guard isCurrent(tcp) else { return }
         if let failure {
@@ -321,7 +335,8 @@ extension HTTPClient: TCPConnectionDelegate {
             failure = error
             pause()
         }
-        let lost = takeInFlight()
+        var lost = takeInFlight()
+        if progress != nil, !lost.isEmpty { lost += takeWaiting() }
         for exchange in lost {
             exchange.fail(exchange.deadline <= now ? .timedOut(wasSent: true) : error)
         }
@@ -341,9 +356,32 @@ extension HTTPClient {
         deadlineTimer?.start(afterMilliseconds: (distance + 999_999) / 1_000_000)
     }
 
+    private func startSampling() {
+        guard progress != nil, sampleTimer == nil else { return }
+        sampleTimer = Timer(on: loop) { [weak self] in self?.sample() }
+        let interval: UInt64 = TransferMeter.intervalMilliseconds
+        sampleTimer?.start(afterMilliseconds: interval, repeatingMilliseconds: interval)
+    }
+
+    private func sample() {
+        guard let progress, case .connected(let tcp) = state,
+            queuedBytes >= TransferMeter.largeBytes || progress.isReceiving
+        else {
+            sampleTimer.take()?.close()
+            return
+        }
+        guard progress.sample(tcp, oldest: inFlight.first, now: loop.nowNanoseconds) else { return }
+        // On a full link TCP may need several retransmissions, and progress is watched here anyway.
+        if let milliseconds = options.userTimeoutMilliseconds {
+            tcp.setUserTimeout(milliseconds: UInt32(clamping: 4 * UInt64(milliseconds)))
+        }
+        progress.onSlowTransfer()
+    }
+
     private func deadlineReached() {
         armedFor = nil
         let now = loop.nowNanoseconds
+        progress?.extend(waiting + inFlight, now: now)
         let expired = waiting.filter { $0.deadline <= now }
         if !expired.isEmpty { waiting.removeAll { $0.deadline <= now } }
         for exchange in expired { queuedBytes -= exchange.bytes }

@@ -10,14 +10,21 @@ final class HTTPExchange {
     let request: HTTPClientRequest
     /// The time at which the request fails, in monotonic nanoseconds. Each part of a streamed response extends it.
     var deadline: UInt64
+    /// The time at which it was queued, and its time limit, in nanoseconds.
+    let begun: UInt64
+    let timeout: UInt64
+    /// The total written to its connection after it; see ``ProgressTimeouts``.
+    var endOffset: Int = 0
     /// Gives the parts of its body, until all are sent.
     var source: (() -> [UInt8]?)?
     private let recipient: Recipient
     private var isSettled = false
 
-    init(_ request: HTTPClientRequest, deadline: UInt64, recipient: Recipient) {
+    init(_ request: HTTPClientRequest, begun: UInt64, timeout: UInt64, recipient: Recipient) {
         self.request = request
-        self.deadline = deadline
+        self.begun = begun
+        self.timeout = timeout
+        deadline = begun + timeout
         self.recipient = recipient
     }
 

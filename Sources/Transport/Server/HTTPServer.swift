@@ -27,6 +27,9 @@ public final class HTTPServer {
     /// closes it.
     public var onClientGone: ((AnyHashable) -> Void)?
 
+    /// Called ten times a second with the tag of each connection on which a large transfer is slow, but advancing.
+    public var onSlowTransfer: ((AnyHashable) -> Void)?
+
     /// The TLS of new connections; nil for plain HTTP. Those that are open go on as they began.
     public var tls: TLSContext?
 
@@ -52,6 +55,7 @@ public final class HTTPServer {
     let largeBodies: LargeBodies = LargeBodies()
     let workers: Workers
     private var isStopping = false
+    private var isSampling: Bool = false
 
     /// Listens at `address`; port 0 chooses a free one.
     ///
@@ -215,6 +219,21 @@ public final class HTTPServer {
         date.set(secondsSince1970: HTTPServer.secondsSince1970)
         let now = loop.nowNanoseconds
         for session in sessions { session.sweep(now: now) }
+    }
+
+    /// Begins with the first tag, so that a server without tagged clients has no such timer.
+    func startSampling() {
+        guard onSlowTransfer != nil, !isSampling, !isStopping else { return }
+        isSampling = true
+        let timer: Timer = Timer(on: loop) { [weak self] in
+            guard let self else { return }
+            for session in sessions {
+                if let tag = session.tag, session.sampleTransfer() { onSlowTransfer?(tag) }
+            }
+        }
+        let interval: UInt64 = TransferMeter.intervalMilliseconds
+        timer.start(afterMilliseconds: interval, repeatingMilliseconds: interval)
+        timers.append(timer)
     }
 
     func sessionLingers() { lingering += 1 }

@@ -35,7 +35,11 @@ final class ServerSession: TCPConnectionDelegate, Responder {
     var streams: [ServerConnection.RequestID: OpenStream] = [:]
     private(set) var isDraining = false
     /// See `ResponseHandle.connectionTag`.
-    var tag: AnyHashable?
+    var tag: AnyHashable? {
+        didSet { if tag != nil { server.startSampling() } }
+    }
+    private var meter: TransferMeter = TransferMeter()
+    private var requestCount: Int = 0
     private var isResumePlanned = false
     private var hasPeerEnded = false
     private var lingerEnd: UInt64 = 0
@@ -132,6 +136,11 @@ final class ServerSession: TCPConnectionDelegate, Responder {
         if streams.isEmpty { tcp.close() } else { tcp.abort() }
     }
 
+    /// - Returns: true if a large request or response is slow, but advancing.
+    func sampleTransfer() -> Bool {
+        meter.sample(tcp, written: writtenBytes, incoming: (requestCount, connection.demands().bodyBytes))
+    }
+
     /// Checks the deadlines of the client.
     func sweep(now: UInt64) {
         if tcp.isHandshaking, now - openedAt >= server.options.handshakeMilliseconds * 1_000_000 {
@@ -223,6 +232,7 @@ extension ServerSession {
             switch event {
             case .request(let id, let request):
                 server.counters.requests += 1
+                requestCount += 1
                 handler(request, ResponseHandle(responder: self, id: id))
             case .part(let bytes, let isLast): partReader.take()?(bytes, isLast)
             case .rejected(let error): server.counters.count(error.status)

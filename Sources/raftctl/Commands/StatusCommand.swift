@@ -80,7 +80,7 @@ struct StatusReport {
 
     private static let head = [
         "NODE", "ROLE", "SILENT", "LAG", "SYNC P99", "DISK FREE", "STATE", "UP SINCE", "VERSION", "CLUSTER ADDRESS",
-        "CLIENT ADDRESS", "FORMAT",
+        "CLIENT ADDRESS", "FORMAT", "ROUND TRIP", "BACKLOG",
     ]
 
     private func contentsRow(_ member: JSONObject) -> [String] {
@@ -103,6 +103,8 @@ struct StatusReport {
             number("disk_free").map(Printable.size) ?? "-", state ?? "-", String(text("started").prefix(16)),
             text("version"), text("address"), text("client_address"),
             number("log_format").map { number("held_format") == nil ? "\($0)" : "\($0) (held)" } ?? "-",
+            member["round_trip"]?.double.map { "\(Printable.decimal($0 * 1000)) ms" } ?? "-",
+            number("backlog").map(Printable.size) ?? "-",
         ]
     }
 }

@@ -59,6 +59,7 @@ enum Samples {
                         match: LogPosition(index: 5, term: 4), committed: LogPosition(index: 9, term: 6),
                         faultTolerance: 1)))),
         request(header, .invite(Invitation(address: "n1:7000", recipientTerm: 3, isMember: true))),
+        request(header, .ping(Ping(transfer: .byOperator))),
     ]
 
     static let responses: [PeerResponse] = [
@@ -106,7 +107,17 @@ enum Samples {
         response(header, .propose(ProposeResponse(results: [.unavailable(reason: "n2")]))),
         response(header, .invite(.accepted)),
         response(header, .invite(.rejected(reason: "has data"))),
+        response(
+            header,
+            .ping(condition { ($0.isCongested, $0.priority, $0.quorumRoundTripMicroseconds) = (true, 5, 100_000) })),
+        response(header, .ping(condition { ($0.canLead, $0.isLeaderless) = (false, true) })),
     ]
+
+    private static func condition(_ change: (inout MemberCondition) -> Void) -> MemberCondition {
+        var condition = MemberCondition()
+        change(&condition)
+        return condition
+    }
 
     static func request(_ header: PeerHeader, _ body: PeerRequest.Body) -> PeerRequest {
         PeerRequest(header: header, body: body)

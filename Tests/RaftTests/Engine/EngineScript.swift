@@ -43,6 +43,8 @@ struct EngineScript {
         var settings = RaftSettings()
         settings.electionTimeoutMaxMilliseconds = settings.electionTimeoutMinMilliseconds
         settings.appendPauseMilliseconds = 0
+        // `tick` advances to the next deadline, which scripts expect to be a heartbeat.
+        settings.commitNoticeMilliseconds = 3_600_000
         return settings
     }
 

@@ -67,7 +67,8 @@ enum EngineText {
             "append after \(append.previous) \(describe(append.entries)) commit \(append.leaderCommit)"
         case .heartbeat(let heartbeat): "heartbeat round \(heartbeat.round) commit \(heartbeat.leaderCommit)"
         case .timeoutNow: "TimeoutNow"
-        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite:
+        case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
+            .ping:
             "not of the engine"
         }
     }
@@ -84,7 +85,8 @@ enum EngineText {
                 + (heartbeat.hasSpace ? "" : ", no space")
         case .timeoutNow: "TimeoutNow received"
         case .refused(let refusal): "refused \(refusal)"
-        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite:
+        case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
+            .ping:
             "not of the engine"
         }
     }

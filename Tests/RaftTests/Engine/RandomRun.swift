@@ -18,6 +18,7 @@ struct RandomRun {
         var settings = RaftSettings()
         settings.maxInflightAppends = Int.random(in: 1...4, using: &random)
         settings.appendPauseMilliseconds = seed % 2 * 2
+        settings.commitNoticeMilliseconds = seed % 3
         settings.maxBytesPerAppend = [1, 100, 1 << 20].randomElement(using: &random) ?? 1
         settings.windowBytes = [0, 100, 1 << 20].randomElement(using: &random) ?? 0
         let size = Int.random(in: 1...5, using: &random)

@@ -67,7 +67,8 @@ import Testing
         simulation.run(forMilliseconds: 20)
         for place in 0..<3 { simulation.crash(place) }
         for place in 0..<running { simulation.start(place) }
-        simulation.run(forMilliseconds: 5000)
+        // Timers fire up to a millisecond late, so this ends between two heartbeats.
+        simulation.run(forMilliseconds: 5050)
         let replica = try #require(simulation.nodes[0].replica)
         #expect(replica.flush(now: simulation.now, wallClock: 0).isEmpty)
         #expect(replica.deadline > simulation.now, "\(simulation.troubles)")

@@ -30,6 +30,8 @@ import Testing
         let simulation = try compared()
         let indexes = try (0..<3).map { try simulation.comparison(at: $0).index }
         #expect(Set(indexes).count == 1)
+        // The count begins and ends between two comparisons.
+        simulation.run(forMilliseconds: Self.interval / 2)
         let last = try simulation.replica(0).raft.log.lastIndex
         simulation.run(forMilliseconds: 5 * Self.interval)
         // One that asks, and one of each member.

@@ -29,9 +29,9 @@ import Testing
         let simulation = try Simulation.formed()
         let follower = try #require(simulation.nodes[try simulation.roles().followers[0]].replica)
         simulation.submit(.get("key"), to: try simulation.roles().followers[0])
-        let isAsked = { follower.reads.asked != nil }
+        let isAsked = { follower.reads.asked.isEmpty == false }
         try #require(simulation.run(withinMilliseconds: 100, until: isAsked), "\(simulation.troubles)")
-        let round = try #require(follower.reads.asked).round
+        let round = try #require(follower.reads.asked.first).round
         let leader = try #require(simulation.nodes[try simulation.roles().leader].replica)
         let header = leader.raft.header(for: follower.identity.instance)
         follower.receiveReadIndex(.index(1_000_000), round: round, header: header, now: simulation.now)

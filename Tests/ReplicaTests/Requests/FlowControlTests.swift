@@ -104,7 +104,8 @@ import Testing
             if status.isReady { #expect(status.lastApplied >= confirmed) }
             return status.isReady
         }
-        #expect(!simulation.run(withinMilliseconds: 100, until: isReady))
+        // The first heartbeat comes within 100 ms, and the response to its question soon after.
+        #expect(!simulation.run(withinMilliseconds: 150, until: isReady))
         let reason = try simulation.replica(followers[0]).status(now: simulation.now).reason
         #expect(reason.contains("it is catching up") && reason.contains("committed entries"), "\(reason)")
         #expect(simulation.run(withinMilliseconds: 20_000, until: isReady))

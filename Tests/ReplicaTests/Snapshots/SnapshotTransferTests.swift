@@ -15,7 +15,8 @@ import Testing
         let stored = Snapshots.Stored(
             position: LogPosition(index: replica.raft.commitIndex, term: replica.raft.currentTerm), path: "data/none",
             size: 300, checksum: 1)
-        let number = replica.snapshotTransfers.begin(stored, to: member.number, now: simulation.now).number
+        _ = replica.snapshotTransfers.begin(stored, to: member.number, now: simulation.now)
+        var number: UInt64 { replica.snapshotTransfers.all[0].number }
         let header = PeerHeader(
             clusterID: replica.raft.clusterID, sender: follower, recipient: replica.identity.instance,
             term: replica.raft.currentTerm)
@@ -29,18 +30,19 @@ import Testing
             replica.snapshotRead(read, [UInt8](repeating: 0, count: count), now: simulation.now)
         }
         answer(0)
-        #expect(replica.snapshotTransfers.all[0].step == .reading, "the question is answered: the first chunk is due")
+        #expect(replica.snapshotTransfers.all[0].isReading, "the question is answered: the first chunk is due")
         send(0, count: 100)
         answer(0)
         let pause = simulation.now.advanced(byMilliseconds: replica.settings.raft.heartbeatIntervalMilliseconds)
-        #expect(replica.snapshotTransfers.all[0].step == .waiting(until: pause))
+        #expect(replica.snapshotTransfers.all[0].pauseEnd == pause && !replica.snapshotTransfers.all[0].isReading)
         replica.driveSnapshotTransfers(now: pause)
-        #expect(replica.snapshotTransfers.all[0].step == .sending(count: 0))
+        #expect(
+            replica.snapshotTransfers.all[0].pauseEnd == .never && replica.snapshotTransfers.all[0].chunkEnds.isEmpty)
         answer(0)
-        #expect(replica.snapshotTransfers.all[0].step == .reading)
+        #expect(replica.snapshotTransfers.all[0].isReading)
         send(0, count: 100)
         answer(100)
-        #expect(replica.snapshotTransfers.all[0].step == .reading, "what is taken is followed at once")
+        #expect(replica.snapshotTransfers.all[0].isReading, "what is taken is followed at once")
     }
 
     /// Its term is the new leader's by then, and may not be durable.

@@ -1,11 +1,11 @@
-import Raft
+public import Raft
 
 /// The present addresses of members whose addresses in the configuration are out of date. After a restart of all containers every member
 /// may have moved, and without a leader no entry of the log can say so.
 ///
 /// The log decides who is a member; an address only leads to one, and is accepted once the member's very instance has answered there. So
 /// as long as a member is missing, this node asks at all addresses that it has heard of, in rounds.
-struct AddressBook {
+public struct AddressBook {
     /// The pauses between two rounds grow from the first to the longest, in milliseconds.
     private static let firstWait: UInt64 = 500
     private static let longestWait: UInt64 = 10_000
@@ -13,11 +13,18 @@ struct AddressBook {
     private static let maximumHints = 8
 
     /// The answer of an instance at an address, with the address that it gives itself.
-    struct Answer: Equatable {
-        let address: String
-        let instance: InstanceID
-        let advertised: String
+    public struct Answer: Equatable {
+        public let address: String
+        public let instance: InstanceID
+        public let advertised: String
         let isExplicit: Bool
+
+        public init(address: String, instance: InstanceID, advertised: String, isExplicit: Bool) {
+            self.address = address
+            self.instance = instance
+            self.advertised = advertised
+            self.isExplicit = isExplicit
+        }
 
         /// True if a member that says it has not moved answers to the host name of another: it has got that one's IP address, as pods do.
         func isByOutdatedName(for member: Member, in configuration: Configuration) -> Bool {
@@ -54,10 +61,10 @@ struct AddressBook {
     /// The instances that answered in the last round as two nodes with different addresses.
     private var doubles: [InstanceID] = []
 
-    init(places: [String]) { self.places = places }
+    public init(places: [String]) { self.places = places }
 
     /// The address at which the member is reached.
-    func address(of member: Member) -> String {
+    public func address(of member: Member) -> String {
         guard let instance = member.instance, let entry = entries[instance], entry.configured == member.address else {
             return member.address
         }
@@ -66,10 +73,10 @@ struct AddressBook {
 
     /// False as long as every member is where the configuration says.
     @inline(__always)
-    var knowsMoves: Bool { !entries.isEmpty }
+    public var knowsMoves: Bool { !entries.isEmpty }
 
     /// The addresses that the configuration should have: confirmed by answers, and final.
-    func moves(in configuration: Configuration) -> [InstanceID: String] {
+    public func moves(in configuration: Configuration) -> [InstanceID: String] {
         guard !entries.isEmpty else { return [:] }
         return configuration.members.reduce(into: [:]) { moves, member in
             guard let instance = member.instance, let entry = entries[instance], entry.isFinal,
@@ -81,7 +88,7 @@ struct AddressBook {
 
     /// Notes an address that a node has given for itself or for this one. A new address is asked soon, and none is new twice, since every
     /// node that is asked has addresses to give, too.
-    mutating func note(_ instance: InstanceID, at address: String) {
+    public mutating func note(_ instance: InstanceID, at address: String) {
         guard hints[instance]?.contains(address) != true else { return }
         hints[instance] = (hints[instance] ?? []).suffix(Self.maximumHints - 1) + [address]
         hasHint = true
@@ -89,12 +96,12 @@ struct AddressBook {
     }
 
     /// True if there is an address to ask although no member is missing.
-    var hasNews: Bool { hasHint || !doubles.isEmpty }
+    public var hasNews: Bool { hasHint || !doubles.isEmpty }
 
     // MARK: Rounds
 
     /// The addresses to ask now; none while a round is under way, or during the pause after it.
-    mutating func beginRound(_ configuration: Configuration, now: Instant) -> [String] {
+    public mutating func beginRound(_ configuration: Configuration, now: Instant) -> [String] {
         guard unanswered.isEmpty, now >= nextRound else { return [] }
         let members = configuration.members.flatMap { member in
             [member.address, address(of: member)] + (member.instance.flatMap { hints[$0] } ?? [])
@@ -110,11 +117,11 @@ struct AddressBook {
     }
 
     /// No member is missing any more.
-    mutating func rest() { rounds = 0 }
+    public mutating func rest() { rounds = 0 }
 
     /// - Parameter answer: `nil` if no node of this cluster answered
     /// - Returns: true if the round is complete
-    mutating func take(_ answer: Answer?, from address: String) -> Bool {
+    public mutating func take(_ answer: Answer?, from address: String) -> Bool {
         guard let place = unanswered.firstIndex(of: address) else { return false }
         unanswered.remove(at: place)
         if let answer { answers.append(answer) }
@@ -124,7 +131,7 @@ struct AddressBook {
     /// Evaluates a complete round.
     /// - Parameter isHeard: true if a member is reached at its known address: then only an address that it gives itself replaces that
     /// - Returns: the answers of instances that run as two nodes: their data directory was copied
-    mutating func conclude(_ configuration: Configuration, isHeard: (Member) -> Bool) -> [Answer] {
+    public mutating func conclude(_ configuration: Configuration, isHeard: (Member) -> Bool) -> [Answer] {
         let before = doubles
         doubles = []
         var copies: [Answer] = []

@@ -1,0 +1,124 @@
+public import Raft
+
+public struct PlacementSettings: Sendable {
+    /// `--leader-placement`
+    public var isEnabled: Bool = true
+    /// `--leader-priority`
+    public var priority: UInt32 = 0
+    /// The time for which another voter must have been the better leader.
+    public var patienceMilliseconds: UInt64 = 30_000
+    /// The time after a transfer, or an attempt at one, in which leadership moves only for space.
+    public var holdMilliseconds: UInt64 = 600_000
+
+    public init() {}
+}
+
+/// Decides when a leader hands over to a voter that is better placed: docs/decisions/0051-leader-placement.md.
+public struct Placement: Sendable {
+    public enum Reason: Sendable {
+        case space, priority, distance
+
+        /// The target's advantage, for the log.
+        public var phrase: String {
+            switch self {
+            case .space: "has space for the archive"
+            case .priority: "has a higher --leader-priority"
+            case .distance: "is nearer to a majority"
+            }
+        }
+    }
+
+    /// Another voter that has responded lately.
+    public struct Voter: Sendable {
+        public let number: Member.Number
+        let condition: MemberCondition
+        /// True if it keeps up with the log, so that it can take over without a pause.
+        public let isReady: Bool
+
+        /// True if it could win an election, and then accept writes.
+        var isAble: Bool { condition.canLead && condition.quorumRoundTripMicroseconds != nil }
+
+        public init(number: Member.Number, condition: MemberCondition, isReady: Bool) {
+            self.number = number
+            self.condition = condition
+            self.isReady = isReady
+        }
+    }
+
+    /// A nearer voter has at most half the round trip, and saves at least this.
+    private static let leastGainMicroseconds: UInt32 = 10_000
+    /// The time between two attempts to hand over for space.
+    private static let spaceRetryMilliseconds: UInt64 = 5_000
+
+    private let settings: PlacementSettings
+    /// The last transfer to this node that a leader has announced, and the term that it would begin.
+    private var announced: (transfer: Ping.Transfer, term: Term) = (.none, 0)
+    /// The term to which the following apply.
+    private var term: Term = 0
+    /// True if an operator has chosen this leader.
+    private var isPinned: Bool = false
+    private var holdEnd: Instant = .zero
+    private var nextSpaceAttempt: Instant = .zero
+    /// Since when each voter has been better than this node. Looked up.
+    private var betterSince: [Member.Number: Instant] = [:]
+
+    public init(_ settings: PlacementSettings) { self.settings = settings }
+
+    /// The leader of `term` is about to hand over to this node.
+    public mutating func noteTransfer(_ transfer: Ping.Transfer, from term: Term) { announced = (transfer, term + 1) }
+
+    /// A voter has closed a connection, so it may have restarted between two pings. Its advantage counts anew.
+    public mutating func noteInterruption(of number: Member.Number) { betterSince[number] = nil }
+
+    /// An operator has asked for the present leader, this node.
+    public mutating func pin(in term: Term, now: Instant) { begin(term, after: .byOperator, now: now) }
+
+    private mutating func begin(_ term: Term, after transfer: Ping.Transfer, now: Instant) {
+        self.term = term
+        isPinned = transfer == .byOperator
+        holdEnd = transfer == .none ? .zero : now.advanced(byMilliseconds: settings.holdMilliseconds)
+        betterSince = [:]
+    }
+
+    /// The voter that this leader should hand over to now, which then counts as attempted.
+    /// - Parameter needsSpace: true if writes are about to fail, since this node cannot archive.
+    public mutating func takeMove(
+        of own: MemberCondition, needsSpace: Bool, in term: Term, to voters: [Voter], quorum: Int, now: Instant
+    ) -> (target: Member.Number, reason: Reason)? {
+        if term != self.term { begin(term, after: announced.term == term ? announced.transfer : .none, now: now) }
+        guard settings.isEnabled else { return nil }
+        let able: [Voter] = voters.filter(\.isAble)
+        if needsSpace, able.count >= quorum, now >= nextSpaceAttempt, let best = Self.best(of: able.filter(\.isReady)) {
+            nextSpaceAttempt = now.advanced(byMilliseconds: Self.spaceRetryMilliseconds)
+            return (best.number, .space)
+        }
+        let better: [Voter] = able.filter { voter in
+            Self.advantage(of: voter.condition, over: own).map { $0 != .distance || !isPinned } ?? false
+        }
+        betterSince = Dictionary(uniqueKeysWithValues: better.map { ($0.number, betterSince[$0.number] ?? now) })
+        // A better voter that is not ready is worth waiting for, since the hold follows.
+        guard now >= holdEnd, !own.isCongested, let best = Self.best(of: better), best.isReady,
+            now.milliseconds(since: betterSince[best.number] ?? now) >= settings.patienceMilliseconds,
+            let reason = Self.advantage(of: best.condition, over: own)
+        else { return nil }
+        holdEnd = now.advanced(byMilliseconds: settings.holdMilliseconds)
+        return (best.number, reason)
+    }
+
+    /// The best leader among voters; of equal ones, the first.
+    public static func best(of voters: [Voter]) -> Voter? {
+        voters.reduce(nil) { (best: Voter?, voter: Voter) -> Voter? in
+            guard let best else { return voter }
+            guard voter.isAble == best.isAble else { return voter.isAble ? voter : best }
+            return advantage(of: voter.condition, over: best.condition) == nil ? best : voter
+        }
+    }
+
+    private static func advantage(of voter: MemberCondition, over other: MemberCondition) -> Reason? {
+        guard voter.priority == other.priority else { return voter.priority > other.priority ? .priority : nil }
+        guard let near = voter.quorumRoundTripMicroseconds, let far = other.quorumRoundTripMicroseconds else {
+            return nil
+        }
+        return near <= far / 2 && far - near >= leastGainMicroseconds ? .distance : nil
+    }
+}
