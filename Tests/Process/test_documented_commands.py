@@ -184,6 +184,8 @@ def test_the_operations_pages_show_real_output(machines, tmp_path, monkeypatch):
     fill = """for n in 1 2; do echo '{"append":[{"data":1}]}' | raftctl session write openai/$n; done\n"""
     type_in(tmp_path, fill + manual.blocks("docs/operations/export.md")[0] + purge)
     machines.nodes[2].kill()
+    # The leader's row has no round trip.
+    type_until_shown(tmp_path, "raftctl transfer db1")
     type_until_shown(tmp_path, status, 'raftctl() { command raftctl "$@" || test $? = 1; }')
 
 
