@@ -7,7 +7,7 @@ extension Simulation {
     /// - Parameter scale: see ``SimulatedLinks/scale``.
     public func useLinks(scale: Int) -> SimulatedLinks {
         let links: SimulatedLinks = SimulatedLinks(nodes: nodes.count, scale: scale)
-        network.links = links
+        self.links = links
         step(links)
         return links
     }

@@ -18,7 +18,7 @@ extension Simulation {
         let opened = SimulatedNetwork.Exchange(
             sender: node.place, boot: node.boot, recipient: recipient, context: context, channel: channel)
         let exchange = network.open(opened)
-        if let links = network.links { return links.send(request, as: opened, id: exchange, now: now, using: &random) }
+        if let links { return links.send(request, as: opened, id: exchange, now: now, using: &random) }
         let timeout = now.advanced(byMicroseconds: network.settings.timeoutMicroseconds)
         queue.add(.failure(.lost(reason: "no answer in time"), exchange: exchange), at: timeout)
         if network.losesRequest?(request, node.place, recipient) == true { return }
@@ -77,7 +77,7 @@ extension Simulation {
         check(response, survives: { try PeerCodec.decodeResponse(PeerCodec.encode($0)) })
         guard let taken = network.take(token) else { return fail(Violation("request \(token) was answered twice")) }
         guard let exchange = network.exchange(taken.exchange) else { return }
-        if let links = network.links { return links.reply(response, to: taken.exchange, now: now, using: &random) }
+        if let links { return links.reply(response, to: taken.exchange, now: now, using: &random) }
         if network.losesAnswer?(response, exchange.recipient, exchange.sender) == true { return }
         let time = network.arrival(
             from: taken.recipient, to: exchange.sender, exchange.channel, lossRate: network.settings.answerLossRate,

@@ -26,6 +26,8 @@ public final class Simulation {
     public internal(set) var now = Instant(nanoseconds: 1_000_000_000)
     public let nodes: [SimulatedNode]
     public var network: SimulatedNetwork
+    /// Replaces the delays and losses of `network`.
+    var links: SimulatedLinks?
     public internal(set) var violation: Violation?
     /// Changes with everything that happens: two runs with the same hash went the same way.
     public internal(set) var traceHash: UInt64 = 0xCBF2_9CE4_8422_2325

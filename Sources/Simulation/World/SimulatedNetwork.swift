@@ -25,8 +25,6 @@ public struct SimulatedNetwork {
     public var losesAnswer: ((PeerResponse, _ sender: Int, _ recipient: Int) -> Bool)?
     /// The number of messages that came before one sent earlier over the same channel.
     private(set) var overtakings = 0
-    /// Replaces the delays and losses of `settings`.
-    var links: SimulatedLinks?
     private let nodes: Int
     /// The number of cuts of the link from a node to another, in that direction.
     private var cuts: [Int]
