@@ -59,6 +59,7 @@ let package = Package(
             name: "Chunks", dependencies: ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics"],
             swiftSettings: pure),
         .target(name: "Links", dependencies: ["Bytes", "Raft", "StateMachine"], swiftSettings: pure),
+        .target(name: "Members", dependencies: ["Bytes", "Raft", "Diagnostics"], swiftSettings: pure),
         .target(name: "Replica", dependencies: ["Bytes", "Raft", "Etcd", "StateMachine"], swiftSettings: pure),
         .target(name: "HTTP", dependencies: ["Bytes"], swiftSettings: pure),
         // The operator's page, as bytes.
@@ -213,7 +214,7 @@ func dependencyNames(of target: Target) -> [String] {
 
 // `Replica` re-exports these, and SwiftPM rebuilds a target only when a direct dependency changes.
 for target in package.targets where target.name == "Replica" || dependencyNames(of: target).contains("Replica") {
-    target.dependencies += ["Chunks", "Links", "ReplicaTypes", "Diagnostics"]
+    target.dependencies += ["Chunks", "Links", "Members", "ReplicaTypes", "Diagnostics"]
 }
 
 /// The targets that are not on the path of a request. `scripts/build` does not optimize them.
@@ -221,7 +222,9 @@ let cold: Set<String> = ["raftctl", "Backups", "Startup", "Diagnostics"]
 
 /// The targets in which simulations spend their time. Debug builds optimize them too, with all checks;
 /// `-Xswiftc -Onone` overrides that for a debugger (docs/decisions/0032-build-time.md).
-let simulated: Set<String> = ["Bytes", "Raft", "StateMachine", "Chunks", "Links", "Replica", "History", "Simulation"]
+let simulated: Set<String> = [
+    "Bytes", "Raft", "StateMachine", "Chunks", "Links", "Members", "Replica", "History", "Simulation",
+]
 
 for target in package.targets where target.swiftSettings != nil && !target.isTest {
     if simulated.contains(target.name) {

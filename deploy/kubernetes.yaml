@@ -58,10 +58,14 @@ spec:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: DOMAIN, value: "raftd-peers.$(NAMESPACE).svc"}
+            # Variables, not flags: release 0.6 ignores them, so a rollback needs only the old image.
+            - {name: RAFTD_AUTO_JOIN, value: "true"}
+            - {name: RAFTD_REPLACE_AFTER, value: 1m}
           args:
             - --node-id=$(POD)
             - --cluster-host=0.0.0.0
             - --advertise-addr=$(POD).$(DOMAIN):7001
+            # The first three pods, also after scaling up.
             - --peers=raftd-0@raftd-0.$(DOMAIN):7001,raftd-1@raftd-1.$(DOMAIN):7001,raftd-2@raftd-2.$(DOMAIN):7001
             - --session-db-path=/var/lib/raftd/data
             - --drain-wait=5000

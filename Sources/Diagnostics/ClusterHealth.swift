@@ -41,11 +41,19 @@ public struct ClusterHealth {
         let own = MemberReport(node)
         let found = answers.map { $0.flatMap(MemberReport.init(reading:)) }
         let otherClusters = found.map { $0?.clusterID.flatMap { $0 == own.clusterID ? nil : $0 } }
-        strangers = zip(node.status.peers, otherClusters).compactMap { peer, cluster in
-            cluster.map { .foreign(peer.name, cluster: $0) }
+        strangers = zip(node.status.peers, zip(otherClusters, found)).compactMap { peer, other in
+            guard let cluster = other.0 else { return nil }
+            let isSuspended: Bool = other.1?.document["suspended"] == .bool(true)
+            return isSuspended ? Trouble.suspended(peer.name).degraded : .foreign(peer.name, cluster: cluster)
         }
-        let answers = zip(answers, otherClusters).map { $1 == nil ? $0 : nil }
-        let answered = zip(found, otherClusters).map { $1 == nil ? $0 : nil }
+        // After a change of addresses, another member may respond in a peer's place.
+        let isGenuine: [Bool] = found.indices.map { place in
+            let responder = found[place]?.document["node_id"]?.string.flatMap(node.status.configuration.member(named:))
+            return otherClusters[place] == nil
+                && (responder?.name ?? node.status.peers[place].name) == node.status.peers[place].name
+        }
+        let answers = zip(answers, isGenuine).map { $1 ? $0 : nil }
+        let answered = zip(found, isGenuine).map { $1 ? $0 : nil }
         let reports = [own] + answered.compactMap(\.self)
         let leader = reports.filter { $0.role == "leader" }.max { $0.number("term") < $1.number("term") }
         let configuration = node.status.configuration
@@ -100,7 +108,8 @@ public struct ClusterHealth {
 
     /// The worst first.
     var troubles: [Trouble] {
-        var found = (isMember ? strangers : []) + [membersTrouble].compactMap(\.self)
+        if node.status.isSuspended { return [.suspended(node.status.nodeID)] }
+        var found = (isMember ? strangers : []) + membersTroubles
         let leader = leaderReport
         for member in members where member.isVoter && !member.isSilent {
             let (lag, bytes) = (member.report.flatMap(lag) ?? 0, leader?.lagBytes(of: member.name))
@@ -115,23 +124,39 @@ public struct ClusterHealth {
         return found.filter { $0.severity == .critical } + found.filter { $0.severity != .critical }
     }
 
-    private var membersTrouble: Trouble? {
+    private var membersTroubles: [Trouble] {
         let silent = members.filter(\.isSilent)
+        let silentVoters: [String] = silent.filter(\.isVoter).map(\.name)
         guard isMember else {
             let cure = node.status.isRemoved ? "Query another node" : "Check its log to see what it is waiting for"
-            return Trouble(.critical, "\(node.status.reason).", cure: cure)
+            return [Trouble(.critical, "\(node.status.reason).", cure: cure)]
         }
         guard let leaderID else {
-            return .noLeader(heardBy: node.status.nodeID, silent: silent.filter(\.isVoter).map(\.name))
+            let empty: [String] = silent.filter { $0.isVoter && hasEmptyDisk($0) }.map(\.name)
+            let unreachable: [String] = silentVoters.filter { !empty.contains($0) }
+            let explanation: [Trouble] = empty.isEmpty ? [] : [.emptyDisks(withoutMajority: empty)]
+            guard empty.isEmpty || !unreachable.isEmpty else { return explanation }
+            return [.noLeader(heardBy: node.status.nodeID, silent: unreachable)] + explanation
         }
-        guard !silent.isEmpty else { return nil }
+        guard !silent.isEmpty else { return [] }
         guard members.count(where: { $0.isVoter && !$0.isSilent }) >= node.status.configuration.quorum else {
-            return .noMajority(for: leaderID, silent: silent.filter(\.isVoter).map(\.name))
+            return [.noMajority(for: leaderID, silent: silentVoters)]
         }
-        if silent.count == 1, isCutOff(silent[0]) { return .cutOff(silent[0].name, leader: leaderID) }
-        let vacant = silent.filter { node.status.configuration.member(named: $0.name)?.instance == nil }
-        if vacant.count == silent.count { return .vacant(vacant.map(\.name), outlook: outlook) }
-        return .silent(silent.map(\.name), outlook: outlook)
+        if silent.count == 1, isCutOff(silent[0]) { return [.cutOff(silent[0].name, leader: leaderID)] }
+        let diagnoses: [Trouble] = silent.compactMap { leaderReport?.diagnosis(of: $0.name)?.adding(outlook) }
+        let others: [String] = silent.map(\.name).filter {
+            leaderReport?.diagnosis(of: $0) == nil && !strangers.contains(Trouble.suspended($0).degraded)
+        }
+        guard !others.isEmpty else { return diagnoses }
+        let areVacant: Bool = others.allSatisfy { node.status.configuration.member(named: $0)?.instance == nil }
+        return [areVacant ? .vacant(others, outlook: outlook) : .silent(others, outlook: outlook)] + diagnoses
+    }
+
+    private func hasEmptyDisk(_ member: Member) -> Bool {
+        guard let report = member.report, node.status.configuration.member(named: member.name)?.instance != nil else {
+            return false
+        }
+        return report.clusterID == nil && report.role != "starting" && report.document["node_id"]?.string == member.name
     }
 
     /// True if a member that the leader does not hear has no leader, although it exchanges pings with a follower.
@@ -201,7 +226,7 @@ public struct ClusterHealth {
     var verdict: String {
         let links: String = saturatedLinks.map { " The link between \($0) and \($1) is saturated." }.joined()
         guard let worst = troubles.first else { return "Healthy. \(tolerated)\(links)" }
-        let duration = worst == membersTrouble ? silenceDuration.map { " for \($0)" } ?? "" : ""
+        let duration = worst == membersTroubles.first ? silenceDuration.map { " for \($0)" } ?? "" : ""
         return "\(worst.severity.rawValue.uppercased())\(duration): \(worst.message)\(links)"
     }
 

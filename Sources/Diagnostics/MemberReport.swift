@@ -38,6 +38,9 @@ public struct MemberReport {
         document["purge_obstacle"] = status.purge.obstacle.map { .string($0) }
         document["purge_pack_obstacle"] = status.purge.packObstacle.map { .string($0) }
         document["purge_leftovers"] = .array(status.purge.leftovers.map { .string($0) })
+        let unrecorded = status.purge.unrecordedDisks.filter { !status.configuration.isMember($0.identity.instance) }
+        document["unrecorded_disks"] = .array(unrecorded.map { PurgeStatus.document(ofDisk: $0, removedAt: $1) })
+        document["suspended"] = .bool(status.isSuspended)
         document["term"] = JSONValue(status.term)
         document["leader_id"] = status.leaderID.map { .string($0) } ?? .null
         document["commit_index"] = JSONValue(status.commitIndex)
@@ -51,6 +54,9 @@ public struct MemberReport {
             var lagging = JSONObject()
             for peer in status.peers { if let bytes = peer.lagBytes { lagging[peer.name] = JSONValue(bytes) } }
             document["lagging"] = .object(lagging)
+            var diagnoses: JSONObject = JSONObject()
+            for peer in status.peers { diagnoses[peer.name] = peer.diagnosis?.document }
+            document["diagnoses"] = .object(diagnoses)
         }
         if let redundancy = status.redundancy { document["redundancy"] = redundancy.document }
         document["troubles"] = .array(figures.troubles.map(\.document))
@@ -114,6 +120,9 @@ public struct MemberReport {
 
     /// About the bytes of the log that another member lacks, if this member leads and they are many; else nil.
     func lagBytes(of name: String) -> UInt64? { document["lagging"]?.object?[name]?.uint64 }
+
+    /// See ``PeerStatus/diagnosis``.
+    func diagnosis(of name: String) -> Trouble? { document["diagnoses"]?.object?[name].flatMap(Trouble.init) }
 
     /// The seconds since this member has heard another one; nil if it has not since its start.
     func silence(of name: String) -> Double? { document["heard"]?.object?[name]?.double }

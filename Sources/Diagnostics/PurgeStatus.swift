@@ -1,5 +1,5 @@
 public import Bytes
-import Raft
+public import Raft
 import StateMachine
 
 /// The progress of a purge on one node.
@@ -11,7 +11,17 @@ public struct PurgeStatus: Sendable {
     /// On the leader, the reason why packs still have deleted entries.
     public var packObstacle: String?
 
+    /// The disks that this node has removed automatically before disk format 9, with Unix times in milliseconds.
+    public var unrecordedDisks: [(identity: Identity, timestamp: UInt64)] = []
+
     public init() {}
+
+    static func document(ofDisk identity: Identity, removedAt timestamp: UInt64) -> JSONValue {
+        [
+            "node_id": .string(identity.nodeID), "instance_id": .string(identity.instance.description),
+            "removed": .string(UTCTime.text(milliseconds: timestamp)),
+        ]
+    }
 }
 
 extension ClusterHealth {
@@ -32,9 +42,18 @@ extension ClusterHealth {
                 "leftovers": isDone || !hasRun ? [] : report?.document["purge_leftovers"] ?? [],
             ]
         }
+        var disks: [JSONValue] = status.removedDisks.outside(status.configuration).map {
+            PurgeStatus.document(ofDisk: $0.identity, removedAt: $0.timestamp)
+        }
+        for disk in status.configuration.members.flatMap({
+            report(of: $0.name)?.document["unrecorded_disks"]?.array ?? []
+        })
+        where !disks.contains(where: { $0.object?["instance_id"] == disk.object?["instance_id"] }) {
+            disks.append(disk)
+        }
         return [
             "index": JSONValue(index), "done": .bool(pending.isEmpty), "blocked": .bool(blocked != nil),
-            "members": .array(rows),
+            "members": .array(rows), "removed_disks": .array(disks),
         ]
     }
 

@@ -26,6 +26,8 @@ public struct Redundancy: Sendable, Equatable {
     public var faultTolerance: Int = 0
     /// The voters that can acknowledge writes, minus a majority. Negative if they are too few.
     public var spareVoters: Int = 0
+    /// The voters that can acknowledge writes and have all contents. Known only at the leader.
+    public var completeVoters: Int = 0
     /// By voter name.
     public var shortfalls: [String: Shortfall] = [:]
 

@@ -54,7 +54,10 @@ public struct ReplicaStatus: Sendable {
     public var spaceAlarms: [UInt64] = []
     public var backups: BackupState = BackupState()
     public var purges: PurgeState = PurgeState()
+    /// True if this node belongs to a second cluster, and serves nothing.
+    public var isSuspended: Bool = false
     public var purge: PurgeStatus = PurgeStatus()
+    public var removedDisks: RemovedDisks = RemovedDisks()
 
     public init(
         nodeID: String, role: Raft.Role, term: Term, leaderID: String?, commitIndex: LogIndex, lastApplied: LogIndex,
@@ -105,6 +108,8 @@ public struct PeerStatus: Sendable {
     public var isSaturated: Bool = false
     /// True if it responds to pings, and has had no leader for ``leaderlessMilliseconds``.
     public var isLeaderless: Bool = false
+    /// The leader's explanation of its silence, if there is a better one than that it is unreachable.
+    public var diagnosis: Trouble?
 
     public init(
         name: String, address: String, silentMilliseconds: UInt64?, isSilent: Bool?, lag: UInt64?,

@@ -1,17 +1,21 @@
+import Raft
+
 extension Trouble {
-    /// A member has lost its disk, and has acknowledged writes in a cluster of its own since.
-    /// - Parameter file: the name of the file that marks its data directory.
-    public static func suspended(_ name: String, file: String) -> Trouble {
+    /// A member has lost its disk and formed a second cluster, to which this node belongs.
+    public static func suspended(_ name: String) -> Trouble {
         Trouble(
             .critical,
             """
-            \(name) is a member of another cluster, and has started a cluster of its own after its data directory was \
+            \(name) is in a second cluster, which a member of another cluster started after its data directory was \
             lost. It serves nothing, and keeps the writes that it has acknowledged since.
             """,
             cure: """
-                To rejoin, stop it, move its data directory away, start it with --join, and run raftctl replace \
-                \(name) against another member. To read those writes, delete the file \(file) in that directory, and \
-                start it at another --cluster-port
+                To rejoin, stop it, move its data directory away, and start it with --join; if it was a member, run \
+                raftctl replace \(name) against another member. The file \(SuspensionFile.path) marks the directory; to read its \
+                writes, see docs/reference/cluster.md, "A suspended node"
                 """)
     }
+
+    /// This problem as the real cluster reports it, which keeps serving.
+    var degraded: Trouble { Trouble(.degraded, message, cure: cure) }
 }

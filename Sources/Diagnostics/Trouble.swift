@@ -59,7 +59,7 @@ extension Trouble {
         )
     }
 
-    private static func suffix(_ outlook: WriteOutlook?) -> String { outlook.map { " \($0.sentence)" } ?? "" }
+    static func suffix(_ outlook: WriteOutlook?) -> String { outlook.map { " \($0.sentence)" } ?? "" }
 
     /// A leader that is about to step down.
     /// - Parameter silent: the voters that it does not reach, so many that no majority is left.
@@ -312,7 +312,7 @@ extension Trouble {
     }
 
     /// `a`, `a and b`, or `a, b and c`.
-    private static func list(_ names: [String]) -> String {
+    static func list(_ names: [String]) -> String {
         guard let last = names.last, names.count > 1 else { return names.first ?? "" }
         return "\(names.dropLast().joined(separator: ", ")) and \(last)"
     }

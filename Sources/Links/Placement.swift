@@ -52,7 +52,7 @@ public struct Placement: Sendable {
 
     private let settings: PlacementSettings
     /// The last transfer to this node that a leader has announced, and the term that it would begin.
-    private var announced: (transfer: Ping.Transfer, term: Term) = (.none, 0)
+    private var announced: (transfer: Ping.Handover, term: Term) = (.none, 0)
     /// The term to which the following apply.
     private var term: Term = 0
     /// True if an operator has chosen this leader.
@@ -65,7 +65,7 @@ public struct Placement: Sendable {
     public init(_ settings: PlacementSettings) { self.settings = settings }
 
     /// The leader of `term` is about to hand over to this node.
-    public mutating func noteTransfer(_ transfer: Ping.Transfer, from term: Term) { announced = (transfer, term + 1) }
+    public mutating func noteTransfer(_ transfer: Ping.Handover, from term: Term) { announced = (transfer, term + 1) }
 
     /// A voter has closed a connection, so it may have restarted between two pings. Its advantage counts anew.
     public mutating func noteInterruption(of number: Member.Number) { betterSince[number] = nil }
@@ -73,7 +73,7 @@ public struct Placement: Sendable {
     /// An operator has asked for the present leader, this node.
     public mutating func pin(in term: Term, now: Instant) { begin(term, after: .byOperator, now: now) }
 
-    private mutating func begin(_ term: Term, after transfer: Ping.Transfer, now: Instant) {
+    private mutating func begin(_ term: Term, after transfer: Ping.Handover, now: Instant) {
         self.term = term
         isPinned = transfer == .byOperator
         holdEnd = transfer == .none ? .zero : now.advanced(byMilliseconds: settings.holdMilliseconds)

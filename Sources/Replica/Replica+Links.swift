@@ -18,25 +18,35 @@ extension Replica {
     }
 
     /// Once a turn. Heartbeats and election timeouts cause enough turns.
-    func driveLinks(now: Instant) {
+    func driveLinks(now: Instant, wallClock: UInt64) {
         guard now >= links.nextUpdate else { return }
         links.update(raft, now: now)
         if links.roundTrips != raft.roundTrips { raft.step(.roundTrips(links.roundTrips), now: now) }
         guard !admission.isRemoved, !isStopping, links.takePingRound(now: now) else { return }
+        guard takeover.state != .suspended else { return suspendCompanions() }
         for member in raft.configuration.members { ping(member, now: now) }
+        driveHealing(now: now, wallClock: wallClock)
         drivePlacement(now: now)
     }
 
-    func ping(_ member: Member, announcing transfer: Ping.Transfer = .none, now: Instant) {
-        guard let instance = member.instance, instance != identity.instance, runs(.withPings, instance) else { return }
+    func ping(_ member: Member, announcing transfer: Ping.Handover = .none, now: Instant) {
+        guard let instance = member.instance, instance != identity.instance else { return }
+        // Without a leader it also asks those that may run an older release, since it may have been removed.
+        let isKnown: Bool = runs(.withPings, instance)
+        guard isKnown || raft.leader == nil && stateMachine.attributes(of: instance) != nil else { return }
+        let own: Member.Number = raft.committedNumber ?? 0
         let request: PeerRequest = PeerRequest(
-            header: raft.header(for: instance), body: .ping(Ping(transfer: transfer)))
-        effects.append(.send(request, to: address(of: member), .control, .ping(instance, sentAt: now)))
+            header: raft.header(for: instance), body: .ping(Ping(transfer: transfer, member: own)))
+        effects.append(
+            .send(
+                request, to: address(of: member), isKnown ? .control : .administration,
+                .ping(instance, from: own, sentAt: now)))
     }
 
     /// - Parameter response: `nil` if there was none.
     func pingEnded(of instance: InstanceID, _ response: PeerResponse?, sentAt: Instant, now: Instant) {
         guard let member = raft.configuration.member(of: instance) else { return }
+        if let response { noteResponder(response, at: member, now: now) }
         let condition: MemberCondition? = if case .ping(let condition) = response?.body { condition } else { nil }
         if links.pingEnded(of: instance, condition, sentAt: sentAt, now: now) { ping(member, now: now) }
     }

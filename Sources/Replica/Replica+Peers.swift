@@ -8,6 +8,10 @@ extension Replica {
         if case .invite(let invitation) = request.body {
             return handle(invitation, header: request.header, token: token)
         }
+        if case .suspend(let order) = request.body { return handle(order, header: request.header, token: token) }
+        if takeover.state == .suspended || isMistakenForMember(by: request.header) {
+            return refuse(.otherCluster, request, token: token)
+        }
         if isForeign(request.header) || takeover.isDiscarding {
             // An invitation follows.
             if !takeover.isDiscarding, objection(toJoining: request.header.clusterID) != nil {
@@ -21,7 +25,7 @@ extension Replica {
             reachability.heard(address(of: member), now: now)
         }
         switch request.body {
-        case .invite, .ping: break
+        case .invite, .ping, .suspend: break
         case .hello(let hello):
             if raft.isFormed { noteAddresses(in: hello, from: request.header.sender) }
             reply(.hello(answer(hello, request.header)), to: request.header, token: token)
@@ -60,6 +64,9 @@ extension Replica {
     }
 
     private func answer(_ ping: Ping, _ request: PeerRequest, token: UInt64, now: Instant) {
+        let sender: InstanceID = request.header.sender.instance
+        if raft.hasRemoved(sender, numbered: ping.member) { return refuse(.removed, request, token: token) }
+        if let member = raft.configuration.member(of: sender) { membership.healer.sightings.noteAlive(member.number) }
         if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
         if ping.transfer != .none {
             leadershipTransfer.placement.noteTransfer(ping.transfer, from: request.header.term)
@@ -148,17 +155,26 @@ extension Replica {
         if case .dial(let number) = context { return dialAnswered(number, response, now: now) }
         if case .invite(let number) = context { return invitationAnswered(number, response, now: now) }
         if case .reminder = context { return }
-        if case .ping(let instance, let time) = context {
+        if case .ping(let instance, let number, let time) = context {
+            if response.body == .refused(.removed) {
+                raft.step(.dismissed(number), now: now)
+                admission.basis = nil
+            }
             return pingEnded(of: instance, response, sentAt: time, now: now)
         }
-        if case .refused(.otherCluster) = response.body, case .consensus(let member) = context {
-            remindIfMember(member, response.header, now: now)
+        if case .refused(let refusal) = response.body, case .consensus(let number) = context,
+            let member = raft.configuration[number]
+        {
+            noteResponder(response, at: member, now: now)
+            if refusal == .otherCluster { remindIfMember(member, response.header, now: now) }
         }
         if case .greeting(let address) = context { return greetingAnswered(response.header, at: address) }
         if case .refused(.wiped) = response.body { reportWiped(to: response.header.sender) }
         guard !isForeign(response.header) else {
+            let remedy: String = raft.isFormed || takeover.inviter == .none ? "" : " (to join it, restart with --join)"
             return sendFailed(
-                context, .notSent(reason: "belongs to another cluster, \(response.header.clusterID)"), now: now)
+                context, .notSent(reason: "belongs to another cluster, \(response.header.clusterID)\(remedy)"), now: now
+            )
         }
         if isFromWipedMember(response), let address = address(of: context) {
             reachability.failed(address, "responds with another data directory", now: now)
@@ -197,7 +213,7 @@ extension Replica {
         if let address = address(of: context) { reachability.failed(address, failure.reason, now: now) }
         switch context {
         case .consensus(let member): raft.step(.requestFailed(member), now: now)
-        case .ping(let instance, let time): pingEnded(of: instance, nil, sentAt: time, now: now)
+        case .ping(let instance, _, let time): pingEnded(of: instance, nil, sentAt: time, now: now)
         case .append(let member):
             // One that was sent and not answered in time may be with a slow disk.
             if case .notSent(let reason) = failure { confirmation.logFailures[member] = reason }
@@ -210,7 +226,7 @@ extension Replica {
             readIndexFailed(round: round, now: now)
         case .greeting(let address): greetingAnswered(nil, at: address)
         case .namesake(let address): namesakeAnswered(nil, at: address, now: now)
-        case .hello(let address): formation?.failed(address, failure)
+        case .hello(let address): formation?.failed(address, reason: failure.reason)
         case .knock: joinAnswered(.unreachable(reason: failure.reason), now: now)
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)

@@ -17,7 +17,7 @@ extension Replica {
     /// The troubles of this node, and, if it leads, of the cluster.
     public var troubles: [Trouble] {
         var troubles = comparisonStatus.troubles
-        if takeover.state == .suspended { troubles.append(.suspended(identity.nodeID, file: SuspensionFile.path)) }
+        if takeover.state == .suspended { troubles.append(.suspended(identity.nodeID)) }
         switch storageState {
         case .healthy: break
         case .full: troubles.append(.diskFull(identity.nodeID))
@@ -73,7 +73,10 @@ extension Replica {
         status.spaceAlarms = stateMachine.etcdAlarms.map(\.memberID)
         status.backups = stateMachine.backups
         status.purges = stateMachine.purges
+        status.isSuspended = takeover.state == .suspended
+        status.removedDisks = stateMachine.removedDisks
         status.purge = purge.status
+        status.purge.unrecordedDisks = membership.healer.unrecorded
         status.purge.packObstacle = purge.packs.obstacle
         return status
     }

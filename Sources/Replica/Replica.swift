@@ -122,8 +122,10 @@ public final class Replica {
         recordedConfiguration = .none
         recordedCluster = start.recordedCluster
         formerCluster = start.formerCluster
+        // `--join` overrides an invitation, since the inviting cluster may be gone.
+        let inviter: String? = settings.join == nil ? start.inviter : nil
         takeover = Takeover(
-            state: start.isSuspended ? .suspended : start.inviter == nil ? .none : .invited(start.formerCluster),
+            state: start.isSuspended ? .suspended : inviter == nil ? .none : .invited(start.formerCluster),
             hasData: start.hasData, formationStart: now.advanced(byMilliseconds: settings.loneStartMilliseconds))
         reported.term = start.hardState.currentTerm
         let mayForm = start.formerCluster == .none
@@ -131,7 +133,7 @@ public final class Replica {
             clusterJoin = ClusterJoin(
                 settings.join, peers: start.formation.peers.map(\.address), seed: seed ^ 0x6A6F_696E)
             clusterJoin?.hasMetCluster = !mayForm
-            if let inviter = start.inviter { clusterJoin?.prefer(inviter) }
+            if let inviter { clusterJoin?.prefer(inviter) }
             if mayForm, !start.formation.peers.isEmpty { formation = FormationDriver(start.formation) }
         } else if !raft.isFormed {
             formation = FormationDriver(start.formation.listing(raft.configuration))
@@ -140,7 +142,7 @@ public final class Replica {
         reportExceededMaxFormat()
         if let warning = settings.purge.warning { report(.warning, warning) }
         if let suspension { report(.error, suspension) }
-        if settings.join != nil, raft.configuration.members.count == 1 {
+        if settings.join != nil, raft.configuration.members.map(\.instance) == [identity.instance] {
             report(
                 .warning,
                 "--join has no effect: this directory belongs to cluster \(raft.clusterID), which has no other member"
@@ -192,7 +194,7 @@ public final class Replica {
         needsFlush = false
         budget?.begin("replication")
         watchStorage(now: now)
-        driveLinks(now: now)
+        driveLinks(now: now, wallClock: wallClock)
         noteCorruptMembers(now: now)
         noteLaggingMembers(now: now)
         driveConfirmation(now: now)

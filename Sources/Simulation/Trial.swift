@@ -53,6 +53,8 @@ public struct Trial {
         settings.replica.contents.maxSize = random.pick([20 << 12, .max, .max])
         (settings.replica.contents.inlineBytes, settings.replica.contents.scrubPauseMilliseconds) = (64, 300)
         settings.replica.contents.uploadTimeoutMilliseconds = 5_000
+        settings.replica.healing.replacementMilliseconds = 1_000
+        if seed % 4 >= 2 { settings.replica.healing.learnerExpiryMilliseconds = 1_000 }
         settings.replica.purge.delayMilliseconds = 1_000
         if seed % 7 == 3 { settings.replica.purge.deadlineMilliseconds = 12_000 }
         if seed % 7 == 4 { settings.replica.purge.defaultDeadlineMilliseconds = 12_000 }

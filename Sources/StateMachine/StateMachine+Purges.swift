@@ -18,6 +18,7 @@ extension StateMachine {
                 purge(includingHistory: includesHistory || purges.isRequested, isPartial: isPartial)
             }
         case .report(let instance, let progress): purges.report(progress, of: instance, in: configuration)
+        case .noteRemoval(let identity): removedDisks.add(identity, timestamp: lastTimestamp)
         }
         return .noted
     }

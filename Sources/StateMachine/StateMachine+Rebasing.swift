@@ -27,15 +27,17 @@ extension StateMachine {
         state.alarms = EtcdAlarms()
         state.backups = BackupState()
         state.purges = PurgeState(at: purges.mark)
+        state.removedDisks = RemovedDisks()
         return state
     }
 
-    /// This state for a backup that release 0.6 can read. It lacks the ``ChangeOrder``, and archived stages,
-    /// which a restore would drop.
+    /// This state for a backup that release 0.6 can read. It lacks the ``ChangeOrder``, and archived stages and
+    /// ``RemovedDisks``, which a restore would drop.
     public var inFormat8: StateMachine {
         var state: StateMachine = self
         state.logContents = min(logContents, .format8)
         state.changeOrder = ChangeOrder()
+        state.removedDisks = RemovedDisks()
         state.sessionStages.removeAll(onlyArchived: true, archive: &state.sessionLogs.archive)
         return state
     }

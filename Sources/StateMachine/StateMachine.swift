@@ -54,6 +54,7 @@ public struct StateMachine: Sendable {
     public internal(set) var backups: BackupState = BackupState()
     public internal(set) var settings: PublishedSettings = PublishedSettings()
     public internal(set) var purges: PurgeState = PurgeState()
+    public internal(set) var removedDisks: RemovedDisks = RemovedDisks()
     /// The contents that the log may have, as far as it has told that.
     public internal(set) var logContents = FormatFile.LogContents.first
 
@@ -106,6 +107,7 @@ extension StateMachine {
         case sessionStages = 22
         case purges = 23
         case changeOrder = 24
+        case removedDisks = 25
     }
 
     /// About how many bytes of memory a part takes: a sum over what is there, the same on every node.
@@ -124,7 +126,7 @@ extension StateMachine {
         case .mcpSessions: mcpSessions.bytes
         case .tokens: tokens.bytes
         case .leases: leases.bytes
-        case .logContents, .alarms, .backups, .settings, .purges, .changeOrder: 0
+        case .logContents, .alarms, .backups, .settings, .purges, .changeOrder, .removedDisks: 0
         case .keyLives: 0  // Counted with their keys.
         case .keyRevisions: history.revisions.bytes
         case .heapContents: contents.bytes
@@ -156,6 +158,7 @@ extension StateMachine {
         case .settings: settings.hash
         case .purges: purges.hash
         case .changeOrder: changeOrder.hash
+        case .removedDisks: removedDisks.hash
         }
     }
 
@@ -173,7 +176,7 @@ extension StateMachine {
         case .resourceChanges: [history.resources.count]
         case .mcpSessions: [mcpSessions.count]
         case .tokens, .leases, .logContents, .heapContents, .keyLives, .keyRevisions, .alarms, .backups, .settings,
-            .sessionStages, .purges, .changeOrder:
+            .sessionStages, .purges, .changeOrder, .removedDisks:
             []
         }
     }
@@ -212,6 +215,9 @@ extension StateMachine {
             return true
         case .changeOrder:
             changeOrder.encode(into: &writer)
+            return true
+        case .removedDisks:
+            removedDisks.encode(into: &writer)
             return true
         case .settings:
             settings.encode(into: &writer)

@@ -12,7 +12,10 @@ import Testing
         "Diagnostics": ["Bytes", "Raft", "StateMachine"],
         "Chunks": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics"],
         "Links": ["Bytes", "Raft", "StateMachine"],
-        "Replica": ["Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Links"],
+        "Members": ["Bytes", "Raft", "Diagnostics"],
+        "Replica": [
+            "Bytes", "Raft", "Etcd", "StateMachine", "ReplicaTypes", "Diagnostics", "Chunks", "Links", "Members",
+        ],
         "HTTP": ["Bytes"],
         "Page": [],
         "API": ["Bytes", "Raft", "StateMachine", "ReplicaTypes", "Diagnostics", "HTTP", "Page", "Etcd"],

@@ -42,6 +42,17 @@ struct PurgeTests {
         try runPurge()
     }
 
+    @Test mutating func theNewestRemovedDisksSurviveASnapshot() throws {
+        state.run(.upgrade(to: .format9))
+        let disks = (0...RemovedDisks.maximumCount).map {
+            Identity(nodeID: "n\($0)", instance: InstanceID(high: 1, low: UInt64($0)))
+        }
+        for disk in disks + [disks[9]] { state.run(.purge(.noteRemoval(disk))) }
+        let kept = try state.restored().removedDisks.outside(.none).map(\.identity)
+        #expect(kept == disks.dropFirst().filter { $0 != disks[9] } + [disks[9]])
+        #expect(state.inFormat8.removedDisks.outside(.none).isEmpty)
+    }
+
     @Test(
         "A purge empties all histories, the newest revision included, and keeps etcd's revision",
         arguments: [false, true])

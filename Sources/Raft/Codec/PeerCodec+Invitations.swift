@@ -1,8 +1,9 @@
 import Bytes
 
-/// The bodies of an invitation and its response:
+/// The bodies of an invitation, of a request to suspend, and of the response to either:
 ///
 ///       15 Invite  address (text), recipient's term (8), is member (1)
+///       17 Suspend is a claim (1); if so, is certain (1) and the members, as peers
 ///     0x8F Invite  accepted (1), then the reason (text) if it was not
 extension PeerCodec {
     static func append(_ invitation: Invitation, to writer: inout ByteWriter) {
@@ -15,6 +16,19 @@ extension PeerCodec {
         let address = try reader.text("address", maximum: maximumAddressSize)
         let term = try reader.uint64("recipient's term")
         return Invitation(address: address, recipientTerm: term, isMember: try reader.boolean("member"))
+    }
+
+    static func append(_ request: SuspensionRequest, to writer: inout ByteWriter) {
+        writer.append(request != .companion)
+        guard case .claim(let members, let isCertain) = request else { return }
+        writer.append(isCertain)
+        append(members, to: &writer)
+    }
+
+    static func readSuspensionRequest(from reader: inout FieldReader) throws(Failure) -> SuspensionRequest {
+        guard try reader.boolean("claim") else { return .companion }
+        let isCertain: Bool = try reader.boolean("certain")
+        return .claim(members: try readPeers(from: &reader), isCertain: isCertain)
     }
 
     static func append(_ response: InvitationResponse, to writer: inout ByteWriter) {

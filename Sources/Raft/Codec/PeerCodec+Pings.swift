@@ -2,7 +2,7 @@ import Bytes
 
 /// The bodies of a ping and its response:
 ///
-///       16 Ping  transfer (1): 0 none, 1 by an operator, 2 for placement
+///       16 Ping  transfer (1): 0 none, 1 by an operator, 2 for placement; the sender's member number (4)
 ///     0x90 Ping  flags (1): 1 can lead, 2 congested, 4 leaderless, 8 reaches a majority; priority (4); with flag 8, the
 ///                round trip in microseconds (4)
 extension PeerCodec {
@@ -14,10 +14,15 @@ extension PeerCodec {
         static let all: UInt8 = 15
     }
 
+    static func append(_ ping: Ping, to writer: inout ByteWriter) {
+        writer.append(ping.transfer.rawValue)
+        writer.append(ping.member)
+    }
+
     static func readPing(from reader: inout FieldReader) throws(Failure) -> Ping {
         let code: UInt8 = try reader.byte("transfer")
-        guard let transfer = Ping.Transfer(rawValue: code) else { throw .malformed("transfer: \(code) is unknown") }
-        return Ping(transfer: transfer)
+        guard let transfer = Ping.Handover(rawValue: code) else { throw .malformed("transfer: \(code) is unknown") }
+        return Ping(transfer: transfer, member: try reader.uint32("member"))
     }
 
     static func append(_ condition: MemberCondition, to writer: inout ByteWriter) {

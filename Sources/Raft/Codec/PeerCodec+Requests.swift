@@ -19,6 +19,7 @@ import Bytes
 ///    14 LeaseTime      token (8)
 ///    15 Invite, see `PeerCodec+Invitations.swift`
 ///    16 Ping, see `PeerCodec+Pings.swift`
+///    17 Suspend, see `PeerCodec+Invitations.swift`
 ///
 /// A position is index (8) and term (8). Peers are a count (varint), then each: named (1), node id (text) if named,
 /// address (text).
@@ -40,6 +41,7 @@ extension PeerCodec {
         case leaseTime = 14
         case invite = 15
         case ping = 16
+        case suspend = 17
     }
 
     private enum VoteFlags {
@@ -75,6 +77,7 @@ extension PeerCodec {
         case .leaseTime: .leaseTime
         case .invite: .invite
         case .ping: .ping
+        case .suspend: .suspend
         }
     }
 
@@ -88,7 +91,7 @@ extension PeerCodec {
         case .renewLeases(let leases): 256 + leases.count * 8
         case .chunks(.hold(let hold)): 64 + hold.bytes.count
         case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks, .leaseTime, .invite,
-            .ping:
+            .ping, .suspend:
             256
         }
     }
@@ -112,7 +115,8 @@ extension PeerCodec {
         case .installSnapshot(let piece): append(piece, to: &writer)
         case .timeoutNow: break
         case .invite(let invitation): append(invitation, to: &writer)
-        case .ping(let ping): writer.append(ping.transfer.rawValue)
+        case .ping(let ping): append(ping, to: &writer)
+        case .suspend(let request): append(request, to: &writer)
         case .chunks(let request): append(request, to: &writer)
         case .administer(let request): append(request, to: &writer)
         }
@@ -148,6 +152,7 @@ extension PeerCodec {
         case .timeoutNow: return .timeoutNow
         case .invite: return .invite(try readInvitation(from: &reader))
         case .ping: return .ping(try readPing(from: &reader))
+        case .suspend: return .suspend(try readSuspensionRequest(from: &reader))
         case .leaseTime: return .leaseTime(try reader.uint64("lease"))
         case .chunks: return .chunks(try readChunkRequest(from: &reader))
         case .administer: return .administer(try readAdminRequest(from: &reader))

@@ -32,6 +32,8 @@ public enum Event: Sendable {
     case bootstrap(Configuration)
     /// A formed cluster knows this instance as a member, although its log is still empty. It may vote, and starts no election.
     case admitted
+    /// Another member has reported that the removal of this node, under this number, is committed.
+    case dismissed(Member.Number)
     /// Puts a new configuration in force by an entry of the log. If the voters stay the same, at once; otherwise when a majority of the
     /// next voters has shown that it is alive, and then `Ready.reconfiguration` tells the result.
     /// - Precondition: this node leads, `raft.canReconfigure`, and the configuration is one change away from `raft.configuration` (see

@@ -31,10 +31,27 @@ extension Raft {
         hasCommittedInTerm && configurationIndex <= commitIndex && transfer == nil && quorumProof == nil
     }
 
-    /// True once this node was removed: a committed configuration does not hold this instance, and an earlier one did.
+    /// True once this node was removed: a committed configuration does not hold this instance, and an earlier one did. Or
+    /// another member has said so.
     @inline(__always)
     public var isRemoved: Bool {
-        wasMemberForSure && !committedConfiguration.configuration.isMember(identity.instance)
+        wasMemberForSure && !committedConfiguration.configuration.isMember(identity.instance) || isDismissed
+    }
+
+    /// True if another member has reported this node's removal, which its own log may lack.
+    @inline(__always)
+    public var isDismissed: Bool { dismissedNumber != nil && dismissedNumber == committedNumber }
+
+    /// This node's number in the committed configuration.
+    public var committedNumber: Member.Number? {
+        committedConfiguration.configuration.member(of: identity.instance)?.number
+    }
+
+    /// True if the removal of that instance, under that number, is committed. Numbers are never reused.
+    public func hasRemoved(_ instance: InstanceID, numbered number: Member.Number) -> Bool {
+        let committed: Configuration = committedConfiguration.configuration
+        return number > 0 && number < committed.nextNumber && committed[number] == nil
+            && !configuration.isMember(instance)
     }
 
     /// True if some committed configuration held this instance, as far as this node remembers.
@@ -64,7 +81,7 @@ extension Raft {
 
     /// The first entry of a cluster: the members that its first leader knows, and a new cluster id.
     mutating func foundingConfiguration() -> Configuration {
-        Configuration(clusterID: random.nextID(), members: configuration.members)
+        Configuration(clusterID: random.nextID().markedAsFounded, members: configuration.members)
     }
 
     mutating func appendConfiguration(_ configuration: Configuration) {

@@ -29,7 +29,7 @@ extension Raft {
     private var isPromotable: Bool {
         if isOnlyVoter { return true }
         let uncertain = configurations.drop { $0.index < committedConfiguration.index }
-        return storage == .healthy && !isCorrupt && holdsCommitted(log.lastPosition)
+        return storage == .healthy && !isCorrupt && !isDismissed && holdsCommitted(log.lastPosition)
             && uncertain.contains { $0.configuration.isVoter(identity.instance) }
     }
 

@@ -38,6 +38,8 @@ public struct Raft: Sendable {
     var wasMember = false
     /// True once a formed cluster has said that it knows this instance: only then a node without a configuration votes.
     var isAdmitted = false
+    /// This node's member number, if another member has reported its removal. A node that is added again gets a new one.
+    var dismissedNumber: Member.Number?
 
     var electionDeadline: Instant
     var heartbeatDeadline = Instant.never
@@ -160,6 +162,7 @@ public struct Raft: Sendable {
         case .entriesRead(let entries, let member): sendEntriesRead(entries, to: member, now: now)
         case .bootstrap(let configuration): bootstrap(configuration, now: now)
         case .admitted: isAdmitted = true
+        case .dismissed(let number): dismissedNumber = number
         case .reconfigure(let configuration): reconfigure(configuration, now: now)
         case .transfer(let member): transfer(to: member, now: now)
         case .resign: resign(now: now)
@@ -222,7 +225,7 @@ public struct Raft: Sendable {
         case .heartbeat(let heartbeat): handleHeartbeat(heartbeat, header: request.header, token: token, now: now)
         case .timeoutNow: handleTimeoutNow(header: request.header, token: token, now: now)
         case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping:
+            .ping, .suspend:
             preconditionFailure("not a message of the engine: \(request.body)")
         }
     }

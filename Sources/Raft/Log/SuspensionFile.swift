@@ -1,5 +1,5 @@
-/// The file `suspended`. It marks a lone node that has data and that another cluster knows as a member; such a node
-/// serves nothing until an operator removes the file or the directory. Only its presence matters.
+/// The file `suspended`. It marks a node of a second cluster, which a member of another one started on an empty disk; such a
+/// node serves nothing until an operator removes the file or the directory. Only its presence matters.
 public enum SuspensionFile {
     public static let path: String = "suspended"
 

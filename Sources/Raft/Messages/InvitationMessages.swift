@@ -21,3 +21,15 @@ public enum InvitationResponse: Sendable, Equatable {
     /// The reason continues a sentence that begins with the recipient's name.
     case rejected(reason: String)
 }
+
+/// A request that a node of a second cluster stops serving: docs/decisions/0052-second-clusters.md. Its response is an
+/// ``InvitationResponse``.
+public enum SuspensionRequest: Sendable, Equatable {
+    /// The sender's cluster has a member with the recipient's ID and address.
+    /// - Parameters:
+    ///   - members: those of the sender's cluster that have had a disk.
+    ///   - isCertain: false if the sender may have been removed, so that its list may be outdated.
+    case claim(members: [PeerSpecification], isCertain: Bool)
+    /// The sender belongs to the recipient's cluster, and is suspended.
+    case companion
+}

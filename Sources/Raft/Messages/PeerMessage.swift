@@ -26,6 +26,7 @@ public struct PeerRequest: Sendable, Equatable {
         indirect case chunks(ChunkRequest)
         case invite(Invitation)
         case ping(Ping)
+        indirect case suspend(SuspensionRequest)
     }
 }
 
@@ -87,4 +88,6 @@ public enum Refusal: UInt8, Sendable, Equatable {
     case unbound = 3
     /// The sender's id is bound to another instance: its directory was wiped.
     case wiped = 4
+    /// The removal of the sender is committed. Only a ping gets this response: releases before 0.7 cannot read it.
+    case removed = 5
 }

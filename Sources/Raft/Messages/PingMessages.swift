@@ -1,15 +1,20 @@
 /// The message that members exchange once a second. It measures the round trip, and keeps the connection for votes open.
 public struct Ping: Sendable, Equatable {
     /// The reason for the leadership transfer to the recipient that the sender is about to begin.
-    public enum Transfer: UInt8, Sendable {
+    public enum Handover: UInt8, Sendable {
         case none = 0
         case byOperator = 1
         case forPlacement = 2
     }
 
-    public let transfer: Transfer
+    public let transfer: Handover
+    /// The sender's number in its committed configuration, or 0. The recipient can tell from it that the sender was removed.
+    public let member: Member.Number
 
-    public init(transfer: Transfer = .none) { self.transfer = transfer }
+    public init(transfer: Handover = .none, member: Member.Number = 0) {
+        self.transfer = transfer
+        self.member = member
+    }
 }
 
 /// The response to a ``Ping``.

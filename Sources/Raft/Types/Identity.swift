@@ -35,6 +35,17 @@ public typealias InstanceID = RandomID
 /// The id of a cluster, made by its first leader in the first entry of the log. Messages of other clusters are refused.
 public typealias ClusterID = RandomID
 
+extension ClusterID {
+    /// This ID with a checksum of the rest in its last 32 bits. It marks a cluster that nodes of release 0.7 or later
+    /// formed on empty disks; a restored or recovered one has a plain random ID.
+    public var markedAsFounded: ClusterID {
+        let checksum: UInt64 = ((high ^ (low >> 32)) &* 0x9E37_79B9_7F4A_7C15) >> 32
+        return ClusterID(high: high, low: (low >> 32) << 32 | checksum)
+    }
+
+    public var isMarkedAsFounded: Bool { self != .none && self == markedAsFounded }
+}
+
 /// The identity of a node: the sender in every message between nodes.
 public struct Identity: Sendable, Equatable, CustomStringConvertible {
     /// The operator's name for the node: `--node-id`.

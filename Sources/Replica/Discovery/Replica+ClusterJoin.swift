@@ -1,82 +1,4 @@
-import Bytes
 import Raft
-
-/// The joining of an existing cluster by an empty node (`--join`): it asks again and again until it is a member. Before that it starts no
-/// election, since it knows no configuration in which it is a voter.
-///
-/// It first says hello. A node of a cluster is then asked to let it in. Nodes that are only forming a cluster are helped if they list
-/// this node. A node whose id the cluster knows with another disk waits until that disk was replaced, whatever flags it was started with.
-struct ClusterJoin {
-    /// The pauses between two attempts grow from the first to the longest, in milliseconds.
-    private static let firstWait: UInt64 = 100
-    private static let longestWait: UInt64 = 5000
-    /// The attempts, about a second, for which an invited node expects to be added without an operator.
-    static let quietAttempts: UInt64 = 4
-
-    let asLearner: Bool
-    /// True if the operator gave `--join`. Otherwise the node takes the place that is kept for its id, and no other.
-    let isNewcomer: Bool
-    /// The address in `--join` and the listed peers: each is asked when the one before it was silent or unavailable.
-    private var targets: [String]
-    private var random: SeededRandom
-    private(set) var failures: UInt64 = 0
-    private(set) var isAsking = false
-    private(set) var nextTry = Instant.zero
-    /// The result of the last attempt, for people.
-    private(set) var state: String
-    /// The address under which nodes that form a cluster list this node.
-    var listedAddress: String?
-    /// True once a node has told of a cluster: then this node forms none, whatever others say later.
-    var hasMetCluster = false
-    /// The cluster in which this node's id belongs to another disk.
-    var knownAs: Formation.Cluster?
-
-    /// - Parameters:
-    ///   - settings: `--join`, if it was given
-    ///   - peers: the other addresses to ask
-    init(_ settings: JoinSettings?, peers: [String], seed: UInt64) {
-        // A node that takes its old place again is the learner or voter that the place says.
-        asLearner = settings?.asLearner ?? true
-        isNewcomer = settings != nil
-        let target = settings.map { [$0.target] } ?? []
-        targets = target + peers.filter { !target.contains($0) }
-        random = SeededRandom(seed: seed)
-        state = targets.first.map { "asking \($0) to join its cluster" } ?? "give it --peers or --join"
-    }
-
-    /// The address to ask now.
-    var target: String? { targets.first }
-
-    mutating func ask() { isAsking = true }
-
-    /// Asks this address first from now on.
-    mutating func prefer(_ address: String) { targets = [address] + targets.filter { $0 != address } }
-
-    mutating func askAnother() { if !targets.isEmpty { targets.append(targets.removeFirst()) } }
-
-    /// Removes the present target, which is this node itself, as in a list that serves all nodes.
-    /// - Returns: false if there is no other address
-    mutating func passOverItself() -> Bool {
-        guard targets.count > 1 else { return false }
-        targets.removeFirst()
-        isAsking = false
-        return true
-    }
-
-    /// Notes the result of an attempt.
-    /// - Parameter isSlow: true if the result can change only after somebody does something: then the longest pause follows
-    /// - Returns: true if the result differs from the last one
-    mutating func answered(_ news: String, isSlow: Bool, now: Instant) -> Bool {
-        isAsking = false
-        let wait =
-            isSlow ? ClusterJoin.longestWait : min(ClusterJoin.longestWait, ClusterJoin.firstWait << min(failures, 6))
-        failures += 1
-        // A random part of the pause, at least a half: so nodes that started together do not go on asking together.
-        nextTry = now.advanced(byMilliseconds: UInt64.random(in: wait / 2...wait, using: &random))
-        defer { state = news }
-        return state != news
-    }
-}
 
 extension Replica {
     /// Asks to become a member when the next attempt is due, until this node is among the committed members.
@@ -114,8 +36,10 @@ extension Replica {
         }
         formation = nil
         self.clusterJoin?.hasMetCluster = true
+        self.clusterJoin?.lastCluster = header.clusterID
         let cluster = Formation.Cluster(
             id: header.clusterID, peer: PeerSpecification(nodeID: header.sender.nodeID, address: target))
+        if membership == .bound || membership == .boundToAnother { self.clusterJoin?.isVolunteer = false }
         switch membership {
         case .boundToAnother:
             noteFormerCluster(header.clusterID)
@@ -152,7 +76,10 @@ extension Replica {
         let reason: Formation.Reason =
             isOther == true
             ? .nameTaken(nodeID: identity.nodeID, address: address) : .wiped(nodeID: identity.nodeID, cluster)
-        note(reason.description, .error, isSlow: true, now: now)
+        let isAutomatic: Bool = isOther != true && settings.healing.replacementMilliseconds != nil
+        let outlook: String =
+            isAutomatic ? ". At the member's old address, a leader with --replace-after does that" : ""
+        note(reason.description + outlook, .error, isSlow: true, now: now)
     }
 
     /// Records that a cluster knows this node with another disk. This disk must never help to form another cluster, also not after a
@@ -205,6 +132,7 @@ extension Replica {
         guard let target = clusterJoin?.target else { return }
         switch answer {
         case .accepted:
+            clusterJoin?.isVolunteer = false
             note("\(target) accepted the join request; waiting for the leader's entries", .info, isSlow: true, now: now)
         case .refused(let message, let isFinal):
             note(

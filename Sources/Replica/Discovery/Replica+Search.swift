@@ -16,7 +16,7 @@ extension Replica {
     func driveSearch(now: Instant) {
         // Also a node that does not know yet whether the entry with the members is committed.
         guard raft.log.lastIndex > 0 else { return }
-        if raft.leader != nil { leaderSeen = now }
+        if raft.leader != nil { (leaderSeen, takeover.hasHadLeader) = (now, true) }
         if now >= reported.copiesEnd { reported.copies = nil }
         recordMoves(now: now)
         guard isSomebodyMissing(now: now) || addressBook.hasNews else { return addressBook.rest() }
@@ -36,7 +36,7 @@ extension Replica {
     /// Writes new addresses into the configuration. One entry may hold those of all members, since it changes no majority.
     private func recordMoves(now: Instant) {
         guard addressBook.knowsMoves, raft.isLeader, raft.canReconfigure, membership.current == nil,
-            let next = raft.configuration.moving(addressBook.moves(in: raft.configuration))
+            let next = raft.configuration.movingPastVacancies(addressBook.moves(in: raft.configuration))
         else { return }
         let moved = next.members.filter { $0.address != raft.configuration[$0.number]?.address }
         report(.info, "members have moved: \(moved.map { "\($0.name) to \($0.address)" }.joined(separator: ", "))")

@@ -1,7 +1,7 @@
 import Raft
 import StateMachine
 
-// The invited node's side of an invitation (decision 0040).
+// The recipient's side of an invitation (decision 0040), and of a request to suspend (decision 0052).
 
 extension Replica {
     func handle(_ invitation: Invitation, header: PeerHeader, token: UInt64) {
@@ -16,7 +16,7 @@ extension Replica {
         }
         // A restored or recovered cluster, or one that has had other members, exists by an operator's decision.
         let isSelfFounded = isOnlyMember && raft.configurationIndex == 1 && raft.clusterID != header.clusterID
-        if invitation.isMember, isSelfFounded, takeover.state == .none { suspend(for: header) }
+        if invitation.isMember, isSelfFounded, takeover.state == .none { suspend(claimedBy: header) }
         reply(.invite(.rejected(reason: reason)), to: header, token: token)
     }
 
@@ -59,10 +59,44 @@ extension Replica {
         emitSideJob(SideWork(operations: format.operations(), logContents: nil, restarts: true))
     }
 
+    func handle(_ request: SuspensionRequest, header: PeerHeader, token: UInt64) {
+        let isOwnCluster: Bool = header.clusterID == raft.clusterID
+        if header.recipient == identity.instance, raft.isFormed, suspension == nil, !isStopping {
+            switch request {
+            case .companion:
+                guard isOwnCluster, raft.configuration.isMember(header.sender.instance) else { break }
+                suspend(because: "\(header.sender) has found that this is a second cluster")
+            case .claim(let members, let isCertain):
+                let isSecond: Bool = raft.configuration.isSecondCluster(
+                    at: identity.instance, claimedBy: header.sender.nodeID, members: members, isCertain: isCertain)
+                // An empty node accepts an invitation instead.
+                if isSecond, !isOwnCluster, objection(toJoining: header.clusterID) != nil { suspend(claimedBy: header) }
+            }
+        }
+        let response: InvitationResponse = suspension == nil ? .rejected(reason: "is in no second cluster") : .accepted
+        reply(.invite(response), to: header, token: token)
+    }
+
+    func suspendCompanions() {
+        for member in raft.configuration.members where member.instance != identity.instance {
+            if let instance = member.instance { send(.companion, to: instance, at: address(of: member)) }
+        }
+    }
+
+    /// Not on the control channel: an older release closes the connection.
+    func send(_ request: SuspensionRequest, to instance: InstanceID, at address: String) {
+        let message: PeerRequest = PeerRequest(header: raft.header(for: instance), body: .suspend(request))
+        effects.append(.send(message, to: address, .administration, .reminder))
+    }
+
+    private func suspend(claimedBy header: PeerHeader) {
+        suspend(because: "\(header.sender) knows this node as a member of cluster \(header.clusterID)")
+    }
+
     /// The restart closes all client connections.
-    private func suspend(for header: PeerHeader) {
+    private func suspend(because reason: String) {
         takeover.state = .suspended
-        report(.error, "\(header.sender) knows this node as a member of cluster \(header.clusterID): restarting")
+        report(.error, "\(reason): restarting")
         emitSideJob(SideWork(operations: SuspensionFile.operations, logContents: nil, restarts: true))
     }
 
@@ -71,7 +105,7 @@ extension Replica {
         switch takeover.state {
         case .none, .invited: nil
         case .accepted(let cluster): "node \(identity.nodeID) is restarting to join cluster \(cluster); retry later"
-        case .suspended: "\(Trouble.suspended(identity.nodeID, file: SuspensionFile.path))"
+        case .suspended: "\(Trouble.suspended(identity.nodeID))"
         }
     }
 
@@ -79,7 +113,7 @@ extension Replica {
     var awaitsFirstEntry: Bool {
         guard stateMachine.lastApplied == 0 else { return false }
         if case .refused? = formation?.formation.state { return true }
-        return takeover.inviter != .none || clusterJoin != nil
+        return takeover.inviter != .none || clusterJoin != nil || settings.healing.joinsPeers
     }
 
     /// The message of a node that waits for an operator to add it to a cluster that does not know it.

@@ -10,6 +10,8 @@ struct InvitationProgress {
     static let maximumFailures: Int = 4
     /// The least time between two invitations to the node at a member's address, in milliseconds.
     static let reminderMilliseconds: UInt64 = 1_000
+    /// The time in which a node that was cut off learns of its removal, in milliseconds: a few rounds of pings.
+    static let doubtMilliseconds: UInt64 = 5_000
 
     var failures: Int = 0
 }
@@ -74,17 +76,36 @@ extension Replica {
     // MARK: Members that have lost their disk
 
     /// Notifies a node that has a member's ID and address, but a cluster of its own.
-    func remindIfMember(_ number: Member.Number, _ node: PeerHeader, now: Instant) {
-        guard raft.isFormed, !admission.isRemoved, let member = raft.configuration[number],
+    func remindIfMember(_ member: Member, _ node: PeerHeader, now: Instant) {
+        guard raft.isFormed, !admission.isRemoved, suspension == nil, node.clusterID != raft.clusterID,
             member.nodeID == node.sender.nodeID
         else { return }
+        let number: Member.Number = member.number
         if let last = membership.reminders[number], last.instance == node.sender.instance, now < last.next { return }
         membership.reminders[number] = (
             node.sender.instance, now.advanced(byMilliseconds: InvitationProgress.reminderMilliseconds)
         )
         // A founder that the cluster has never heard from has lost no disk.
         let isMember = member.instance != nil || raft.configuration.isVacant(number)
-        sendInvitation(to: node, at: address(of: member), isMember: isMember, .reminder)
+        let isCertain: Bool = isCertain(of: member, now: now)
+        if isCertain { sendInvitation(to: node, at: address(of: member), isMember: isMember, .reminder) }
+        guard isMember else { return }
+        let claim: SuspensionRequest = .claim(members: raft.configuration.claimedMembers, isCertain: isCertain)
+        send(claim, to: node.sender.instance, at: address(of: member))
+    }
+
+    /// False if the others may have removed this node without its knowledge, and then that member too.
+    private func isCertain(of member: Member, now: Instant) -> Bool {
+        let unconfirmed: [Member] = raft.configuration.voters.filter {
+            $0.instance != identity.instance && links[$0.instance]?.condition(now: now) == nil
+        }
+        if raft.isLeader || unconfirmed.count < raft.configuration.quorum { return true }
+        // A majority of the disks is lost, and nobody is left who could know better.
+        if membership.healer.sightings.areInOneCluster(unconfirmed, otherThan: raft.clusterID, now: now) { return true }
+        guard takeover.hasHadLeader, let since = membership.healer.sightings[member.number, now: now]?.since else {
+            return false
+        }
+        return now.milliseconds(since: since) >= InvitationProgress.doubtMilliseconds
     }
 
     private func sendInvitation(to node: PeerHeader, at address: String, isMember: Bool, _ context: SendContext) {

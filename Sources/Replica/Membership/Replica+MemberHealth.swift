@@ -17,7 +17,11 @@ extension Replica {
                     && raft.progress.contains { $0.number == member.number && !$0.hasResponded }
         }
         guard silent.map(\.number) != reported.silent else { return }
-        let new = silent.filter { !reported.silent.contains($0.number) }
+        // The healer reports those that respond with another disk.
+        let new = silent.filter {
+            !reported.silent.contains($0.number)
+                && membership.healer.sightings[$0.number, now: now]?.kind ?? .stranger == .stranger
+        }
         if !new.isEmpty {
             let trouble = Trouble.silent(new.map(\.name), outlook: redundancy(now: now)?.outlook)
             let causes = new.map { "\($0.name) \(cause(ofSilent: $0, now: now))" }
@@ -39,7 +43,8 @@ extension Replica {
 
     /// Reports that nobody leads, once it lasts longer than an election.
     private func reportMissingLeader(now: Instant) {
-        let isMissing = raft.leader == nil && raft.isFormed && !raft.isRemoved && !isStopping
+        let isMissing =
+            raft.leader == nil && raft.isFormed && !raft.isRemoved && !isStopping && takeover.state != .suspended
         guard isMissing != reported.isLeaderMissing else { return }
         guard !isMissing || now.milliseconds(since: leaderSeen) >= 4 * settings.raft.electionTimeoutMaxMilliseconds
         else { return }
@@ -66,7 +71,8 @@ extension Replica {
 
     /// The state of the other members, as far as this node knows it.
     func peerStatuses(_ configuration: Configuration, now: Instant) -> [PeerStatus] {
-        configuration.members.filter { $0.nodeID != identity.nodeID }.map { member in
+        let view: Healer.View? = healingView(now: now)
+        return configuration.members.filter { $0.nodeID != identity.nodeID }.map { member in
             let progress = raft.isLeader ? raft.progress.first { $0.number == member.number } : nil
             let link: Link? = links[member.instance]
             var status: PeerStatus = PeerStatus(
@@ -79,6 +85,7 @@ extension Replica {
             status.roundTripMicroseconds = link?.condition(now: now) == nil ? nil : link?.roundTripMicroseconds
             status.isSaturated = link?.isSaturated(now: now) ?? false
             status.isLeaderless = link?.condition(now: now)?.isLeaderless ?? false
+            status.diagnosis = view.flatMap { membership.healer.diagnosis(of: member, $0, now: now) }
             return status
         }
     }

@@ -8,6 +8,7 @@ struct MembershipChange {
         case own(id: UInt64)
         /// A request that came to another node, which has passed it on.
         case peer(header: PeerHeader, token: UInt64)
+        case healer
     }
 
     enum Step: Equatable {
@@ -46,6 +47,7 @@ struct Membership {
 
     var queue = FIFO<MembershipChange>()
     var current: MembershipChange?
+    var healer: Healer = Healer()
     /// The last node that was invited at each member's address, and when it may be invited again; looked up.
     var reminders: [Member.Number: (instance: InstanceID, next: Instant)] = [:]
     private var nextDial: UInt64 = 1
@@ -119,6 +121,7 @@ extension Replica {
         switch source {
         case .own(let id): finishOwnAdminRequest(id, answer, now: now)
         case .peer(let header, let token): reply(.administer(answer), to: header, token: token)
+        case .healer: if let report = membership.healer.finish(answer, now: now) { effects.append(.report(report)) }
         }
     }
 
@@ -158,7 +161,11 @@ extension Replica {
         case (.pausing(let until), .join(_, let address, _)): if now >= until { dial(address) }
         case (.waiting, .leave(let name, _)): if raft.canReconfigure { remove(name, now: now) }
         case (.waiting, .replace(let name, let instance, _)): beginReplacement(of: name, instance, now: now)
-        case (.dialled, .replace(let name, _, _)): if raft.canReconfigure { remove(name, keepsPlace: true, now: now) }
+        case (.dialled(let responder), .replace(let name, _, _)):
+            if case .healer = change.source, !confirmsEmptyDisk(responder, of: name, now: now) {
+                return refuseChange(.unavailable, "the empty disk has stopped responding", now: now)
+            }
+            if raft.canReconfigure { remove(name, keepsPlace: true, now: now) }
         case (.waiting, .transfer(let name)): if raft.transferTarget == nil { transfer(to: name, now: now) }
         case (.dialled(let identity?), .join(_, let address, let asLearner)):
             switch admissibility(of: identity, at: address, now: now) {

@@ -60,6 +60,7 @@ extension Replica {
         }
         let isBlocked: Bool = confirmation.obstacle != nil
         result.spareVoters = isBlocked ? -1 : usable - raft.configuration.quorum
+        result.completeVoters = isBlocked ? 0 : complete
         // Heaps stay readable while one complete voter is left.
         result.faultTolerance = max(0, min(result.spareVoters, complete - 1))
         if result.faultTolerance < result.spareVoters { for name in lacking { result.shortfalls[name] = .contents } }

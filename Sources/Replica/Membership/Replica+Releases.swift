@@ -51,6 +51,9 @@ extension Replica {
 
     /// - Parameter told: `nil` if there was no answer.
     func releaseTold(_ instance: InstanceID, _ told: ToldRelease?, now: Instant) {
+        if told != nil, let member = raft.configuration.member(of: instance) {
+            membership.healer.noteProcess(of: member.number, now: now)
+        }
         if let contents = told?.logContents { upgrade.permitted[instance] = contents }
         if let release = told.flatMap({ Release($0.version) }) {
             let until = now.advanced(byMilliseconds: settings.stallRetryMilliseconds)

@@ -16,7 +16,8 @@ extension Replica {
         if request.isStaleRead, awaitsFirstEntry {
             return answer(.failed(.unavailable(reason: unavailability(now: now))), to: request.id)
         }
-        if let removal, !request.isStaleRead { return answer(.failed(.unavailable(reason: removal)), to: request.id) }
+        // Also stale reads: no purge reaches this node any more.
+        if let removal { return answer(.failed(.unavailable(reason: removal)), to: request.id) }
         switch request.body {
         case .write(let operation, let key): startWrite(operation, key: key, for: request.id, now: now)
         case .read(let query, let consistency): startRead(request.id, query, consistency, now: now)
@@ -30,8 +31,8 @@ extension Replica {
     var removal: String? {
         guard admission.isRemoved else { return nil }
         return """
-            node \(identity.nodeID) was removed from cluster \(raft.clusterID): use another node. To add it again, \
-            stop it, move its data directory away and start it with --join
+            node \(identity.nodeID) was removed from cluster \(raft.clusterID): use another node. Its data directory \
+            is left intact. To add it again, stop it, move its data directory away and start it with --join
             """
     }
 

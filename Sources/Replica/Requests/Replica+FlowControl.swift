@@ -60,7 +60,7 @@ extension Replica {
     }
 
     /// - Returns: `nil` once the time is up.
-    private func hold(until end: Instant, now: Instant) -> FlowControl.Verdict? {
+    func hold(until end: Instant, now: Instant) -> FlowControl.Verdict? {
         guard now < end else { return nil }
         flowControl.deadline = min(flowControl.deadline, end)
         return .wait

@@ -14,7 +14,8 @@ struct Admission {
         var configuration: LogPosition
     }
 
-    let basis: Basis
+    /// `nil` if they are outdated for another reason.
+    var basis: Basis?
     /// True once this node was taken out of its cluster.
     let isRemoved: Bool
     /// See ``Replica/isUpgraded``.
@@ -87,9 +88,7 @@ extension Replica {
 
     /// True while a write may wait for the archiver. Half of its time is left for its commitment.
     func mayAwaitArchiver(since start: Instant, now: Instant) -> Bool {
-        let end = start.advanced(byMilliseconds: settings.requestTimeoutMilliseconds / 2)
-        if now < end { flowControl.deadline = min(flowControl.deadline, end) }
-        return now < end
+        hold(until: start.advanced(byMilliseconds: settings.requestTimeoutMilliseconds / 2), now: now) != nil
     }
 
     /// The same for a command as it travels.

@@ -2,4 +2,5 @@
 @_exported public import Chunks
 @_exported public import Diagnostics
 @_exported public import Links
+@_exported public import Members
 @_exported public import ReplicaTypes

@@ -81,13 +81,14 @@ public enum SendContext: Sendable, Equatable {
     case dial(UInt64)
     /// An invitation to a node that is to become a member.
     case invite(UInt64)
-    /// An invitation to the node at a member's address.
+    /// An invitation or a request to suspend, to the node at a member's address.
     case reminder
     /// The question about chunks with this number.
     case chunks(UInt64)
     /// The question for the time of a lease, for this request.
     case leaseTime(ClientRequest.ID)
-    case ping(InstanceID, sentAt: Instant)
+    /// A ping, and this node's member number in it.
+    case ping(InstanceID, from: Member.Number, sentAt: Instant)
 }
 
 /// The reason why a request to another node has no answer.

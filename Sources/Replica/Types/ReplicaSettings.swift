@@ -8,6 +8,7 @@ public struct ReplicaSettings: Sendable {
     public var purge: PurgeSettings = PurgeSettings()
     public var archive: ArchiveSettings = ArchiveSettings()
     public var placement: PlacementSettings = PlacementSettings()
+    public var healing: HealingSettings = HealingSettings()
     /// `--max-session-size`
     public var maxSessionSize: UInt64?
     /// The time after which a client's request is answered as unavailable or unknown.
@@ -89,17 +90,5 @@ public struct ReplicaSettings: Sendable {
         self.raft = raft
         self.log = log
         requestTimeoutMilliseconds = max(1500, 3 * raft.electionTimeoutMaxMilliseconds)
-    }
-}
-
-/// `--join`: the cluster that a node shall be taken into.
-public struct JoinSettings: Sendable {
-    /// `host:port` of any member's cluster port.
-    public let target: String
-    public let asLearner: Bool
-
-    public init(target: String, asLearner: Bool) {
-        self.target = target
-        self.asLearner = asLearner
     }
 }

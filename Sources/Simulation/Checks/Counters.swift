@@ -36,12 +36,15 @@ public enum Counter: String, CaseIterable, Sendable {
     case diskStall = "jobs that met a full disk"
     case rotFound = "rot found at a start"
     case wipedNodeRefused = "wiped nodes refused"
+    case removedNodeRefused = "nodes told of their removal"
     case strangerRefused = "messages of strangers refused"
     case longPause = "pauses longer than an election time-out"
 
     // Operators.
     case nodeJoined = "nodes let in"
     case memberPromoted = "learners promoted"
+    case diskReplaced = "disks replaced automatically"
+    case learnerExpired = "read replicas that expired"
     case leaveDone = "leaves done"
     case transferDone = "transfers done"
     case operatorRefused = "operators' requests refused"

@@ -20,7 +20,8 @@ struct Promises {
             promise(request.header.term)
             self.vote = (request.header.term, request.header.sender.instance)
         case .appendEntries, .heartbeat, .installSnapshot, .timeoutNow: promise(request.header.term)
-        case .hello, .readIndex, .renewLeases, .propose, .administer, .chunks, .leaseTime, .invite, .ping: break
+        case .hello, .readIndex, .renewLeases, .propose, .administer, .chunks, .leaseTime, .invite, .ping, .suspend:
+            break
         }
     }
 

@@ -23,6 +23,7 @@ extension Simulation {
         case .appendEntries(.staleTerm): counters.add(.appendOfOldTerm)
         case .installSnapshot: counters.add(.snapshotChunk)
         case .refused(.wiped): counters.add(.wipedNodeRefused)
+        case .refused(.removed): counters.add(.removedNodeRefused)
         case .refused(.unbound), .refused(.otherInstance), .refused(.otherCluster): counters.add(.strangerRefused)
         case .appendEntries, .heartbeat, .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime,
             .invite, .ping:
@@ -59,6 +60,8 @@ extension Simulation {
         for member in configuration.voters where lastConfiguration.configuration[member.number]?.isLearner == true {
             counters.add(.memberPromoted)
         }
+        let readReplicas: [Member] = configuration.members.filter { $0.isLearner && !$0.isToBePromoted }
+        observedHealing.readReplicas.formUnion(readReplicas.compactMap(\.instance))
         lastConfiguration = (index, configuration)
     }
 

@@ -18,6 +18,7 @@ extension Simulation {
         }
         guard !events.isEmpty || now >= node.nextDiagnostics else { return }
         node.nextDiagnostics = now.advanced(byMilliseconds: Simulation.diagnosticsMilliseconds)
+        checkRemovedDisks(of: replica)
         let state = state(of: node, replica, events: events)
         let answers = state.status.peers.map { peer -> [UInt8]? in
             guard let other = machine(at: peer.address), other.isRunning, !other.isPaused,

@@ -53,7 +53,7 @@ extension Simulation {
         let formation = Formation(
             identity: identity, address: node.address, isAddressExplicit: node.isAddressExplicit,
             peers: node.peers ?? founders,
-            needsEverybody: node.joinSettings != nil)
+            needsEverybody: node.joinSettings != nil || settings.replica.healing.joinsPeers)
         return try ReplicaStart.recover(
             identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID,
             inviter: format.invitation?.address,

@@ -80,6 +80,7 @@ public final class Simulation {
     /// The last one that somebody has committed.
     var lastConfiguration: (index: LogIndex, configuration: Configuration) = (0, .none)
     var model = Model()
+    var observedHealing: ObservedHealing = ObservedHealing()
     var observedPacks: ObservedPacks = ObservedPacks()
     /// The receivers of single answers. Searched where a node dies, in the order of the ids.
     private var receivers: [ClientRequest.ID: (node: Int, receive: (Answer?) -> Void)] = [:]

@@ -22,6 +22,9 @@ extension Workload {
             Workload(name: "join", summary: "a whole node with an empty disk is made a member and gets a snapshot") {
                 try join()
             },
+            Workload(name: "healing", summary: "a whole node with an empty disk waits, and replaces a lost one") {
+                try healing()
+            },
             Workload(name: "contents", summary: "a whole node stores, promises, fetches, mends and sweeps chunks") {
                 try contents()
             },
@@ -178,6 +181,32 @@ extension Workload {
         simulation.submit(.write(.session(SessionCommand(name, .trim(before: 1)))), to: 2)
         try recorder.run("the sweep") { simulation.counters[.chunkSwept] == 9 }
         try recorder.put(30, at: 2)
+        try recorder.seal()
+        return recorder.trace
+    }
+
+    /// The watched machine takes over the name and address of the third founder.
+    private static func healing() throws -> DiskTrace {
+        var settings: SimulationSettings = world(nodes: 4)
+        settings.founders = 3
+        settings.publishesAttributes = true
+        settings.replica.healing.replacementMilliseconds = 1_000
+        let recorder: ClusterRecorder = ClusterRecorder(settings, seed: 8, watching: 3)
+        let simulation: Simulation = recorder.simulation
+        let (lost, empty): (SimulatedNode, SimulatedNode) = (simulation.nodes[2], simulation.nodes[3])
+        lost.nodeID = empty.nodeID
+        try recorder.start([0, 1, 2])
+        try recorder.run("the cluster") { simulation.hasConverged }
+        for number in 0..<12 { try recorder.put(50 + 20 * number, at: number % 2) }
+        simulation.crash(2)
+        simulation.wipe(2)
+        (lost.address, empty.address) = (empty.address, lost.address)
+        empty.peers = simulation.nodes.prefix(2).map { PeerSpecification(nodeID: $0.nodeID, address: $0.address) }
+        try recorder.start([3])
+        try recorder.run("the replacement") {
+            empty.instance.map(simulation.lastConfiguration.configuration.isVoter) == true && simulation.hasConverged
+        }
+        try recorder.put(20, at: 3)
         try recorder.seal()
         return recorder.trace
     }

@@ -101,11 +101,27 @@ final class Operator {
         simulation.nodes[place].hasLostDisk = true
         replacements.append(DiskReplacement(place: place, patience: simulation.now.advanced(byMilliseconds: 1_500)))
         // Who founded a cluster alone has no peers to ask, and would found another.
-        if simulation.settings.founders != 1 || simulation.nodes[place].joinSettings != nil { simulation.start(place) }
+        if hasPeers(simulation.nodes[place]) { simulation.start(place) }
+    }
+
+    private func hasPeers(_ node: SimulatedNode) -> Bool {
+        simulation.settings.founders != 1 || node.joinSettings != nil
+    }
+
+    /// In every other run, leaves the replacement to the leader for a while, and only keeps the node running.
+    private func awaitsHealing(_ replacement: DiskReplacement) -> Bool {
+        let node: SimulatedNode = simulation.nodes[replacement.place]
+        guard !simulation.seed.isMultiple(of: 2), simulation.settings.replica.healing.replacementMilliseconds != nil,
+            hasPeers(node), simulation.now < replacement.patience.advanced(byMilliseconds: 15_000)
+        else { return false }
+        simulation.start(node.place)
+        if node.instance.map(simulation.lastConfiguration.configuration.isVoter) == true { node.hasLostDisk = false }
+        return true
     }
 
     private func advance(_ replacement: inout DiskReplacement) {
         let node = simulation.nodes[replacement.place]
+        if awaitsHealing(replacement) { return }
         if !replacement.hasGivenUp {
             guard !node.isRunning || simulation.now >= replacement.patience else { return }
             replacement.hasGivenUp = true

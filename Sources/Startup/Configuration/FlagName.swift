@@ -7,6 +7,9 @@ enum FlagName: String, CaseIterable, Sendable {
     case peers
     case join
     case joinAsLearner = "join-as-learner"
+    case autoJoin = "auto-join"
+    case replaceAfter = "replace-after"
+    case expireLearnersAfter = "expire-learners-after"
     case advertiseAddress = "advertise-addr"
     case advertiseClientURLs = "advertise-client-urls"
     case heartbeatInterval = "heartbeat-interval"
@@ -65,7 +68,7 @@ enum FlagName: String, CaseIterable, Sendable {
     }
 
     /// True if the flag has no value on the command line, and `true` or `false` elsewhere.
-    var isSwitch: Bool { self == .joinAsLearner || self == .metadataOnly || self == .insecure }
+    var isSwitch: Bool { [.joinAsLearner, .autoJoin, .metadataOnly, .insecure].contains(self) }
 
     /// True if the value is a list, which may be an array in the configuration file.
     var isList: Bool { [.peers, .allowedHosts, .allowedOrigins, .clusterCert, .httpCert].contains(self) }

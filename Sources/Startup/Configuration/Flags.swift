@@ -37,7 +37,8 @@ struct DaemonFlags: SettingsCommand {
     var given: [FlagName: String?] {
         [
             .clusterPort: cluster.clusterPort, .nodeID: cluster.nodeID, .peers: Self.text(of: cluster.peers),
-            .join: cluster.join,
+            .join: cluster.join, .autoJoin: cluster.autoJoin ? "true" : nil, .replaceAfter: cluster.replaceAfter,
+            .expireLearnersAfter: cluster.expireLearnersAfter,
             .joinAsLearner: cluster.joinAsLearner ? "true" : nil, .advertiseAddress: cluster.advertiseAddr,
             .clusterHost: cluster.clusterHost, .metadataOnly: cluster.metadataOnly ? "true" : nil,
             .httpPort: clients.httpPort, .ssePort: clients.ssePort, .httpHost: clients.httpHost,
@@ -104,6 +105,17 @@ struct ClusterFlags: ParsableArguments {
 
     @Flag(help: "Join as a non-voting learner that is not promoted.")
     var joinAsLearner = false
+
+    @Flag(help: "With an empty data directory, join the cluster of --peers. A new cluster then needs all of them.")
+    var autoJoin: Bool = false
+
+    @Option(
+        help: "Replace a member's disk once it has responded with an empty one for this long. (default: never)",
+        value: "time")
+    var replaceAfter: String?
+
+    @Option(help: "Remove a read replica that has been unreachable for this long. (default: never)", value: "time")
+    var expireLearnersAfter: String?
 
     @Option(
         help: "The cluster address advertised to other nodes. (default: {node-id}:{cluster-port})", value: "host:port")

@@ -4,6 +4,7 @@ import HTTP
 import Logging
 import Raft
 import Reactor
+import Replica
 import StateMachine
 
 extension Options {
@@ -59,6 +60,7 @@ extension Options {
         leaderPriority = UInt32(try settings.number(.leaderPriority, in: 0...1000) ?? 0)
         // YAML reads a bare `on` or `off` as a Boolean, and tools write that back.
         placesLeader = try settings.choice(.leaderPlacement, synonyms: ["true": .on, "false": .off]) != Switch.off
+        healing = try Self.healingSettings(settings)
         progressMilliseconds = try settings.milliseconds(.progressInterval, in: 100...3_600_000) ?? 5_000
         drainWaitMilliseconds = try settings.milliseconds(.drainWait, in: 0...600_000) ?? 0
         allowedHosts = try Self.allowList(settings, .allowedHosts)
@@ -103,6 +105,18 @@ extension Options {
         throw setting.refusal(
             "is not a disk format that raftd \(Version.current) can hold: give one of \(choices.joined(separator: ", "))"
         )
+    }
+
+    private static func healingSettings(_ settings: Settings) throws(StartFailure) -> HealingSettings {
+        func delay(_ flag: FlagName, atLeast least: UInt64) throws(StartFailure) -> UInt64? {
+            guard settings[flag]?.text.lowercased() != "never" else { return nil }
+            return try settings.milliseconds(flag, in: least...3650 * 86_400_000)
+        }
+        var healing: HealingSettings = HealingSettings()
+        healing.replacementMilliseconds = try delay(.replaceAfter, atLeast: 1_000)
+        healing.learnerExpiryMilliseconds = try delay(.expireLearnersAfter, atLeast: 10_000)
+        healing.joinsPeers = try settings.isOn(.autoJoin)
+        return healing
     }
 
     private static func raftSettings(_ settings: Settings) throws(StartFailure) -> RaftSettings {
@@ -181,6 +195,9 @@ extension Options {
         for flag in [FlagName.peers, .join, .joinAsLearner, .advertiseAddress, .clusterHost] {
             guard cluster == nil, let setting = settings[flag] else { continue }
             throw setting.refusal("needs --cluster-port: without it, the node is standalone")
+        }
+        if healing.joinsPeers, settings[.peers] == nil {
+            throw settings.refusal(of: [.autoJoin], "--auto-join needs --peers: list the cluster's first members in it")
         }
         if try settings.isOn(.joinAsLearner), settings[.join] == nil {
             throw settings.refusal(

@@ -14,7 +14,7 @@ extension Options {
         return Formation(
             identity: identity, address: cluster.advertiseAddress.description,
             isAddressExplicit: cluster.isAdvertiseAddressExplicit, peers: cluster.peers,
-            needsEverybody: cluster.join != nil)
+            needsEverybody: cluster.join != nil || healing.joinsPeers)
     }
 
     /// The settings of the replica.
@@ -31,6 +31,7 @@ extension Options {
         settings.archive.limits.takesShortTails = archiveMilliseconds == 0
         settings.placement.priority = leaderPriority
         settings.placement.isEnabled = placesLeader
+        settings.healing = healing
         settings.maxFormat = maxFormat
         settings.clientURLs = clientURLs.map(\.description)
         if let maxContentsSize { settings.contents.maxSize = maxContentsSize }

@@ -2,6 +2,7 @@ public import HTTP
 public import Logging
 public import Raft
 public import Reactor
+import Replica
 
 /// The validated configuration of a node. Times are in milliseconds, sizes in bytes.
 public struct Options: Sendable, Equatable {
@@ -30,6 +31,7 @@ public struct Options: Sendable, Equatable {
     let leaderPriority: UInt32
     /// `--leader-placement`
     let placesLeader: Bool
+    let healing: HealingSettings
     public let segmentSize: UInt64
     /// The number of applied entries after which the log is compacted, if it is larger than the last snapshot.
     public let snapshotEntries: UInt64

@@ -34,6 +34,7 @@ public struct ForcedRecovery {
         let survivor = try Survivor(path: path, nodeID: options.nodeID)
         let address = try address(of: survivor)
         describe(survivor, address)
+        try DiskFailure.atStart { () throws(DiskFailure) in try describeMissingContents(of: survivor.state) }
         guard options.isConfirmed else {
             throw StartFailure("nothing was changed: give --yes to perform the recovery")
         }
@@ -86,9 +87,16 @@ public struct ForcedRecovery {
         let old = try ChunkFolder("\(path)/\(ChunkFile.directory)")
         for chunk in heaps.joined() where old.has(chunk) && !folder.has(chunk) { try folder.link(chunk, from: old) }
         try folder.sync()
-        let loss = state.sessionArchive.loss(of: Set(heaps.joined().filter { !folder.has($0) }.map(\.id)))
-        let advice = "are not on this disk: copy the files of another member or of a backup into \(old.path)"
+    }
+
+    private func describeMissingContents(of state: StateMachine) throws(DiskFailure) {
+        let chunks: [Chunk] = state.contents.all.flatMap(\.stored.manifest.chunks)
+        let directory: String = "\(path)/\(ChunkFile.directory)"
+        let folder: ChunkFolder? = try PrivateFolder.exists(directory) ? try ChunkFolder(directory) : nil
+        let loss = state.sessionArchive.loss(of: Set(chunks.filter { folder?.has($0) != true }.map(\.id)))
+        let advice = "are not on this disk: copy the files of another member or of a backup into \(directory)"
         if !loss.heaps.isEmpty { say("contents of \(loss.heaps.count) heaps \(advice)") }
+        for name in loss.heaps { say("  \(Printable.text(String(decoding: name, as: UTF8.self)))") }
         if !loss.sessions.isEmpty { say("archived entries of these \(loss.sessions.count) conversations \(advice)") }
         for name in loss.sessions { say("  \(Printable.text(String(decoding: name, as: UTF8.self)))") }
     }

@@ -51,7 +51,7 @@ struct ElementHasher {
         case entry, put, delete, session, answer, keyed, logEntry, log, heap, mcpSession, token, tokenTable, lease,
             logContents, contents, sweep, keyLife, keyChange, keyRevisions, alarm, backups, memberSettings,
             sessionState,
-            statePair, purges, redactedScope, archivedBlock, archivedSpan, changeOrder
+            statePair, purges, redactedScope, archivedBlock, archivedSpan, changeOrder, removedDisks
     }
 
     // The first 256 bits of the fraction of π: no choice of ours.

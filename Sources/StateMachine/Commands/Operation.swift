@@ -117,6 +117,7 @@ extension Operation {
         case .underLease(_, _, let operation), .expiring(_, let operation): max(.tokens, operation.requiredFormat)
         case .session(let command): command.requiredFormat
         case .upgrade(let format): format
+        case .purge(.noteRemoval): .format9
         case .purge: .format8
         case .contents(.archive(let command, _)): command.needsFormat9 ? .format9 : .format8
         case .contents, .etcd: .upgrades

@@ -12,6 +12,8 @@ public enum PurgeCommand: Sendable, Equatable {
     case run(mark: LogIndex, includesHistory: Bool, isPartial: Bool = false)
     /// A member's files have nothing that this purge has erased.
     case report(InstanceID, PurgeProgress)
+    /// Adds a disk to the ``RemovedDisks``.
+    case noteRemoval(Identity)
 }
 
 /// Identifies a purge that has run.
@@ -24,7 +26,8 @@ public struct PurgeProgress: Sendable, Equatable {
     public init() {}
 }
 
-// The bytes of a command: 1; or 2 (4 if partial), mark u64, history u8; or 3, instance 16, entry u64, erased through u64.
+// The bytes of a command: 1; or 2 (4 if partial), mark u64, history u8; or 3, instance 16, entry u64, erased through u64;
+// or 5, instance 16, node ID behind its length.
 extension PurgeCommand: ByteEncodable {
     func encode(into writer: inout ByteWriter) {
         switch self {
@@ -32,6 +35,9 @@ extension PurgeCommand: ByteEncodable {
         case .run(let mark, let includesHistory, let isPartial):
             writer.append(kind: isPartial ? 4 : 2, mark, includesHistory)
         case .report(let instance, let progress): writer.append(kind: 3, instance, progress)
+        case .noteRemoval(let identity):
+            writer.append(kind: 5)
+            RemovedDisks.encode(identity, into: &writer)
         }
     }
 
@@ -41,6 +47,7 @@ extension PurgeCommand: ByteEncodable {
         case 2: self = .run(mark: try reader.readUInt64(), includesHistory: try reader.readFlag())
         case 3: self = .report(try reader.readRandomID(), try PurgeProgress(reading: &reader))
         case 4: self = .run(mark: try reader.readUInt64(), includesHistory: try reader.readFlag(), isPartial: true)
+        case 5: self = .noteRemoval(try RemovedDisks.readIdentity(from: &reader))
         case let kind: throw .unknown("the step \(kind) of a purge is unknown")
         }
     }

@@ -31,6 +31,7 @@ struct PurgeDataCommand: ClusterCommand {
         }
         let status = try awaitPurge(index, on: client)
         if cluster.output == .json { Console.say(JSONValue.object(status).text) }
+        if cluster.output == .table { Self.listRemovedDisks(in: status) }
         guard status["done"]?.bool == true else {
             throw ToolFailure(
                 """
@@ -42,6 +43,17 @@ struct PurgeDataCommand: ClusterCommand {
         guard cluster.output == .table else { return }
         let members = ShownText.count(status["members"]?.array?.count ?? 0, "member")
         Console.say("data deleted before revision \(index) is erased on \(members)")
+    }
+
+    private static func listRemovedDisks(in status: JSONObject) {
+        for disk in (status["removed_disks"]?.array ?? []).compactMap(\.object) {
+            let (name, instance, time) = (disk["node_id"]?.string, disk["instance_id"]?.string, disk["removed"]?.string)
+            Console.say(
+                """
+                not erased: the disk of \(ShownText.shown(name)) (instance \(ShownText.line(instance))), removed \
+                automatically at \(ShownText.line(time)); erase it yourself if it still exists
+                """)
+        }
     }
 
     /// - Returns: the last status.

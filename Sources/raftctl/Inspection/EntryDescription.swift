@@ -65,6 +65,8 @@ struct EntryDescription {
         case .mcpSession(let command): return words(command)
         case .token(let command): return words(command)
         case .purge(.request): return "request a purge"
+        case .purge(.noteRemoval(let disk)):
+            return "note the removal of the disk \(disk.instance) of \(Printable.text(disk.nodeID))"
         case .purge(.run(let mark, _, _)): return "purge through index \(mark)"
         case .purge(.report(let instance, let purge)):
             return "\(instance) has completed the purge at index \(purge.entry)"

@@ -99,7 +99,7 @@ import Testing
         #expect(
             Self.reason(Self.appendEntries(previous: (4, 3), entries: [(5, 3)]))
                 == .malformed("entry's kind: 3 is unknown"))
-        #expect(Self.reason(Self.frame(kind: 17) { _ in }) == .unknownKind(17))
+        #expect(Self.reason(Self.frame(kind: 18) { _ in }) == .unknownKind(18))
     }
 
     @Test func positionsCanExist() {

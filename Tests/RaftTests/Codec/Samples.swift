@@ -59,7 +59,9 @@ enum Samples {
                         match: LogPosition(index: 5, term: 4), committed: LogPosition(index: 9, term: 6),
                         faultTolerance: 1)))),
         request(header, .invite(Invitation(address: "n1:7000", recipientTerm: 3, isMember: true))),
-        request(header, .ping(Ping(transfer: .byOperator))),
+        request(header, .ping(Ping(transfer: .byOperator, member: 3))),
+        request(header, .suspend(.claim(members: peers, isCertain: true))),
+        request(header, .suspend(.companion)),
     ]
 
     static let responses: [PeerResponse] = [

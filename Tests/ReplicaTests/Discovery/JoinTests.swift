@@ -84,7 +84,7 @@ import Testing
         simulation.start(node.place)
         simulation.run(forMilliseconds: 3000)
         let reports = simulation.reports.filter {
-            $0.contains("raftctl replace \(node.nodeID)") && !$0.contains("is unreachable")
+            $0.contains("raftctl replace \(node.nodeID)") && $0.contains(" ms, \(node.nodeID): ")
         }
         #expect(reports.count == 1, "\(simulation.reports)")
         let answer = try simulation.refusal(of: .join(node), at: leader)

@@ -79,7 +79,7 @@ import Testing
 
     /// The moves of a leader in term 2 that looks once a second, as `second:target`. The others are members 2 and 3.
     private func moves(
-        _ own: MemberCondition, after transfer: Ping.Transfer = .none, needsSpace: Bool = false, seconds: UInt64 = 100,
+        _ own: MemberCondition, after transfer: Ping.Handover = .none, needsSpace: Bool = false, seconds: UInt64 = 100,
         others: (UInt64) -> [MemberCondition]
     ) -> [String] {
         var placement = Placement(PlacementSettings())
@@ -119,8 +119,8 @@ import Testing
         #expect(moves(far) { [$0 % 25 == 0 ? far : Self.condition()] }.isEmpty)
     }
 
-    @Test(arguments: [Ping.Transfer.byOperator, .forPlacement]) func aTransferHoldsForTenMinutes(
-        transfer: Ping.Transfer
+    @Test(arguments: [Ping.Handover.byOperator, .forPlacement]) func aTransferHoldsForTenMinutes(
+        transfer: Ping.Handover
     ) {
         let preferred = Self.condition(priority: 1)
         #expect(moves(Self.condition(), after: transfer, seconds: 1300) { _ in [preferred] } == ["600:2", "1200:2"])

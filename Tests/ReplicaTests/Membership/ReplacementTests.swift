@@ -48,7 +48,7 @@ import Testing
             simulation.start(node.place)
             simulation.run(forMilliseconds: 8000)
             let told = simulation.reports.filter {
-                $0.contains("raftctl replace \(node.nodeID)") && !$0.contains("is unreachable")
+                $0.contains("raftctl replace \(node.nodeID)") && $0.contains(" ms, \(node.nodeID): ")
             }
             #expect(told.count == 1, "\(simulation.reports)")
             let reason = try simulation.replica(node.place).status(now: simulation.now).reason

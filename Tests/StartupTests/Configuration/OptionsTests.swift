@@ -226,6 +226,15 @@ import Testing
         #expect(learner.replicaSettings.join?.asLearner == true)
     }
 
+    @Test func healingIsOffUnlessItIsSet() throws {
+        #expect(try options("--cluster-port 4 --http-port 1").replicaSettings.healing == HealingSettings())
+        let set = try options(
+            "--cluster-port 4 --http-port 1 --peers b:4 --auto-join --replace-after 1m --expire-learners-after Never")
+        let healing = set.replicaSettings.healing
+        #expect(healing.replacementMilliseconds == 60_000 && healing.learnerExpiryMilliseconds == nil)
+        #expect(healing.joinsPeers && set.formation(Identity(nodeID: "a", instance: .none)).needsEverybody)
+    }
+
     @Test func withoutJoinNobodyIsAsked() throws {
         #expect(try options("--cluster-port 4 --http-port 1").replicaSettings.join == nil)
         #expect(try options("--cluster-port 4 --http-port 1 --join b:4 --peers=").cluster?.join != nil)

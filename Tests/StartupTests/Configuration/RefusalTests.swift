@@ -129,6 +129,12 @@ import Testing
         Refusal(
             "--cluster-port 4 --http-port 1 --join-as-learner",
             "--join-as-learner needs --join: give a member's address with it"),
+        Refusal(
+            "--cluster-port 4 --http-port 1 --auto-join",
+            "--auto-join needs --peers: list the cluster's first members in it"),
+        Refusal(
+            "--http-port 1 --replace-after 60",
+            "--replace-after 60 is out of range: give 1000 to 315360000000 milliseconds"),
         Refusal("--http-port 1 --session-id s", sessionRule),
         Refusal("--sse-port 1 --session-id s", sessionRule),
         Refusal("--cluster-port 4 --metadata-only --session-id s", sessionRule),
