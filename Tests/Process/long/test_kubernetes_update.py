@@ -1,137 +1,47 @@
 """Updates of deploy/kubernetes.yaml under the real controllers, with a stand-in for the kubelet."""
 
-import json
-import os
-import threading
-from concurrent.futures import ThreadPoolExecutor
-
 import pytest
-from support.commands import output_of, run
-from support.kubernetes import start_apiserver, start_component
-from support.waiting import eventually
+from support.commands import run
+from support.control_plane import MANIFEST, ControlPlane, image_of, is_ready, is_terminating, start_control_plane
 from testbed.programs import REPOSITORY
 
 pytestmark = pytest.mark.nightly
 
-PODS = "/api/v1/namespaces/default/pods"
-STATEFUL_SET = "/apis/apps/v1/namespaces/default/statefulsets/raftd"
-BUDGET = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/raftd"
 NAMES = ["raftd-0", "raftd-1", "raftd-2"]
 UPDATE = REPOSITORY / "deploy" / "kubernetes-update"
 NEW_IMAGE, BAD_IMAGE = "localhost/raftd:new", "localhost/raftd:bad"
 
 
-def image_of(pod):
-    return pod["spec"]["containers"][0]["image"]
-
-
-def is_ready(pod):
-    conditions = {each["type"]: each["status"] for each in pod["status"].get("conditions", [])}
-    return conditions.get("Ready") == "True" and "deletionTimestamp" not in pod["metadata"]
-
-
-class Kubernetes:
-    """A control plane. `run_kubelet` stands in for the scheduler and the kubelets."""
+class Kubernetes(ControlPlane):
+    """Its pods have no processes."""
 
     def __init__(self, caller, kubeconfig):
-        self.caller = caller
-        self.environment = os.environ | {"KUBECONFIG": str(kubeconfig), "KUBECACHEDIR": str(kubeconfig.parent)}
+        super().__init__(caller, kubeconfig)
         self.broken = set()
         """Names of pods whose process does not work."""
-        self.stopping = threading.Event()
         self.fewest_working = len(NAMES)
 
-    def kubectl(self, *words):
-        return output_of("kubectl", *words, env=self.environment)
-
-    def get(self, path):
-        return self.caller.ask("GET", path).json()
-
-    def pods(self):
-        return {pod["metadata"]["name"]: pod for pod in self.get(PODS)["items"]}
-
-    def uids(self):
-        """Of the pods that are not being deleted."""
-        metadata = [pod["metadata"] for pod in self.pods().values()]
-        return {each["name"]: each["uid"] for each in metadata if "deletionTimestamp" not in each}
-
-    def wait_ready(self, names):
-        """Until exactly these pods are ready, and the controllers know it."""
-        eventually(
-            f"{names} to be ready", lambda: [name for name, pod in self.pods().items() if is_ready(pod)] == names
-        )
-        eventually("the budget", lambda: self.get(BUDGET)["status"]["currentHealthy"] == len(names))
-        eventually("the status", lambda: self.get(STATEFUL_SET)["status"].get("readyReplicas", 0) == len(names))
-
-    def set_image(self, image):
-        """Returns when the controller has acted on the change: it reports a generation only after that."""
-        self.kubectl("set", "image", "statefulset/raftd", f"raftd={image}")
-        generation = self.get(STATEFUL_SET)["metadata"]["generation"]
-        eventually("the controller", lambda: self.get(STATEFUL_SET)["status"]["observedGeneration"] == generation)
-
-    def run_kubelet(self):
+    def sync_pods(self, pods):
         """As with raftd, a pod is ready only while a majority works."""
-        while not self.stopping.wait(0.1):
-            pods = self.pods()
-            working = [name for name, pod in pods.items() if self._works(name, pod)]
-            self.fewest_working = min(self.fewest_working, len(working))
-            for name, pod in pods.items():
-                self._advance(name, pod, ready=name in working and len(working) >= 2)
+        working = [name for name, pod in pods.items() if self._works(name, pod)]
+        self.fewest_working = min(self.fewest_working, len(working))
+        for name, pod in pods.items():
+            self.advance(pod, ready=name in working and len(working) >= 2)
 
     def _works(self, name, pod):
-        is_running = pod["status"]["phase"] == "Running" and "deletionTimestamp" not in pod["metadata"]
+        is_running = pod["status"]["phase"] == "Running" and not is_terminating(pod)
         return is_running and name not in self.broken and image_of(pod) != BAD_IMAGE
 
-    def _advance(self, name, pod, ready):
-        path, uid = f"{PODS}/{name}", {"uid": pod["metadata"]["uid"]}
-        if "deletionTimestamp" in pod["metadata"]:
-            answer = self.caller.ask("DELETE", path, json={"gracePeriodSeconds": 0, "preconditions": uid})
-        elif "nodeName" not in pod["spec"]:
-            binding = {"metadata": {"name": name} | uid, "target": {"name": f"node-of-{name}"}}
-            answer = self.caller.ask("POST", f"{path}/binding", json=binding)
-        elif pod["status"]["phase"] != "Running" or is_ready(pod) != ready:
-            status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(ready)}]}
-            answer = self.caller.ask("PUT", f"{path}/status", json=pod | {"status": status})
-        else:
-            return
-        assert answer.status in (200, 201, 404, 409), answer
-
 
 @pytest.fixture
-def control_plane(node, tmp_path, spawn):
-    caller = start_apiserver(spawn, tmp_path, f"--etcd-servers={node.url}")
-    kubeconfig = tmp_path / "kubeconfig"
-    server = {"server": f"https://127.0.0.1:{caller.port}", "certificate-authority": str(caller.access.authorities)}
-    configuration = {
-        "clusters": [{"name": "test", "cluster": server}],
-        "users": [{"name": "test", "user": {"token": "secret"}}],
-        "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
-        "current-context": "test",
-    }
-    kubeconfig.write_text(json.dumps(configuration))
-    start_component(
-        spawn,
-        tmp_path,
-        "kube-controller-manager",
-        """--kubeconfig=kubeconfig --secure-port=0 --leader-elect=false
-        --controllers=statefulset,disruption,serviceaccount""",
-    )
-    return Kubernetes(caller, kubeconfig)
-
-
-@pytest.fixture
-def kubernetes(control_plane):
+def kubernetes(node, tmp_path, spawn):
     """With a new cluster of raftd whose pods are ready."""
-    with ThreadPoolExecutor(1) as pool:
-        kubelet = pool.submit(control_plane.run_kubelet)
-        try:
-            control_plane.kubectl("apply", "-f", REPOSITORY / "deploy" / "kubernetes.yaml")
-            control_plane.wait_ready(NAMES)
-            control_plane.fewest_working = len(NAMES)
-            yield control_plane
-        finally:
-            control_plane.stopping.set()
-            kubelet.result()
+    kubernetes = Kubernetes(*start_control_plane(spawn, tmp_path, node))
+    with kubernetes.running_kubelet(kubernetes.sync_pods):
+        kubernetes.kubectl("apply", "-f", MANIFEST)
+        kubernetes.wait_ready(NAMES)
+        kubernetes.fewest_working = len(NAMES)
+        yield kubernetes
 
 
 def assert_update_completes(kubernetes, update):

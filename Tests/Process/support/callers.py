@@ -4,19 +4,21 @@ from dataclasses import dataclass, replace
 from json import dumps
 
 from testbed.client import Access, Client
+from testbed.ports import LOOPBACK
 
 
 @dataclass(frozen=True)
 class Caller:
     port: int
     access: Access = Access()
+    host: str = LOOPBACK
 
     def having(self, **access):
         """The same caller with other fields of `Access`."""
-        return Caller(self.port, replace(self.access, **access))
+        return replace(self, access=replace(self.access, **access))
 
     def connection(self):
-        return Client(self.port, timeout=90, access=self.access)
+        return Client(self.port, timeout=90, host=self.host, access=self.access)
 
     def ask(self, method, target, body=None, headers=None, json=None):
         """Raises NotSent or NoAnswer."""
@@ -44,18 +46,18 @@ class Caller:
         for name, value in self.access.headers.items():
             words += ["--header", f"{name}: {value}"]
         if self.access.authorities:
-            return [*words, "--cacert", self.access.authorities, f"https://127.0.0.1:{self.port}{target}"]
-        return [*words, f"http://127.0.0.1:{self.port}{target}"]
+            return [*words, "--cacert", self.access.authorities, f"https://{self.host}:{self.port}{target}"]
+        return [*words, f"http://{self.host}:{self.port}{target}"]
 
 
 def api(node, token=None, **access):
     """A caller of the node's client port."""
-    return Caller(node.client_port, Access(node.authorities, token, **access))
+    return Caller(node.client_port, Access(node.authorities, token, **access), node.site.host)
 
 
 def peer(node, token=None, **access):
     """A caller of the node's cluster port."""
-    return Caller(node.cluster_port, Access(node.authorities, token, **access))
+    return Caller(node.cluster_port, Access(node.authorities, token, **access), node.site.host)
 
 
 def refusal(answer):

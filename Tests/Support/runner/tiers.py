@@ -8,6 +8,7 @@ LAST_RELEASE = "0.6"
 SLOW_SWIFT_TESTS = (
     "CrashPointTests/everyCrash|CrashTests/crashes(UnderLoad|OfAGroupOfOne)?LoseNothing|partitionsAndLossBreakNoPromise"
     "|disksThatFillAndEmptyLoseNothing|TrialTests/(promisesHold|aSeedGoesOneWay)|manyRacesLoseNothing"
+    "|manyWipedMinoritiesStop"
 )
 """The Swift tests of the extended tier: whole simulations and crash points, of 2 to 25 s of CPU time each."""
 IO_SWIFT_TESTS = "^(Reactor|Transport|Node|Raftctl)Tests"
@@ -72,7 +73,7 @@ EXTENDED = [
 ]
 
 NIGHTLY_TESTS = "scripts/prove/processes --tier nightly"
-OF_OTHER_JOBS = "--ignore backups --ignore streams --ignore erasure --ignore archive --ignore network"
+OF_OTHER_JOBS = "--ignore backups --ignore streams --ignore erasure --ignore archive --ignore network --ignore healing"
 FUZZ = "scripts/prove/fuzz --all --seconds"
 FLEET = "scripts/prove/conversation-fleet"
 # Above the mutants' builds, so that those still fill the cores while the upgrade waits for its nodes.
@@ -96,6 +97,7 @@ NIGHTLY = [
     Part("archive", f"{NIGHTLY_TESTS} archive -s"),
     Part("network", "scripts/measure/network"),
     Part("leader-placement", f"{NIGHTLY_TESTS} network -n 6"),
+    Part("healing", f"{NIGHTLY_TESTS} healing -s"),
     Part("kubernetes", f"{NIGHTLY_TESTS} {OF_OTHER_JOBS}", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", "env -u RAFTD_BIN_DIR scripts/prove/package", "scripts/prove/package --only portable"),
     Part("tutorial", "scripts/prove/page --tier nightly chat -s"),
