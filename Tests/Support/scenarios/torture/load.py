@@ -84,6 +84,9 @@ class TortureLoad:
         asked = await asyncio.gather(*epoch.tasks)
         sessions = sorted(set().union(*(one.sessions for one in asked)))
         heaps = sorted(set().union(*(one.heaps for one in asked)))
+        # The reads that follow take many round trips, and must not count as a time without writes.
+        await self.mark(f"{epoch.prefix}t!calm", epoch.history)
+        times = list(epoch.history.written)
         # The final state must be explained by the operations.
         for read in [keys_below(epoch.prefix), *map(entries_of, sessions), *map(tags, heaps)]:
             await self.insist(repeat(read, ATTEMPTS), epoch.history)
@@ -97,7 +100,6 @@ class TortureLoad:
         epoch.history.close()
         if whole < len(epoch.watchers):
             raise WrongAnswer(f"a watcher of {epoch.prefix} did not reach the last change within {WATCH_SECONDS:.0f} s")
-        times = epoch.history.written
         return {
             "finished": epoch.number,
             "path": str(epoch.history.path),
