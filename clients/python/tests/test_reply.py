@@ -257,6 +257,21 @@ async def test_write_all_closes_its_source(_: AsyncClient, chat: AsyncSession) -
     assert closed
 
 
+@in_a_chat
+async def test_a_source_stays_open_until_its_job_ends(_: AsyncClient, chat: AsyncSession) -> None:
+    async def tokens() -> AsyncIterator[object]:
+        for item in [object(), "open", object(), "unread"]:
+            yield item
+
+    source = tokens()
+    with pytest.raises(TypeError):
+        async with await ask(chat, "r1") as reply:
+            with pytest.raises(TypeError):
+                await reply.write_all(source)
+            await reply.write_all(source)
+    assert (await reply.read()).text == "open" and await anext(source, None) is None
+
+
 @pytest.mark.nightly
 def test_the_timeout_spans_many_responses(node: Node) -> None:
     async def main() -> None:

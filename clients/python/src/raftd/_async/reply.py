@@ -149,7 +149,7 @@ class AsyncReply:
         await self._writer.write(data)
 
     async def write_all(self, source: AsyncIterable[Any]) -> None:
-        """Writes each item. After a failure it closes the source, if that is a generator."""
+        """Writes each item. After a failure, a generator stays open only as long as the job can still write."""
         await self._writer.write_all(source)
 
     async def fence(self, lease: Lease) -> None:
@@ -231,6 +231,7 @@ class AsyncReply:
             raise
         finally:
             self._open_writer = None
+            await writer._close_source()
 
     async def _watch(self, writer: AsyncWriter) -> None:
         """Makes an idle writer notice a stop at once. If the watch fails, its next renewal does."""

@@ -30,6 +30,8 @@ class AsyncWriter:
         self._idle_interval = idle_interval
         self._clock = clock
         self._interrupter = Interrupter()
+        self._unfinished: object = None
+        """The source of the last `write_all`, if that failed."""
         self._monitor = Monitor()
         """Guards the following attributes."""
         self._backlog = Backlog()
@@ -68,9 +70,11 @@ class AsyncWriter:
 
     async def write_all(self, messages: AsyncIterable[Any]) -> None:
         """Writes each message, such as a model's tokens. When the writer fails, for example with Stopped, AsyncClient
-        also cancels the wait for the next message. After any failure, a generator is closed."""
+        also cancels the wait for the next message. A generator is then closed. After an error that leaves the writer
+        usable, such as a message that is not JSON, it stays open for another call."""
         if isinstance(messages, Mapping | str):
             raise TypeError(f"write_all takes an iterable of messages, not {type(messages).__name__}: use write")
+        self._unfinished = None
         try:
             self.check()
             async with self._interrupter.scope():
@@ -78,10 +82,9 @@ class AsyncWriter:
                     await self.write(message)
             self.check()
         except BaseException:
-            # A failure that arrives between two messages does not pass through the generator.
-            if isinstance(messages, AsyncGenerator):
-                with shielded():
-                    await messages.aclose()
+            self._unfinished = messages
+            if self._failure is not None or self._is_closing or not self.lease.is_held:
+                await self._close_source()
             raise
 
     async def flush(self) -> None:
@@ -110,6 +113,14 @@ class AsyncWriter:
                 self._add(change)
                 self._is_closing = True
         await self.flush()
+
+    async def _close_source(self) -> None:
+        """A failure that arrives between two messages does not pass through the generator."""
+        source = self._unfinished
+        self._unfinished = None
+        if isinstance(source, AsyncGenerator):
+            with shielded():
+                await source.aclose()
 
     async def _set(self, state: Mapping[str, Any]) -> None:
         with self._guard():
@@ -199,4 +210,7 @@ async def writing(
                             await writer.flush()
                 finally:
                     writer._fail(RuntimeError(f"{binding.subject}: the writer's `with` block has ended"))
+                # After an exception, the program may continue the source with another writer.
+                if not isinstance(error, Exception):
+                    await writer._close_source()
                 raise

@@ -151,7 +151,7 @@ class Reply:
         self._writer.write(data)
 
     def write_all(self, source: Iterable[Any]) -> None:
-        """Writes each item. After a failure it closes the source, if that is a generator."""
+        """Writes each item. After a failure, a generator stays open only as long as the job can still write."""
         self._writer.write_all(source)
 
     def fence(self, lease: Lease) -> None:
@@ -233,6 +233,7 @@ class Reply:
             raise
         finally:
             self._open_writer = None
+            writer._close_source()
 
     def _watch(self, writer: Writer) -> None:
         """Makes an idle writer notice a stop at once. If the watch fails, its next renewal does."""

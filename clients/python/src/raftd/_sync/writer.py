@@ -32,6 +32,8 @@ class Writer:
         self._idle_interval = idle_interval
         self._clock = clock
         self._interrupter = Interrupter()
+        self._unfinished: object = None
+        """The source of the last `write_all`, if that failed."""
         self._monitor = Monitor()
         """Guards the following attributes."""
         self._backlog = Backlog()
@@ -70,9 +72,11 @@ class Writer:
 
     def write_all(self, messages: Iterable[Any]) -> None:
         """Writes each message, such as a model's tokens. When the writer fails, for example with Stopped, AsyncClient
-        also cancels the wait for the next message. After any failure, a generator is closed."""
+        also cancels the wait for the next message. A generator is then closed. After an error that leaves the writer
+        usable, such as a message that is not JSON, it stays open for another call."""
         if isinstance(messages, Mapping | str):
             raise TypeError(f"write_all takes an iterable of messages, not {type(messages).__name__}: use write")
+        self._unfinished = None
         try:
             self.check()
             with self._interrupter.scope():
@@ -80,10 +84,9 @@ class Writer:
                     self.write(message)
             self.check()
         except BaseException:
-            # A failure that arrives between two messages does not pass through the generator.
-            if isinstance(messages, Generator):
-                with shielded():
-                    messages.close()
+            self._unfinished = messages
+            if self._failure is not None or self._is_closing or not self.lease.is_held:
+                self._close_source()
             raise
 
     def flush(self) -> None:
@@ -112,6 +115,14 @@ class Writer:
                 self._add(change)
                 self._is_closing = True
         self.flush()
+
+    def _close_source(self) -> None:
+        """A failure that arrives between two messages does not pass through the generator."""
+        source = self._unfinished
+        self._unfinished = None
+        if isinstance(source, Generator):
+            with shielded():
+                source.close()
 
     def _set(self, state: Mapping[str, Any]) -> None:
         with self._guard():
@@ -201,4 +212,7 @@ def writing(
                             writer.flush()
                 finally:
                     writer._fail(RuntimeError(f"{binding.subject}: the writer's `with` block has ended"))
+                # After an exception, the program may continue the source with another writer.
+                if not isinstance(error, Exception):
+                    writer._close_source()
                 raise
