@@ -33,8 +33,6 @@ const CACHED_TRANSCRIPTS = 1000;
 export class RaftdSessionStore {
   #client;
   #options;
-  /** @type {import("./revisions.js").Grant | undefined} In the store that `exclusive` returns. */
-  #grant;
   /** @type {Map<string, ClaudeTranscript>} The least recently used comes first. */
   #transcripts = new Map();
   /** @type {((projectKey: string) => Promise<SessionSummaryEntry[]>) | undefined} */
@@ -130,14 +128,11 @@ export class RaftdSessionStore {
     const name = nameOf(this.#options.prefix, { projectKey, sessionId });
     const client = this.#client;
     const { ttl } = this.#options;
-    const grant = await client._grant(name, { wait, ttl: leaseTtl, owner, signal, releaseOn });
-    const { lease } = grant;
-    const renewals = new Renewals(client, name, grant, { ttl, releaseOn });
+    const lease = await client.lease(name, { wait, ttl: leaseTtl, owner, signal, releaseOn });
+    const renewals = new Renewals(client, name, lease, { ttl, releaseOn });
     try {
       const seconds = await renewals.start();
-      const run = new ExclusiveSessionStore(client, { ...this.#options, lease }, renewals, seconds);
-      run.#grant = grant;
-      return run;
+      return new ExclusiveSessionStore(client, { ...this.#options, lease }, renewals, seconds);
     } catch (error) {
       await lease.release();
       throw error;
@@ -147,8 +142,7 @@ export class RaftdSessionStore {
   /** @param {SessionKey} key */
   #transcript(key) {
     const name = nameOf(this.#options.prefix, key);
-    const transcript = this.#transcripts.get(name) ??
-      new ClaudeTranscript(this.#client, name, key, this.#options, this.#grant);
+    const transcript = this.#transcripts.get(name) ?? new ClaudeTranscript(this.#client, name, key, this.#options);
     this.#transcripts.delete(name);
     this.#transcripts.set(name, transcript);
     if (this.#transcripts.size > CACHED_TRANSCRIPTS) this.#transcripts.delete(this.#transcripts.keys().next().value);

@@ -15,7 +15,7 @@ const SHORT_EXPIRY_SECONDS = 120;
 export class Renewals {
   #client;
   #name;
-  #grant;
+  #lease;
   #options;
   /** @type {Set<string>} The logs that have a TTL, and that the run has neither written nor renewed. */
   #unrenewed = new Set();
@@ -24,19 +24,19 @@ export class Renewals {
 
   /**
    * @param {import("./client.js").Client} client @param {string} name That of the main transcript.
-   * @param {import("./revisions.js").Grant} grant
+   * @param {import("./lease.js").Lease} lease
    * @param {{ ttl?: number, releaseOn?: AbortSignal }} options `ttl` is the one that writes set.
    */
-  constructor(client, name, grant, options) {
+  constructor(client, name, lease, options) {
     this.#client = client;
     this.#name = name;
-    this.#grant = grant;
+    this.#lease = lease;
     this.#options = options;
   }
 
   /** Renews the logs that expire soon. Returns the seconds until the next renewal. */
   async start() {
-    const logs = await this.#expiring(this.#grant);
+    const logs = await this.#expiring(this.#lease.token);
     this.#unrenewed = new Set(logs.map(({ name }) => name));
     return await this.#renew(logs, SHORT_EXPIRY_SECONDS);
   }
@@ -53,7 +53,7 @@ export class Renewals {
 
   /** Renews the remaining logs once, unless the lease was lost. It never rejects. */
   finish() {
-    const isLost = this.#grant.lease.signal.aborted && !this.#options.releaseOn?.aborted;
+    const isLost = this.#lease.signal.aborted && !this.#options.releaseOn?.aborted;
     // Not fenced, since `releaseOn` releases the lease first. A renewal changes no data.
     this.#finishing ??= this.#restart(isLost ? [] : [...this.#unrenewed]).catch((error) =>
       warn(`session ${this.#name}: could not restart the TTL: ${error}`)
@@ -61,10 +61,10 @@ export class Renewals {
     return this.#finishing;
   }
 
-  /** @param {import("./revisions.js").Grant} [grant] */
-  async #expiring(grant) {
+  /** @param {import("./wire.js").Integer} [token] That of a lease that was just granted. */
+  async #expiring(token) {
     const logs = [];
-    for await (const { name, ttl, expiresIn } of this.#client._sessionDetails(this.#name, grant)) {
+    for await (const { name, ttl, expiresIn } of this.#client._sessionDetails(this.#name, token)) {
       if (ttl !== null) logs.push({ name, ttl: Number(ttl), expiresIn: Number(expiresIn) });
     }
     return logs;
@@ -82,7 +82,7 @@ export class Renewals {
       if (isDue) due.push(name);
       shortest = Math.min(shortest, isDue ? ttl : expiresIn - EXPIRY_ERROR_SECONDS);
     }
-    await this.#restart(due, this.#grant.lease);
+    await this.#restart(due, this.#lease);
     return Math.min(shortest / 3, MAX_RENEWAL_SECONDS);
   }
 

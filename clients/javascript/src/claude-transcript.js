@@ -24,8 +24,6 @@ export class ClaudeTranscript {
   #log;
   #key;
   #options;
-  /** Until the first load. Later loads are linearizable, to notice writers that take no lease. */
-  #grant;
   /** @type {import("./wire.js").Integer} That of the last load or append; 0 before, or without a log. */
   #epoch = 0;
   /** @type {{ text: string, batchId: string } | undefined} The last append, if it failed. */
@@ -36,20 +34,17 @@ export class ClaudeTranscript {
   /**
    * @param {import("./client.js").Client} client @param {string} name
    * @param {import("./claude-agent.js").SessionKey} key @param {import("./claude-agent.js").StoreOptions} options
-   * @param {import("./revisions.js").Grant} [grant]
    */
-  constructor(client, name, key, options, grant) {
+  constructor(client, name, key, options) {
     this.#client = client;
     this.#log = client.session(name);
     this.#key = { ...key };
     this.#options = options;
-    this.#grant = grant;
   }
 
   load() {
     return this.#inOrder(async () => {
-      const { entries, epoch } = await this.#log._load(this.#grant);
-      this.#grant = undefined;
+      const { entries, epoch } = await this.#log._load();
       this.#epoch = epoch;
       return epoch === 0 ? null : dataOf(entries);
     });

@@ -11,12 +11,13 @@ import {
   PREFIX,
   TAG_FILTER,
 } from "./arguments.js";
+import { hasAttachmentName, visibleLogs } from "./attachments.js";
 import { Feed } from "./feed.js";
 import { Heap } from "./heap.js";
 import { acquire, holderOf, nextHolder } from "./lease.js";
 import { purge } from "./purge.js";
 import { Replies } from "./reply.js";
-import { ATTACHED, pointerLogOf } from "./reply-log.js";
+import { pointerLogOf } from "./reply-log.js";
 import { matchesOf, searchRequest } from "./search.js";
 import { Session } from "./session.js";
 import { infoOf } from "./summary.js";
@@ -213,7 +214,7 @@ export class Client {
   sessions(prefix = "", options) {
     checkOptions(options, "order");
     const request = listRequest("sessions", "sessions", prefix, { order: options?.order });
-    return this.#transport.items(request, (page) => page.sessions.filter(isListedUnder(prefix)), options);
+    return visibleLogs(this.#transport, request, ({ name }) => name, options);
   }
 
   /**
@@ -224,7 +225,7 @@ export class Client {
     checkOptions(options, "order", "state");
     const query = { detail: true, order: options?.order, state: options?.state || undefined };
     const request = listRequest("sessions", "sessions", prefix, query);
-    return this.#transport.items(request, (page) => listedDetails(page, prefix), options);
+    return visibleLogs(this.#transport, request, detailsOf, options);
   }
 
   /**
@@ -258,22 +259,17 @@ export class Client {
   }
 
   /**
-   * Not part of the public API. Acquires a lease, whose holder may then read from a node's local state.
-   * @param {string} name @param {import("./lease.js").Terms} terms
-   * @returns {Promise<import("./revisions.js").Grant>}
+   * Not part of the public API. For an adapter's prefix, under which the name alone identifies an attachment.
+   * @param {string} prefix @param {import("./wire.js").Integer} [token] That of a lease that was just granted.
    */
-  async _grant(name, terms) {
-    const { gaps } = this.#transport.revisions;
-    return { lease: await this.lease(name, terms), gaps };
-  }
-
-  /**
-   * Not part of the public API.
-   * @param {string} prefix @param {import("./revisions.js").Grant} [grant]
-   */
-  _sessionDetails(prefix, grant) {
-    const request = { ...listRequest("sessions", "sessions", prefix, { detail: true }), grant };
-    return this.#transport.items(request, (page) => listedDetails(page, prefix));
+  async *_sessionDetails(prefix, token) {
+    let after;
+    do {
+      const request = listRequest("sessions", "sessions", prefix, { detail: true, start_after: after });
+      const { json } = await readAfterGrant(this.#transport, request, token);
+      yield* Array.from(json.sessions, detailsOf).filter(({ name }) => !hasAttachmentName(name.slice(prefix.length)));
+      after = json.next;
+    } while (after !== null);
   }
 
   /**
@@ -374,12 +370,18 @@ function lifetime({ ttl, endsWith }) {
   return { ttl: ttl && Number(ttl), lease: typeof endsWith === "object" ? endsWith.claim : endsWith?.trim() };
 }
 
-/** @param {unknown} prefix */
-function isListedUnder(prefix) {
-  return (/** @type {string} */ name) => !name.includes(ATTACHED) || String(prefix).includes(ATTACHED);
-}
-
-/** @param {any} page @param {unknown} prefix */
-function listedDetails(page, prefix) {
-  return Array.from(page.sessions, detailsOf).filter(({ name }) => isListedUnder(prefix)(name));
+/**
+ * A token is the revision of its grant. A node's state at that revision has every write that was acknowledged before
+ * the grant, so the call that acquired the lease needs no further round trip between the nodes.
+ * @param {Transport} transport @param {import("./transport.js").Request} request
+ * @param {import("./wire.js").Integer} [token]
+ */
+async function readAfterGrant(transport, request, token) {
+  // Twice, since a follower applies the grant a moment after it has relayed the response.
+  for (let attempt = 0; token !== undefined && attempt < 2; attempt++) {
+    const answer = await transport.call({ ...request, query: { ...request.query, consistency: "stale" } });
+    const revision = answer.headers.get("Raftd-Revision") ?? "";
+    if (/^\d+$/.test(revision) && BigInt(revision) >= token) return answer;
+  }
+  return await transport.call(request);
 }

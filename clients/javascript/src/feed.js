@@ -105,7 +105,6 @@ export class Feed {
       if (!read) continue;
       const members = parse(data);
       const change = /** @type {Change} */ (Object.assign(read(members), { type, id, revision: members.revision }));
-      this.#transport.revisions.saw(change.revision);
       if (change.type !== "session_extend") {
         yield /** @type {T} */ (change);
         continue;

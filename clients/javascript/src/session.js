@@ -15,13 +15,13 @@ import {
   rejectOptions,
   TEXT,
 } from "./arguments.js";
+import { deleteAttachments } from "./attachments.js";
 import { Deduplicator, isMismatch, readTail, retryOnMismatch } from "./conversation.js";
 import { encodeEntry, entryOf, writeBody, writtenOf } from "./entries.js";
-import { Conflict, Forbidden, InvalidRequest, NotFound } from "./errors.js";
+import { Conflict, NotFound } from "./errors.js";
 import { Follower } from "./follower.js";
 import { parse } from "./json.js";
 import { Replies } from "./reply.js";
-import { ATTACHED } from "./reply-log.js";
 import { writeAnySize } from "./staging.js";
 import { infoOf } from "./summary.js";
 import { ifRevision, segment } from "./wire.js";
@@ -30,7 +30,6 @@ import { runWriter } from "./writer.js";
 /** @typedef {import("./entries.js").Changes} Changes */
 /** @typedef {import("./entries.js").Entry} Entry */
 /** @typedef {import("./entries.js").NewEntry} NewEntry */
-/** @typedef {import("./revisions.js").Grant} Grant */
 /** @typedef {import("./transport.js").CallOptions} CallOptions */
 /** @typedef {import("./transport.js").WriteOptions} WriteOptions */
 /** @typedef {import("./wire.js").Integer} Integer */
@@ -185,12 +184,9 @@ export class Session {
     return { ...head, entries: entries.map(entryOf), storeRevision };
   }
 
-  /**
-   * For adapters: like `read`, but the client caches the entries.
-   * @param {Grant} [grant]
-   */
-  async _load(grant) {
-    const load = () => this.#transport.histories.load(this.name, (query) => this.#page(query, undefined, grant));
+  /** For adapters: like `read`, but the client caches the entries. */
+  async _load() {
+    const load = () => this.#transport.histories.load(this.name, (query) => this.#page(query));
     const { head, entries } = await retryOnMismatch(load);
     this.#deduplicator.remember(head, entries);
     return { ...head, entries: entries.map(entryOf) };
@@ -378,26 +374,8 @@ export class Session {
       ? await this.#requireAbsent(request.subject, options)
       : await this.#transport.write({ ...request, headers }, options);
     this.#deduplicator.forget();
-    if (answer) await this.#deleteReplies(options?.signal);
+    if (answer) await deleteAttachments(this.#transport, this.name, { signal: options?.signal });
     return Boolean(answer?.json.deleted);
-  }
-
-  /**
-   * Most logs have none, which costs no write.
-   * @param {AbortSignal} [signal]
-   */
-  async #deleteReplies(signal) {
-    const request = { subject: `delete the replies of session ${this.name}`, path: "/v1/sessions" };
-    const query = { prefix: this.name + ATTACHED };
-    const listing = { ...request, expects: ["sessions", "next"], query: { ...query, limit: 1 } };
-    const found = await this.#transport.call(listing, { signal }).catch((error) => {
-      // The token is for this log alone, or the name is too long to have any.
-      if (!(error instanceof Forbidden || error instanceof InvalidRequest)) throw error;
-    });
-    const deletion = { ...request, method: "DELETE", expects: ["deleted", "next"], query };
-    for (let remain = found?.json.sessions.length > 0; remain;) {
-      remain = (await this.#transport.write(deletion, { signal })).json.next !== null;
-    }
   }
 
   /** @param {string} subject @param {CallOptions} [options] @returns {Promise<undefined>} */
@@ -424,10 +402,10 @@ export class Session {
     return writtenOf((await this.#transport.write({ ...request, body }, options)).json);
   }
 
-  /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] @param {Grant} [grant] */
-  async #page(query, signal, grant) {
+  /** @param {Record<string, unknown>} query @param {AbortSignal} [signal] */
+  async #page(query, signal) {
     const request = this.#request("read", "GET", ["entries", "next", "revision", "epoch"], "/entries");
-    const { json, headers } = await this.#transport.call({ ...request, query, grant }, { signal });
+    const { json, headers } = await this.#transport.call({ ...request, query }, { signal });
     const firstIndex = parse(headers.get("Raftd-First-Index") ?? "null");
     return { ...json, firstIndex, storeRevision: parse(headers.get("Raftd-Revision") ?? "null") };
   }

@@ -9,7 +9,6 @@ import { stringify } from "./json.js";
 import { nodesOf } from "./nodes.js";
 import { Pool, Slot } from "./pool.js";
 import { refusal } from "./refusals.js";
-import { Revisions, storeRevisionOf } from "./revisions.js";
 import { uniqueId, warn } from "./runtime.js";
 import { authorityOf } from "./settings.js";
 import { Surveyor } from "./survey.js";
@@ -48,7 +47,6 @@ import { Answer, copyOf, query } from "./wire.js";
  * @property {boolean} [isStream] The body of a good answer is left to the caller.
  * @property {boolean} [isBlocking] Each attempt blocks this thread, and so needs no turn of the event loop.
  * @property {boolean} [needsReadiness] Only a node that is ready is asked.
- * @property {import("./revisions.js").Grant} [grant] A read of session logs may lack what others have written since.
  */
 /**
  * @typedef {object} Stream
@@ -65,11 +63,6 @@ const NOTHING_DONE = [429, 503];
 const LONGEST_TIMEOUT = 50;
 /** A transfer may break only so often without running out of time, so that it ends. */
 export const MOST_BROKEN_TRANSFERS = 5;
-/**
- * A follower applies a write a moment after it has relayed the response. Another stale read costs only the round trip
- * to that node, and a linearizable one two more between the nodes.
- */
-const STALE_READS = 2;
 
 export class Transport {
   #nodes;
@@ -77,7 +70,6 @@ export class Transport {
   #surveyor;
   pool = new Pool();
   histories = new Histories();
-  revisions = new Revisions();
 
   /** @param {unknown[]} addresses @param {ClientOptions} options */
   constructor(addresses, { token, authority, timeout = 10 }) {
@@ -138,23 +130,10 @@ export class Transport {
   }
 
   /**
-   * With a grant, it reads from a node's local state if that is recent enough, and otherwise linearizably.
-   * @param {Request} request @param {CallOptions} [options] @returns {Promise<Answer>}
-   */
-  async call(request, options) {
-    const required = request.grant && this.revisions.requiredBy(request.grant);
-    for (let reads = 0; required !== undefined && reads < STALE_READS; reads++) {
-      const answer = await this.#call({ ...request, query: { ...request.query, consistency: "stale" } }, options);
-      if ((storeRevisionOf(answer) ?? 0) >= required) return answer;
-    }
-    return await this.#call(request, options);
-  }
-
-  /**
    * Waits for a slot of the pool, then asks node after node.
    * @param {Request} request @param {CallOptions} options @returns {Promise<Answer>}
    */
-  async #call({ query: parameters = {}, ...request }, { signal } = {}) {
+  async call({ query: parameters = {}, ...request }, { signal } = {}) {
     this.#surveyor.startIfDue();
     request.path += query(parameters);
     const { subject, wait = 0, timeLimit = Infinity } = request;
@@ -230,7 +209,6 @@ export class Transport {
       });
       blockedSeconds += exchange.blockedSeconds;
       const answer = result instanceof Answer ? result : undefined;
-      this.revisions.note(request, answer);
       const mayHaveWritten = isWrite && exchange.wasSent && request.upload?.wasSentWhole !== false;
       if (result instanceof Misdirected) {
         outcomeUnknown ||= mayHaveWritten && result.mayHaveSucceeded;

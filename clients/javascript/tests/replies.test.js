@@ -133,6 +133,35 @@ test("replies are unlisted, and deleted with their chat", async () => {
   assert.deepEqual([await job.end, await client.deleteSessions("ada/")], ["gone", 0]);
 });
 
+test("a program's own logs are listed and kept", async () => {
+  const chat = client.session("channels");
+  const suffixes = ["news", "paused", "paused-ads", "paused/1", "replies", "replies-old", "replies/1"];
+  const own = suffixes.map((suffix) => `channels/@raftd/${suffix}`);
+  for (const name of own) {
+    await client.session(name).write({ append: [{ data: "a" }], set: { title: "Own" }, ttl: 600 });
+  }
+  await ask(chat, "r1");
+  const keptReply = await ask(client.session(own[0]), "r1");
+  assert.deepEqual(await take(client.sessions(chat.name)), [chat.name, ...own]);
+  for (const state of [false, true]) {
+    const infos = await take(client.sessionDetails("channels/", { state }));
+    assert.deepEqual(infos.map((info) => [info.name, info.state !== null]), own.map((name) => [name, state]));
+  }
+  await chat.delete();
+  assert.deepEqual(await take(client.sessions("channels/@raftd/")), [...own, keptReply.name].sort());
+});
+
+test("each stored kind of attachment is recognized", async () => {
+  const write = (suffix, changes) => client.session(`kinds${suffix}`).write(changes);
+  await write("", { append: [{ data: "Hi" }] });
+  await write("/@raftd/paused", { append: [{ data: { after: [], calls: [], is_encrypted: false } }] });
+  await write("/@raftd/replies", { set: { reply: "a/b" }, ttl: 600 });
+  await write("/@raftd/replies/a/b", { set: { timeout: 60, keep_partial: false }, ttl: 600 });
+  assert.deepEqual(await take(client.sessions("kinds")), ["kinds"]);
+  await client.session("kinds").delete();
+  assert.equal(await client.deleteSessions("kinds"), 0);
+});
+
 test("a stop fences the exclusive run of a Claude session", async () => {
   const store = new RaftdSessionStore(client);
   const key = { projectKey: "project", sessionId: "session" };

@@ -1,4 +1,4 @@
-// What a held conversation reads from a node's local state, and when it renews its TTL.
+// The requests of a held conversation, and when it renews its TTL.
 
 import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { Client } from "raftd";
 import { RaftdSessionStore } from "raftd/claude-agent";
 import { CHAT, said } from "./claude-contracts.js";
-import { pass, proxy, startCluster, take, until } from "./cluster.js";
+import { pass, proxy, startCluster, until } from "./cluster.js";
 
 const DAY = 86400;
 const { urls } = await startCluster();
@@ -75,18 +75,18 @@ async function newScene() {
 const NEW = [{ type: "new" }];
 const LARGE = "x".repeat(20_000);
 
-test("a turn takes four commits", async () => {
+test("a turn takes four commits and a linearizable load", async () => {
   const scene = await newScene();
   // The log is absent, then read whole, then cached.
   for (let turn = 0; turn < 3; turn++) {
     await scene.turn([{ type: LARGE }], said(`output ${turn}`));
-    assert.deepEqual(scene.requests.splice(0), ["acquire", "stale", "stale", "write", "write", "release"]);
+    assert.deepEqual(scene.requests.splice(0), ["acquire", "stale", "read", "write", "write", "release"]);
   }
 });
 
 test("a state before the grant is rejected", async () => {
   for (const type of ["small", LARGE]) {
-    for (const [reads, expected] of [[1, "stale stale stale"], [Infinity, "stale stale read stale stale read"]]) {
+    for (const [reads, expected] of [[1, "stale stale read"], [Infinity, "stale stale read read"]]) {
       const scene = await newScene();
       await scene.foreign.write({ append: [{ type }] });
       await scene.turn();
@@ -112,23 +112,11 @@ const CHANGES = {
     const writing = scene.client.session(scene.name).write({ append: NEW, signal: caller.signal });
     await assert.rejects(writing, { outcomeUnknown: true });
   },
-  async "a write that it has read"({ client, name, foreign }) {
-    await foreign.write({ append: NEW });
-    await client.session(name).read({ last: 1 });
-  },
-  async "a write that it has watched"({ client, name, foreign }) {
-    const { revision } = await foreign.write({ append: NEW });
-    await take(client.feed({ sessions: name, fromRevision: revision }), 1);
-  },
-  async "a key that it has read"({ client, name, foreign }) {
-    await foreign.write({ append: NEW });
-    await other.put(name, '{"revision":1}');
-    await client.get(name);
-  },
+  "a foreign write": ({ foreign }) => foreign.write({ append: NEW }),
 };
 
 for (const [what, change] of Object.entries(CHANGES)) {
-  test(`a client rejects a state before ${what}`, async () => {
+  test(`the first load has ${what}`, async () => {
     const scene = await newScene();
     await scene.turn();
     await scene.holding(async (run) => {
@@ -184,7 +172,7 @@ for (const expiresIn of [0, 60, 150]) {
   });
 }
 
-for (const [ttl, expected] of [[DAY, "stale stale renew"], [100, "stale renew stale"], [null, "stale stale"]]) {
+for (const [ttl, expected] of [[DAY, "stale read renew"], [100, "stale renew read"], [null, "stale read"]]) {
   test(`a hold that only reads restarts a TTL of ${ttl} once`, async () => {
     const scene = await newScene();
     await scene.foreign.write({ append: NEW, ttl });
@@ -200,7 +188,7 @@ test("a hold renews the logs that it has not written", async () => {
   const scene = await newScene();
   for (const subpath of ["", "idle"]) await other.session(scene.name + subpath).write({ append: NEW, ttl: DAY });
   await scene.turn(said("input"));
-  assert.equal(scene.requests.join(" "), "acquire stale stale write renew release");
+  assert.equal(scene.requests.join(" "), "acquire stale read write renew release");
 });
 
 test("a failed append does not count as a renewal", async () => {

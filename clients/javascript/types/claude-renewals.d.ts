@@ -2,10 +2,10 @@
 export class Renewals {
     /**
      * @param {import("./client.js").Client} client @param {string} name That of the main transcript.
-     * @param {import("./revisions.js").Grant} grant
+     * @param {import("./lease.js").Lease} lease
      * @param {{ ttl?: number, releaseOn?: AbortSignal }} options `ttl` is the one that writes set.
      */
-    constructor(client: import("./client.js").Client, name: string, grant: import("./revisions.js").Grant, options: {
+    constructor(client: import("./client.js").Client, name: string, lease: import("./lease.js").Lease, options: {
         ttl?: number;
         releaseOn?: AbortSignal;
     });

@@ -6,9 +6,8 @@ export class ClaudeTranscript {
     /**
      * @param {import("./client.js").Client} client @param {string} name
      * @param {import("./claude-agent.js").SessionKey} key @param {import("./claude-agent.js").StoreOptions} options
-     * @param {import("./revisions.js").Grant} [grant]
      */
-    constructor(client: import("./client.js").Client, name: string, key: import("./claude-agent.js").SessionKey, options: import("./claude-agent.js").StoreOptions, grant?: import("./revisions.js").Grant | undefined);
+    constructor(client: import("./client.js").Client, name: string, key: import("./claude-agent.js").SessionKey, options: import("./claude-agent.js").StoreOptions);
     load(): Promise<import("./claude-agent.js").SessionStoreEntry[] | null>;
     /**
      * An entry without a `uuid` gets a random id. If the SDK retries a batch that failed, the entry gets the same id

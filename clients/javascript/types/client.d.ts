@@ -145,16 +145,10 @@ export class Client {
      */
     _replies(name: string): Replies;
     /**
-     * Not part of the public API. Acquires a lease, whose holder may then read from a node's local state.
-     * @param {string} name @param {import("./lease.js").Terms} terms
-     * @returns {Promise<import("./revisions.js").Grant>}
+     * Not part of the public API. For an adapter's prefix, under which the name alone identifies an attachment.
+     * @param {string} prefix @param {import("./wire.js").Integer} [token] That of a lease that was just granted.
      */
-    _grant(name: string, terms: import("./lease.js").Terms): Promise<import("./revisions.js").Grant>;
-    /**
-     * Not part of the public API.
-     * @param {string} prefix @param {import("./revisions.js").Grant} [grant]
-     */
-    _sessionDetails(prefix: string, grant?: import("./revisions.js").Grant | undefined): AsyncGenerator<{
+    _sessionDetails(prefix: string, token?: import("./wire.js").Integer | undefined): AsyncGenerator<{
         firstIndex: number;
         nextIndex: number;
         forkedFrom: import("./session.js").Origin | null;
@@ -171,7 +165,7 @@ export class Client {
         } | null;
         size: number | null;
         name: string;
-    }, void, any>;
+    }, void, undefined>;
     /**
      * Not part of the public API.
      * @param {string} prefix @param {number} limit @param {string | null} after @param {CallOptions} options

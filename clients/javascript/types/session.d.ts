@@ -64,11 +64,8 @@ export class Session {
         last?: number | undefined;
         emptyIfAbsent?: Empty | undefined;
     }): Promise<Transcript | ([Empty] extends [false] ? null : never)>;
-    /**
-     * For adapters: like `read`, but the client caches the entries.
-     * @param {Grant} [grant]
-     */
-    _load(grant?: import("./revisions.js").Grant | undefined): Promise<{
+    /** For adapters: like `read`, but the client caches the entries. */
+    _load(): Promise<{
         entries: import("./entries.js").Entry[];
         revision: import("./wire.js").Integer;
         epoch: import("./wire.js").Integer;
@@ -165,6 +162,23 @@ export class Session {
      */
     delete(options?: (import("./transport.js").CallOptions & {
         lease?: string | import("./transport.js").Claim | undefined;
+        /** @typedef {{ reason: string | null, stopped: boolean }} Closure */
+        /** @typedef {Omit<WriteOptions, "idempotencyKey">} RetriedOptions */
+        /**
+         * @typedef {WriteOptions & { inputHeap?: string | null, outputFs?: string, meta?: Record<string, unknown>,
+         *   tags?: Record<string, string>, expectedHead?: string | null, expectedIndex?: number }} StepOptions
+         */
+        /** @typedef {WriteOptions & Guard & Changes & { id?: string, ifExists?: boolean, close?: boolean }} MessageOptions */
+        /**
+         * @typedef {import("./conversation.js").Head & { entries: Entry[], storeRevision: Integer | null }} Transcript A feed
+         *   from `storeRevision` plus one has every later change. It is null before release 0.6.
+         */
+        /**
+         * @typedef {{ firstIndex: number, nextIndex: number, forkedFrom: Origin | null, revision: Integer, epoch: Integer,
+         *   changedAt: Date | null, ttl: number | null, expiresIn: number | null,
+         *   state: Record<string, any> | null, closed: Closure | null,
+         *   writer: { token: Integer, lost: boolean } | null, size: number | null }} SessionInfo
+         */
         idempotencyKey?: string | undefined;
     } & Guard) | undefined): Promise<boolean>;
     #private;
@@ -172,7 +186,6 @@ export class Session {
 export type Changes = import("./entries.js").Changes;
 export type Entry = import("./entries.js").Entry;
 export type NewEntry = import("./entries.js").NewEntry;
-export type Grant = import("./revisions.js").Grant;
 export type CallOptions = import("./transport.js").CallOptions;
 export type WriteOptions = import("./transport.js").WriteOptions;
 export type Integer = import("./wire.js").Integer;

@@ -5,7 +5,6 @@ export class Transport {
     constructor(addresses: unknown[], { token, authority, timeout }: ClientOptions);
     pool: Pool;
     histories: Histories;
-    revisions: Revisions;
     timeout: number;
     /**
      * Null if raftd reports that there is no such thing.
@@ -24,10 +23,10 @@ export class Transport {
      */
     write({ json, ...request }: Request, { lease, idempotencyKey, signal }?: WriteOptions): Promise<Answer>;
     /**
-     * With a grant, it reads from a node's local state if that is recent enough, and otherwise linearizably.
-     * @param {Request} request @param {CallOptions} [options] @returns {Promise<Answer>}
+     * Waits for a slot of the pool, then asks node after node.
+     * @param {Request} request @param {CallOptions} options @returns {Promise<Answer>}
      */
-    call(request: Request, options?: CallOptions | undefined): Promise<Answer>;
+    call({ query: parameters, ...request }: Request, { signal }?: CallOptions): Promise<Answer>;
     #private;
 }
 /**
@@ -115,10 +114,6 @@ export type Request = {
      * Only a node that is ready is asked.
      */
     needsReadiness?: boolean | undefined;
-    /**
-     * A read of session logs may lack what others have written since.
-     */
-    grant?: import("./revisions.js").Grant | undefined;
 };
 export type Stream = {
     /**
@@ -141,6 +136,5 @@ export type Failure = {
 };
 import { Pool } from "./pool.js";
 import { Histories } from "./history.js";
-import { Revisions } from "./revisions.js";
 import { Answer } from "./wire.js";
 import { refusal } from "./refusals.js";

@@ -1,4 +1,4 @@
-"""What a held conversation reads from a node's local state, and when it renews its TTL."""
+"""The requests of a held conversation, and when it renews its TTL."""
 
 import asyncio
 import json
@@ -124,19 +124,23 @@ def run(follower: Follower, scenario: Callable[[Scene], Awaitable[None]]) -> Non
 
 @pytest.mark.parametrize("is_prefix", [False, True])
 @pytest.mark.parametrize("last", [None, 5])
-def test_a_turn_takes_four_commits(follower: Follower, is_prefix: bool, last: int | None) -> None:
+def test_a_turn_takes_four_commits_and_a_linearizable_load(
+    follower: Follower, is_prefix: bool, last: int | None
+) -> None:
     async def scenario(scene: Scene) -> None:
         # The log is absent, then read whole, then cached.
         for _ in range(3):
             follower.requests.clear()
             await scene.turn("x" * MIN_CACHED_BYTES, "output", is_prefix=is_prefix, last=last)
-            assert follower.requests == ["acquire", "stale", "stale", "write", "write", "release"]
+            assert follower.requests == ["acquire", "stale", "read", "write", "write", "release"]
 
     run(follower, scenario)
 
 
 @pytest.mark.parametrize(
-    ("lagging_reads", "expected"), [(1, ["stale"] * 3), (inf, ["stale", "stale", "read"] * 2)], ids=["briefly", "long"]
+    ("lagging_reads", "expected"),
+    [(1, ["stale", "stale", "read"]), (inf, ["stale", "stale", "read", "read"])],
+    ids=["briefly", "long"],
 )
 @pytest.mark.parametrize("first", ["small", "x" * MIN_CACHED_BYTES], ids=["whole", "cached"])
 def test_a_state_before_the_grant_is_rejected(
@@ -164,47 +168,12 @@ async def own_fork(scene: Scene) -> None:
     await scene.client.session(f"{scene.name}-source").fork(scene.name)
 
 
-async def foreign_write_that_was_read(scene: Scene) -> None:
+async def foreign_write(scene: Scene) -> None:
     await scene.foreign.write(append=["new"])
-    await scene.client.session(scene.name).info()
 
 
-async def foreign_write_that_was_a_conflict(scene: Scene) -> None:
-    await scene.foreign.write(append=["new"])
-    with pytest.raises(SessionChanged):
-        await scene.client.session(scene.name).write(if_revision=0)
-
-
-async def foreign_write_that_was_watched(scene: Scene) -> None:
-    written = await scene.foreign.write(append=["new"])
-    revision = await scene.other.put(scene.name, "changed")
-    async with AsyncClient(scene.other._transport.cluster.urls[0]) as direct:
-        # The proxy cannot stream.
-        direct._transport.cluster.revisions = scene.client._transport.cluster.revisions
-        async with direct.watch(scene.name, from_revision=written.revision) as changes:
-            assert (await anext(changes)).revision == revision
-
-
-async def foreign_write_before_a_key_that_was_read(scene: Scene) -> None:
-    await scene.foreign.write(append=["new"])
-    await scene.other.put(scene.name, '{"revision":1}')
-    await scene.client.get(scene.name)
-
-
-@pytest.mark.parametrize(
-    "change",
-    [
-        own_write,
-        own_fork,
-        foreign_write_that_was_read,
-        foreign_write_that_was_a_conflict,
-        foreign_write_that_was_watched,
-        foreign_write_before_a_key_that_was_read,
-    ],
-)
-def test_a_state_before_what_the_client_has_seen_is_rejected(
-    follower: Follower, change: Callable[[Scene], Awaitable[None]]
-) -> None:
+@pytest.mark.parametrize("change", [own_write, own_fork, foreign_write])
+def test_the_first_load_is_linearizable(follower: Follower, change: Callable[[Scene], Awaitable[None]]) -> None:
     async def scenario(scene: Scene) -> None:
         await scene.turn()
         async with scene.holding() as held:
@@ -290,7 +259,7 @@ def test_the_first_renewal_comes_before_the_expiry(
 @pytest.mark.parametrize("is_prefix", [False, True])
 @pytest.mark.parametrize(
     ("ttl", "expected"),
-    [(DAY, "stale stale renew"), (100, "stale renew stale"), (None, "stale stale")],
+    [(DAY, "stale read renew"), (100, "stale renew read"), (None, "stale read")],
     ids=["long", "short", "none"],
 )
 def test_a_hold_that_only_reads_restarts_the_ttl_once(

@@ -1,7 +1,6 @@
 """What both clients know of a cluster."""
 
 from collections.abc import Callable
-from dataclasses import replace
 from os import getpid
 from pathlib import Path
 from random import Random
@@ -10,18 +9,14 @@ from typing import TypeVar
 from ._access import Access, Token
 from ._attempts import LONGEST_TIMEOUT, Attempts, attempts
 from ._clock import now
-from ._messages import Answer, Call
+from ._messages import Call
 from ._nodes import Node, Nodes
-from ._revisions import Grant, Revisions
 from ._survey import Surveyor
 
 T = TypeVar("T")
 
 LONGEST_WAIT = 10.0
 """A node that waits on purpose for longer could as well have fallen silent."""
-STALE_READS = 2
-"""A follower applies a write a moment after it has relayed the response. Another stale read costs only the round trip
-to that node, and a linearizable one two more between the nodes."""
 
 
 class Cluster:
@@ -41,7 +36,6 @@ class Cluster:
         self.urls = tuple(self.access.checked(url) for url in urls)
         self.timeout = timeout
         self.clock = clock
-        self.revisions = Revisions()
         self.surveyor = Surveyor(self.access.certificates)
         self._own = (getpid(), Nodes(self.urls, Random()))
 
@@ -62,20 +56,6 @@ class Cluster:
 
     def attempts(self, call: Call[T], spent: float = 0.0) -> Attempts[T]:
         return attempts(call, self._nodes, min(self.timeout, call.time_limit), self.clock, spent)
-
-    def attempts_after(self, grant: Grant, call: Call[T], spent: float = 0.0) -> Attempts[T]:
-        """Reads session logs from a node's local state if that is recent enough, and otherwise linearizably."""
-        if (required := self.revisions.required_by(grant)) is not None:
-
-            def read(answer: Answer) -> list[T]:
-                return [call.read(answer)] if (answer.store_revision or 0) >= required else []
-
-            path = call.request.path + ("&" if "?" in call.request.path else "?") + "consistency=stale"
-            stale = Call(replace(call.request, path=path), read, call.is_optional)
-            for _ in range(STALE_READS):
-                if accepted := (yield from self.attempts(stale, spent)):
-                    return accepted[0]
-        return (yield from self.attempts(call, spent))
 
     def survey_if_due(self) -> None:
         self.surveyor.start_if_due(self._nodes)

@@ -22,6 +22,8 @@ Order = Literal["name", "changed"]
 
 ATTACHED = "/@raftd/"
 """Follows a conversation's name in the names of its replies and its paused run. An escaped id never contains it."""
+PAUSED = ATTACHED + "paused"
+PAGE_LOGS = 1000
 
 
 @dataclass(frozen=True)
@@ -98,22 +100,24 @@ class SessionInfo:
 def names(prefix: str, start_after: str | None = None, order: Order = "name") -> Call[Page[str]]:
     def read(answer: Answer) -> Page[str]:
         document = answer.json()
-        items = [name for name in document["sessions"] if _is_listed(name, prefix)]
+        items = document["sessions"]
         return Page(items, None if document["next"] is None else names(prefix, document["next"], order))
 
-    return Call(_listing(prefix, order, start_after=start_after), read)
+    return Call(listing(prefix, order, start_after=start_after), read)
 
 
 def details(
     prefix: str, order: Order, state: bool, start_after: str | None = None, with_attached: bool = False
 ) -> Call[Page[SessionInfo]]:
+    """For an adapter's prefix, under which the name alone identifies an attachment."""
+
     def read(answer: Answer) -> Page[SessionInfo]:
         document = answer.json()
         listed = [each for each in document["sessions"] if with_attached or _is_listed(each["name"], prefix)]
         following = None if document["next"] is None else details(prefix, order, state, document["next"], with_attached)
-        return Page([_info_of(members["name"], members) for members in listed], following)
+        return Page([info_of(members["name"], members) for members in listed], following)
 
-    return Call(_listing(prefix, order, start_after=start_after, detail="true", state="true" if state else None), read)
+    return Call(listing(prefix, order, start_after=start_after, detail="true", state="true" if state else None), read)
 
 
 def newest(prefix: str, limit: int, after: str | None) -> Call[tuple[list[SessionInfo], str | None]]:
@@ -121,16 +125,20 @@ def newest(prefix: str, limit: int, after: str | None) -> Call[tuple[list[Sessio
 
     def read(answer: Answer) -> tuple[list[SessionInfo], str | None]:
         document = answer.json()
-        return [_info_of(members["name"], members) for members in document["sessions"]], document["next"]
+        return [info_of(members["name"], members) for members in document["sessions"]], document["next"]
 
-    return Call(_listing(prefix, "changed", limit, start_after=after, detail="true", state="true"), read)
+    return Call(listing(prefix, "changed", limit, start_after=after, detail="true", state="true"), read)
+
+
+def has_attachment_name(name: str) -> bool:
+    return f"{ATTACHED}replies/" in f"{name}/" or name.endswith(PAUSED)
 
 
 def _is_listed(name: str, prefix: object) -> bool:
-    return ATTACHED not in name or ATTACHED in str(prefix)
+    return not has_attachment_name(name) or ATTACHED in str(prefix)
 
 
-def _listing(prefix: str, order: Order, limit: int = 1000, **parameters: str | None) -> Request:
+def listing(prefix: str, order: Order, limit: int = PAGE_LOGS, **parameters: str | None) -> Request:
     if order not in get_args(Order):
         raise ValueError(f'order must be "name" or "changed", not {order!r}')
     path = "/v1/sessions" + query(prefix=prefix, order=None if order == "name" else order, limit=limit, **parameters)
@@ -139,7 +147,7 @@ def _listing(prefix: str, order: Order, limit: int = 1000, **parameters: str | N
 
 def info(session: str) -> Call[SessionInfo | None]:
     def read(answer: Answer) -> SessionInfo | None:
-        return None if answer.status == 404 else _info_of(session, answer.json())
+        return None if answer.status == 404 else info_of(session, answer.json())
 
     request = Request(f"read session {session}", "GET", path_of(session), reads=thing("session", session))
     return Call(request, read, is_optional=True)
@@ -244,7 +252,7 @@ def time_of(text: str | None) -> datetime | None:
     return None if text is None else datetime.fromisoformat(text)
 
 
-def _info_of(name: str, members: dict[str, Any]) -> SessionInfo:
+def info_of(name: str, members: dict[str, Any]) -> SessionInfo:
     origin = members["forked_from"]
     closed = members.get("closed")
     writer = members.get("writer")

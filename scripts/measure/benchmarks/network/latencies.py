@@ -36,8 +36,8 @@ def turn(trial: Trial) -> list[Figure]:
         return trial.round_trips(median(asyncio.run(time_turns(site, 5 if trial.is_short else 15))))
 
     return [
-        Figure("turn at the leader", measure(leader), "R", at_most=4.5),
-        Figure("turn at a follower", measure(follower), "R", at_most=8.8),
+        Figure("turn at the leader", measure(leader), "R", at_most=5.5),
+        Figure("turn at a follower", measure(follower), "R", at_most=10.8),
     ]
 
 

@@ -11,10 +11,9 @@ from .._cluster import Cluster
 from .._deadlines import LoopDeadline
 from .._errors import RaftdError
 from .._lease import Claim, Lease, claim_of
-from .._messages import Answer, Call, Page, named
+from .._messages import Call, Page, named
 from .._network import NetworkError
 from .._queues import Lane
-from .._revisions import Grant
 from .._waits import Asking
 from .._wire import endpoint_of
 from .pools import Pools, Ticket
@@ -61,13 +60,6 @@ class AsyncTransport:
             return await self.carry_out(self.cluster.attempts(call, spent))
         with claim._condition(call) as conditional:
             return await self.carry_out(self.cluster.attempts(conditional, spent))
-
-    async def read(self, call: Call[T], grant: Grant | None) -> T:
-        """Reads session logs. With a grant, the result may lack what other clients have written since."""
-        if grant is None:
-            return await self.call(call)
-        async with self.admitted(call.request.lane) as spent:
-            return await self.carry_out(self.cluster.attempts_after(grant, call, spent))
 
     async def acquire(self, asking: Asking) -> Lease:
         """The first request queues like any call. Waiting for a held lease takes a connection outside the limits."""
@@ -125,14 +117,11 @@ class AsyncTransport:
         endpoint = endpoint_of(step.node.url)
         head = endpoint.head(step.request, self.cluster.access.headers)
         connection = pool.take(endpoint.origin)
-        answer: Answer | None = None
         try:
             await connection.send(head, step.request, deadline)
-            answer = await connection.read_all(deadline, step.request.is_transfer)
-            return answer
+            return await connection.read_all(deadline, step.request.is_transfer)
         except NetworkError as error:
             return Failure(str(error), error.was_sent, deadline.moving_seconds)
         finally:
             deadline.end()
             pool.give_back(connection)
-            self.cluster.revisions.note(step.request, answer)

@@ -52,7 +52,6 @@ class AsyncWatch(Generic[E]):
             expanded = await self._expanded(batch)
             events.popleft()
             events.extendleft(reversed(expanded))
-        self._transport.cluster.revisions.saw(events[0].revision)
         return events.popleft()
 
     async def _expanded(self, batch: SessionExtend) -> list[E]:

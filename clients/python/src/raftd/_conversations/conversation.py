@@ -10,7 +10,6 @@ from .._async.transport import AsyncTransport
 from .._errors import InvalidRequest, RaftdError, SessionChanged, Unavailable
 from .._lease import Claim
 from .._messages import Call, named, new_key
-from .._revisions import Grant
 from .._session_views import KnownIds, View
 from .._session_writes import Message, StaleStage, Write, WriteResult, messages_of
 from .._sessions import UNSET, Entry, Unset
@@ -35,7 +34,7 @@ class Conversation:
         name: str,
         ttl: float | None,
         lease: Callable[[], Claim | str | None],
-        grant: Grant | None,
+        is_held: bool,
         on_written: Callable[[str], None],
     ):
         self.name = name
@@ -43,9 +42,7 @@ class Conversation:
         self._history = History(transport, name)
         self._ttl: float | Unset = UNSET if ttl is None else ttl
         self._lease = lease
-        self._is_held = grant is not None
-        self._grant = grant
-        """Until the first load of entries. Later loads are linearizable, to notice writers that take no lease."""
+        self._is_held = is_held
         self._on_written = on_written
         """Called with the name after each successful write, which has restarted the TTL."""
         self._subject = f"write to session {name}"
@@ -63,11 +60,9 @@ class Conversation:
         """`cache_ids` saves `append_new` two requests, and needs all entries. While the conversation is held, a log
         that has vanished raises SessionChanged."""
         if last is None:
-            view = await self._history.load(self._grant)
+            view = await self._history.load()
         else:
-            view = await logs.read(self._transport, self.name, "index,id,data", last, grant=self._grant)
-        if last != 0:
-            self._grant = None
+            view = await logs.read(self._transport, self.name, "index,id,data", last)
         if view is None and self.exists and self._is_held:
             raise writes.changed(f"read session {self.name}", None)
         has_vanished = view is None and (self.exists or self._has_vanished)

@@ -5,7 +5,9 @@ import logging
 from collections import OrderedDict
 from collections.abc import AsyncIterator, Callable, Iterable
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from math import inf
+from typing import TypeVar
 from urllib.parse import quote, unquote
 from weakref import WeakValueDictionary
 
@@ -16,11 +18,12 @@ from .._async.holding import despite_cancellation
 from .._async.replies import AsyncReplies
 from .._errors import RaftdError
 from .._lease import Claim, Lease
-from .._messages import Call, Page
+from .._messages import Answer, Call, Page
 from .._replies import pointer_log
-from .._revisions import Grant
 from .._sessions import SessionInfo
 from .conversation import Conversation
+
+T = TypeVar("T")
 
 LeaseSource = Claim | str | Callable[[str], Claim | str | None] | None
 """A lease, its claim, or a function of the session id that returns one."""
@@ -33,6 +36,8 @@ EXPIRY_ERROR_SECONDS = 90.0
 it by 60 s."""
 SHORT_EXPIRY_SECONDS = 120.0
 """A log that expires sooner is renewed before the run starts."""
+LOCAL_ATTEMPTS = 2
+"""A follower applies a lease's grant a moment after it has relayed the response."""
 
 
 def escaped(id: str) -> str:
@@ -58,7 +63,6 @@ class Conversations:
         self.ttl = ttl
         self.held: Lease | None = None
         """The lease of `exclusive`, in the instance that it yields."""
-        self._grant: Grant | None = None
         self._unrenewed: set[str] = set()
         """The held logs that have a TTL, and that the run has neither written nor renewed."""
         self._lease = lease
@@ -84,7 +88,7 @@ class Conversations:
             name,
             self.ttl,
             lambda: self.lease_of(session_id),
-            self._grant,
+            self.held is not None,
             self._unrenewed.discard,
         )
         self._logs[name] = log
@@ -120,19 +124,16 @@ class Conversations:
         before the release. The rest is as in `AsyncClient.lease`."""
         if self._lease is not None:
             raise ValueError(f"session {name} has a lease already, and a write takes only one: omit exclusive()")
-        gaps = self.client._transport.cluster.revisions.gaps
         async with self.client.lease(name, owner=owner, ttl=lease_ttl, wait=wait, on_lost=on_lost) as lease:
             held = Conversations(self.client, self.prefix, self.ttl, lease)
             held.held = lease
-            held._grant = grant = Grant(lease.token, gaps)
-            expiring = await held._expiring(name, is_prefix, grant)
+            expiring = await held._expiring(name, is_prefix, lease.token)
             held._unrenewed.update(log.name for log in expiring)
             pause = await held._renew(expiring, SHORT_EXPIRY_SECONDS)
             keeper = asyncio.create_task(held._keep(name, is_prefix, pause), name=f"TTL of {name}")
             try:
                 yield held
             finally:
-                grant.is_held = False
                 keeper.cancel()
                 # What this instance saw before the run is out of date.
                 self._forget(lambda other: other.startswith(name) if is_prefix else other == name)
@@ -155,19 +156,33 @@ class Conversations:
             except RaftdError:
                 pause = RETRY_SECONDS
 
-    async def _expiring(self, name: str, is_prefix: bool, grant: Grant | None) -> list[SessionInfo]:
-        """The held logs that have a TTL."""
-        transport = self.client._transport
+    async def _expiring(self, name: str, is_prefix: bool, token: int | None) -> list[SessionInfo]:
+        """The held logs that have a TTL. `token` is that of a lease that was just granted."""
         if not is_prefix:
-            info = await transport.read(sessions.info(name), grant)
+            info = await self._read(sessions.info(name), token)
             return [info] if info and info.ttl else []
         found: list[SessionInfo] = []
         call: Call[Page[SessionInfo]] | None = sessions.details(name, "name", state=False)
         while call is not None:
-            page: Page[SessionInfo] = await transport.read(call, grant)
+            page: Page[SessionInfo] = await self._read(call, token)
             found += [info for info in page.items if info.ttl]
             call = page.next
         return found
+
+    async def _read(self, call: Call[T], token: int | None) -> T:
+        """A token is the revision of its grant. A node's state at that revision has every write that was acknowledged
+        before the grant, so the call that acquired the lease needs no further round trip between the nodes."""
+        transport = self.client._transport
+        if token is not None:
+
+            def read(answer: Answer) -> list[T]:
+                return [call.read(answer)] if (answer.store_revision or 0) >= token else []
+
+            path = call.request.path + ("&" if "?" in call.request.path else "?") + "consistency=stale"
+            for _ in range(LOCAL_ATTEMPTS):
+                if accepted := await transport.call(Call(replace(call.request, path=path), read, call.is_optional)):
+                    return accepted[0]
+        return await transport.call(call)
 
     async def _renew(self, logs: list[SessionInfo], within: float) -> float:
         """Renews the logs that expire within so many seconds. Returns the seconds until the next renewal."""

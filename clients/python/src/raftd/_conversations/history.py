@@ -16,7 +16,6 @@ from .. import _session_views as views
 from .._async import logs
 from .._async.transport import AsyncTransport
 from .._cache import Cache
-from .._revisions import Grant
 from .._session_views import PAGE_ENTRIES, View
 
 FIELDS = "index,id,data,timestamp"
@@ -41,10 +40,10 @@ class History:
         self._name = name
         self._cache = _caches.setdefault(transport, Cache())
 
-    async def load(self, grant: Grant | None = None) -> View | None:
-        if (cached := self._cache.get(self._name)) and (view := await self._refresh(cached, grant)):
+    async def load(self) -> View | None:
+        if (cached := self._cache.get(self._name)) and (view := await self._refresh(cached)):
             return view
-        view = await logs.read(self._transport, self._name, FIELDS, grant=grant)
+        view = await logs.read(self._transport, self._name, FIELDS)
         rows = b"" if view is None or view.first_index is None else marshal.dumps(view.rows)
         if view is not None and len(rows) >= MIN_CACHED_BYTES:
             self._store(view, rows)
@@ -55,10 +54,10 @@ class History:
     def forget(self) -> None:
         self._cache.put(self._name, None)
 
-    async def _refresh(self, cached: _Cached, grant: Grant | None) -> View | None:
+    async def _refresh(self, cached: _Cached) -> View | None:
         """None if the cached entries are invalid, or more than a page is new."""
         call = views.page_from(self._name, FIELDS, PAGE_ENTRIES, cached.last_index)
-        tail, has_more = await self._transport.read(call, grant)
+        tail, has_more = await self._transport.call(call)
         if tail is None or has_more or tail.epoch != cached.epoch:
             return None
         rows: list[dict[str, Any]] = marshal.loads(cached.rows)

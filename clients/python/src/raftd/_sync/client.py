@@ -8,6 +8,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Self, overload
 
+from .. import _attachments as attachments
 from .. import _changes as changes
 from .. import _keys as keys
 from .. import _leases as leases
@@ -235,12 +236,12 @@ class Client:
         """Iterates over the names of the sessions with this prefix. With `order="changed"`, the most recently changed
         comes first. The logs of replies are omitted, unless the prefix contains `/@raftd/`."""
         check(prefix=prefix)
-        return self._transport.items(sessions.names(prefix, order=order))
+        return self._transport.items(attachments.visible_names(prefix, order))
 
     def session_details(self, prefix: str = "", *, order: Order = "name", state: bool = False) -> Iterator[SessionInfo]:
         """Like `sessions`, with the `info` of each. The log's state is included only with `state=True`."""
         check(prefix=prefix, state=state)
-        return self._transport.items(sessions.details(prefix, order, state))
+        return self._transport.items(attachments.visible_details(prefix, order, state))
 
     def search_sessions(self, text: str, prefix: str = "") -> Iterator[Match]:
         """Iterates over the entries that contain this text, ignoring case. The most recently changed log comes

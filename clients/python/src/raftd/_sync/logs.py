@@ -8,13 +8,12 @@ from dataclasses import replace
 from math import inf
 from random import SystemRandom
 
+from .. import _attachments as attachments
 from .. import _session_views as views
 from .. import _session_writes as writes
-from .. import _sessions as sessions
 from .._errors import Conflict, Forbidden, InvalidRequest, SessionChanged
 from .._lease import Claim
 from .._messages import Answer, Call
-from .._revisions import Grant
 from .._session_views import PAGE_ENTRIES, KnownIds, View
 from .._session_writes import Write, WriteResult
 from .._sessions import Entry, entry_of
@@ -53,7 +52,6 @@ def read(
     last: int | None = None,
     known: KnownIds | None = None,
     empty_if_absent: bool = False,
-    grant: Grant | None = None,
 ) -> View | None:
     """The log, or its `last` entries, as of the first page. Entries that are `known` may be left out.
 
@@ -63,13 +61,13 @@ def read(
     retries = Retries(transport, f"read session {name}")
     while True:
         first_page = views.page(name, fields, int(max(1, min(wanted, first_limit))), None)
-        view, has_more = transport.read(_or_empty(first_page) if empty_if_absent else first_page, grant)
+        view, has_more = transport.call(_or_empty(first_page) if empty_if_absent else first_page)
         if view is None:
             return None
         count = int(min(wanted, view.next_index - (known.next_index if known and known.epoch == view.epoch else 0)))
         while has_more and len(view.rows) < count:
             limit = min(count - len(view.rows), PAGE_ENTRIES)
-            page, has_more = transport.read(views.page(name, fields, limit, view.rows[-1]["index"]), grant)
+            page, has_more = transport.call(views.page(name, fields, limit, view.rows[-1]["index"]))
             if page is None or page.epoch != view.epoch:
                 break
             view.rows.extend(page.rows)
@@ -96,14 +94,14 @@ def catch_up(transport: Transport, name: str, known: KnownIds) -> KnownIds:
 
 def delete_attached(transport: Transport, name: str) -> None:
     """Deletes the replies and the paused run of a conversation. Most logs have none, which costs no write."""
-    prefix = (name if isinstance(name, str) else bytes(name).decode()) + sessions.ATTACHED
+    name = name if isinstance(name, str) else bytes(name).decode()
     try:
-        found = transport.call(sessions.names(prefix))
+        found = {log: is_attached for log, is_attached in transport.items(attachments.candidates(name))}
     except (Forbidden, InvalidRequest):
         # The token is for this log alone, or the name is too long to have any.
         return
-    if found.items:
-        for _ in transport.items(sessions.delete_prefix(prefix)):
+    for call in attachments.deletions(name, found):
+        for _ in transport.items(call):
             pass
 
 

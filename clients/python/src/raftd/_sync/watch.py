@@ -54,7 +54,6 @@ class Watch(Generic[E]):
             expanded = self._expanded(batch)
             events.popleft()
             events.extendleft(reversed(expanded))
-        self._transport.cluster.revisions.saw(events[0].revision)
         return events.popleft()
 
     def _expanded(self, batch: SessionExtend) -> list[E]:

@@ -17,7 +17,7 @@ from .._session_views import page_of
 from .._session_writes import Write, changed
 from ._session import RaftdSession
 
-SUFFIX = sessions.ATTACHED + "paused"
+SUFFIX = sessions.PAUSED
 PIECE_CHARACTERS = 100_000
 
 

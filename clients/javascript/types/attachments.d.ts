@@ -1,0 +1,15 @@
+/**
+ * The items of a listing of sessions. Attachments are omitted, unless the prefix asks for them.
+ * @template T @param {Transport} transport @param {Request} request @param {(log: any) => T} itemOf
+ * @param {CallOptions} [options] @returns {AsyncGenerator<T, void>}
+ */
+export function visibleLogs<T>(transport: Transport, request: Request, itemOf: (log: any) => T, options?: import("./transport.js").CallOptions | undefined): AsyncGenerator<T, void, any>;
+/**
+ * Most logs have none, which costs no write.
+ * @param {Transport} transport @param {string} conversation @param {CallOptions} options
+ */
+export function deleteAttachments(transport: Transport, conversation: string, options: CallOptions): Promise<void>;
+export function hasAttachmentName(name: string): boolean;
+export type CallOptions = import("./transport.js").CallOptions;
+export type Request = import("./transport.js").Request;
+export type Transport = import("./transport.js").Transport;
