@@ -1,11 +1,13 @@
 """Which layout a cluster gets, and what older clients, tokens and formats make of logs."""
 
+import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
 
 import pytest
+import raftd
 from langgraph.types import Command
 from raftd import Client, Conflict, Forbidden, RaftdError, SessionDelete
 from raftd.langgraph import RaftdSaver, RaftdStore
@@ -132,6 +134,32 @@ def test_a_held_format_stays_on_keys(programs, tmp_path):
             assert not list(client.list())
 
 
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_cluster_that_holds_format_8_starts_on_keys(count, programs, tmp_path):
+    def take_turn(package, line, thread="thread"):
+        with package.Client(cluster.nodes[-1].url, timeout=50) as client:
+            return turn(package.langgraph.RaftdSaver(client), line, on(thread))
+
+    with Cluster.on_free_ports(programs, tmp_path, count=count) as cluster:
+        cluster.nodes[0].arguments.append("--max-format=8")
+        cluster.start()
+        with Client(cluster.nodes[-1].url, timeout=50) as client:
+            client.session("langgraph/notes").write(append=["no thread"])
+            take_turn(raftd, "a")
+            take_turn(released("0.6"), "b")
+            assert (take_turn(released("0.7"), "c"), logs(client)) == ([*"abc"], ["notes"])
+            assert (RaftdSaver(client).migrate(), take_turn(raftd, "d")) == (1, [*"abcd"])
+
+        # Release 0.7 starts on logs, after this saver has chosen keys.
+        with Client(cluster.nodes[-1].url, timeout=50) as client:
+            erase(client)
+            assert (saver := RaftdSaver(client)).get_tuple(on()) is None
+            take_turn(released("0.7"), "a")
+            assert (turn(saver, "b"), take_turn(raftd, "c", "second")) == ([*"ab"], ["c"])
+            client.delete_prefix("langgraph/")
+            assert (take_turn(raftd, "d"), logs(client)) == ([*"abd"], ["second", "thread"])
+
+
 def test_tokens_keep_working_and_are_told_which_rule_they_lack(closed):
     def connect(name, *rules):
         token = closed.token("create", name, "--write=kv/langgraph/*", *rules)
@@ -148,6 +176,30 @@ def test_tokens_keep_working_and_are_told_which_rule_they_lack(closed):
         turn(RaftdSaver(old), "d", on("other"))
         assert (turn(RaftdSaver(new), "e", on("other")), logs(new)) == (["d", "e"], ["thread"])
         RaftdSaver(old).delete_thread("other")
+
+
+@pytest.mark.parametrize("missing", ["kv", "sessions", "heaps"])
+@pytest.mark.parametrize("may_read", [False, True])
+def test_forbidden_names_only_the_missing_rule(missing, may_read, closed, random):
+    def connect(name, *rules):
+        token = closed.token("create", f"{thread}-{name}", *rules)
+        return Client(*closed.urls, token=token, authority=closed.authority, timeout=50)
+
+    thread = f"{missing}-{may_read:d}"
+    rules = [f"--write={kind}/langgraph/*" for kind in ("kv", "sessions", "heaps") if kind != missing]
+    rules += [f"--read={missing}/langgraph/*"] if may_read else []
+    calls = [] if may_read else [lambda saver: saver.get_tuple(on(thread)), lambda saver: list(saver.list(None))]
+    calls += [] if missing == "heaps" else [lambda saver: put(saver, config(thread), "2", run="other")]
+    calls += [lambda saver: saver.copy_thread(thread, "copy"), lambda saver: saver.delete_thread(thread)]
+    with connect("all", "--admin") as admin, connect("tested", *rules) as tested:
+        put(RaftdSaver(admin, layout="keys"), config(thread), "1", random.randbytes(600_000))
+        if missing != "heaps":
+            RaftdSaver(admin).migrate([thread])
+        for call in calls:
+            with pytest.raises(Forbidden) as raised:
+                call(RaftdSaver(tested))
+            assert re.findall("--write '(.*?)'", str(raised.value)) == [f"{missing}/langgraph/*"]
+        erase(admin)
 
 
 @pytest.mark.parametrize("layout", ["logs", "release 0.6"])

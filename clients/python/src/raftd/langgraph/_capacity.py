@@ -4,11 +4,12 @@ A full cluster rejects each transaction that contains a put, even one that would
 """
 
 import logging
+import re
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from .. import RaftdError
-from .._messages import Answer, Call
+from .. import Forbidden, RaftdError
+from .._messages import Answer, Call, Request
 from ._steps import Steps
 
 T = TypeVar("T")
@@ -45,8 +46,17 @@ def refresh_unless_full(subject: str, refresh: Steps[object]) -> Steps[None]:
         _log.warning("the TTL of %s was not refreshed: %s. Free space before it expires.", subject, str(error))
 
 
-def explained(error: Exception) -> Exception:
-    """At the state limit, an error that begins with the cause and names the remedies. Otherwise the error itself."""
+def rule(resource: str) -> str:
+    """The option of `raftctl token create` that LangGraph needs for kv, sessions or heaps."""
+    return f"--write '{resource}/langgraph/*'"
+
+
+def explained(error: Exception, request: Request) -> Exception:
+    """For a missing rule or at the state limit, an error that begins with the remedy. Otherwise the error itself."""
+    if isinstance(error, Forbidden) and (resource := _denied_resource(error, request)):
+        subject = "threads in session logs need" if resource == "sessions" else "needs"
+        message = f"LangGraph {subject} a token with {rule(resource)}: {error}"
+        return Forbidden(message, outcome_unknown=error.outcome_unknown)
     if type(error) is not RaftdError or "--max-state-size" not in str(error):
         return error
     return RaftdError(
@@ -54,6 +64,13 @@ def explained(error: Exception) -> Exception:
         f"so that LangGraph threads can be archived to disk. The rejected request was {error}",
         outcome_unknown=error.outcome_unknown,
     )
+
+
+def _denied_resource(error: Forbidden, request: Request) -> str | None:
+    """The message decides, since a write to a log also puts keys. The response to a HEAD has none."""
+    text = request.path if request.method == "HEAD" else str(error)
+    match = re.search(r"(?:^/v1/|may not [a-z ]+ )(kv|sessions|heaps)/", text)
+    return match[1] if match else None
 
 
 def _returning_full(call: Call[Any]) -> Call[Any]:

@@ -205,8 +205,13 @@ def log_name(thread: str) -> str:
     return _shortened(LOGS_PREFIX + encoded(thread))
 
 
-def thread_of_log(name: str, state: Mapping[str, Any]) -> str:
-    return _decoded(state["thread"]) if len(name) == LONGEST_NAME and "thread" in state else last_name(name)
+def thread_of_log(name: str, state: Mapping[str, Any]) -> str | None:
+    """None if no thread can have a log with this name."""
+    try:
+        thread = _decoded(str(state["thread"])) if len(name) == LONGEST_NAME and "thread" in state else last_name(name)
+    except UnicodeDecodeError:
+        return None
+    return thread if log_name(thread) == name else None
 
 
 def marker_key(thread: str) -> str:

@@ -13,13 +13,15 @@ from typing import TypeVar
 
 from .. import Conflict, NotFound
 from .. import _keys as kv
+from .. import _sessions as sessions
 from .._attempts import Wait
 from .._messages import Answer, Call, Request
 from .._stages import Stage
 from . import _keys as keys
-from ._capacity import INSUFFICIENT_STORAGE
+from ._capacity import INSUFFICIENT_STORAGE, rule
 from ._log.committing import LOGS
-from ._log.tails import RULE, Tail, Tails, read_tail
+from ._log.ownership import is_thread
+from ._log.tails import Tail, Tails, read_tail
 from ._steps import Moved, Overtaken, Steps, answer_to, check_marker, read, read_first, repeated
 
 T = TypeVar("T")
@@ -28,6 +30,7 @@ POLICY_SECONDS = 60.0
 UPGRADE_WAITS = (0.05, 0.15, 0.3)
 """A new cluster enables its disk format just after its first election."""
 OLD_CLUSTER = "the cluster needs release 0.6 and disk format 8"
+OLD_TOKEN = f"the token needs {rule('sessions')}"
 
 _log = logging.getLogger("raftd.langgraph")
 
@@ -44,7 +47,7 @@ class Policy:
     def expects_logs(self) -> Steps[bool]:
         """False if the cluster has not switched, or this client is known to be unable to use logs."""
         if time.monotonic() > self._enabled_at + POLICY_SECONDS:
-            self._is_enabled = yield from _is_enabled()
+            self._is_enabled = yield from self._read_enabled()
             self._enabled_at = time.monotonic()
         return self._is_enabled and not (self._obstacle and time.monotonic() <= self._probed_at + POLICY_SECONDS)
 
@@ -59,7 +62,7 @@ class Policy:
             if status == INSUFFICIENT_STORAGE:
                 # A full disk must not fail a read. Writes fail in either layout.
                 return None
-            self._obstacle = None if status < 300 else f"the token needs {RULE}" if status == 403 else OLD_CLUSTER
+            self._obstacle = None if status < 300 else OLD_TOKEN if status == 403 else OLD_CLUSTER
             self._probed_at = time.monotonic()
         return self._obstacle
 
@@ -74,6 +77,26 @@ class Policy:
                 "Once all workers are upgraded, call saver.migrate() to store them in session logs%s.",
                 f"; {self._obstacle}" if self._obstacle else "",
             )
+
+    def _read_enabled(self) -> Steps[bool]:
+        """By the layout key, or because the cluster has no checkpoints and may start on logs."""
+        if not (layout := (yield from read(keys.LAYOUT_KEY))):
+            if not (yield from read_first(keys.checkpoints_prefix())):
+                return (yield from self._starts_on_logs())
+            # The first log may just have been created.
+            layout = yield from read(keys.LAYOUT_KEY)
+        return layout is not None and layout.value == LOGS
+
+    def _starts_on_logs(self) -> Steps[bool]:
+        """Not with tokens, which may lack the rule, nor while the cluster is kept usable for release 0.6."""
+        request = Request("check for authentication", "GET", "/v1/tokens")
+        is_open = yield from answer_to(Call(request, _is_open, accepts=lambda answer: answer.status in (403, 404)))
+        # The probe waits for the members of a new cluster to announce their formats.
+        if not is_open or (yield from self.obstacle()):
+            return False
+        # Threads remain in their logs when the keys are deleted.
+        logs = yield from answer_to(sessions.details(keys.LOGS_PREFIX, "name", True))
+        return any(is_thread(log.state) for log in logs.items) or not (yield from _holds_format_8())
 
 
 class Layouts:
@@ -126,8 +149,8 @@ class Layouts:
         return repeated(once, _busy(thread))
 
     def resolve(self, thread: str) -> Steps[Tail | None]:
-        """The log of the thread, which may not exist yet. None if the thread is on keys, or would begin there.
-        Raises Overtaken if it has both layouts, as during its migration."""
+        """The log of the thread, which may not exist yet. None if the thread is on keys, or would begin there, as
+        when a foreign log has its name. Raises Overtaken if it has both layouts, as during its migration."""
         marker = keys.marker_key(thread)
         page = yield from answer_to(kv.page(keys.checkpoints_prefix(thread), 2))
         first = [entry.key for entry in page.items]
@@ -139,9 +162,10 @@ class Layouts:
             tail = yield from read_tail(thread, self.tails.get(thread))
         if tail and has_keys and (is_marked or tail.revision):
             raise Overtaken(_both(thread))
-        if tail is None or has_keys:
+        if tail is None or has_keys or tail.is_foreign:
             self.tails.drop(thread)
-            return None
+            # The marker of a deleted log still rejects writes to keys.
+            return tail if is_marked else None
         self.tails.put(tail := replace(tail, is_marked=is_marked))
         return tail
 
@@ -162,15 +186,14 @@ def _unless_moved(thread: str, steps: Steps[T]) -> Steps[T]:
         raise
 
 
-def _is_enabled() -> Steps[bool]:
-    """By the layout key, or because the cluster has neither checkpoints nor tokens that a switch could break."""
-    if not (layout := (yield from read(keys.LAYOUT_KEY))):
-        if not (yield from read_first(keys.checkpoints_prefix())):
-            request = Request("check for authentication", "GET", "/v1/tokens")
-            return (yield from answer_to(Call(request, _is_open, accepts=lambda answer: answer.status in (403, 404))))
-        # The first log may just have been created.
-        layout = yield from read(keys.LAYOUT_KEY)
-    return layout is not None and layout.value == LOGS
+def _holds_format_8() -> Steps[bool]:
+    """Only `format_hold` covers the other members. A proxy may not offer this route, or serve a page there."""
+
+    def is_held(answer: Answer) -> bool:
+        return b"disk format is held at 8 " in answer.body
+
+    request = Request("check for a held disk format", "GET", "/raft/status")
+    return answer_to(Call(request, is_held, accepts=lambda answer: answer.status < 500))
 
 
 def _is_open(answer: Answer) -> bool:
@@ -179,7 +202,7 @@ def _is_open(answer: Answer) -> bool:
 
 def _probe() -> Steps[int]:
     """Discards a stage that does not exist. That needs the right and the disk format, and changes nothing."""
-    call = Stage(keys.log_name("probe"), 0, "probe").discard()
+    call = Stage(keys.log_name("probe"), 0).discard()
 
     def accepts(answer: Answer) -> bool:
         return answer.status in (403, INSUFFICIENT_STORAGE) or call.accepts(answer)

@@ -19,8 +19,8 @@ from ._layouts import Layouts, confirmed
 from ._log.codec import Codec
 from ._log.reading import Reader
 from ._log.search import Found, Query, Search, find_cursor
-from ._log.tails import Tail, permitted
-from ._steps import Moved, Overtaken, Steps, check_marker, read, read_first
+from ._log.tails import Tail
+from ._steps import Moved, Overtaken, Steps, answer_to, check_marker, read, read_first
 
 CLOCK_SKEW_SECONDS = 1.0
 
@@ -92,10 +92,11 @@ class Listing:
         logs: list[SessionInfo] = []
         call: Call[Page[SessionInfo]] | None = sessions.details(keys.LOGS_PREFIX, "name", True)
         while call:
-            page = yield from permitted(call)
+            page = yield from answer_to(call)
             logs += page.items
             call = page.next
-        return sorted((_changed(log), keys.thread_of_log(log.name, log.state or {})) for log in logs)
+        threads = ((_changed(log), keys.thread_of_log(log.name, log.state or {})) for log in logs)
+        return sorted((changed, thread) for changed, thread in threads if thread is not None)
 
     def _locate_cursor(self, thread: str) -> Steps[bool]:
         """False if it is on keys, and so after all logs."""

@@ -23,6 +23,7 @@ from ._log.entries import CHECKPOINT, WRITES, Record
 from ._log.reading import Reader
 from ._log.rewriting import delete_log
 from ._log.segments import Segment
+from ._log.sizes import Sizes
 from ._log.tails import read_tail
 from ._log.writing import now
 from ._steps import Change, Overtaken, Steps, apply, read, read_all, read_revisions
@@ -38,32 +39,32 @@ def threads_on_keys(among: Iterable[str] | None) -> Steps[list[str]]:
     return sorted(threads)
 
 
-def migrate(thread: str, codec: Codec, part_size: int) -> Steps[None]:
+def migrate(thread: str, codec: Codec, sizes: Sizes) -> Steps[None]:
     """Creates the log with its marker, which stops writes to the keys. Then it appends what the log lacks, and deletes
     the keys. If it fails before the append, the thread continues on keys."""
     try:
-        yield from in_deletion_turn(thread, part_size, partial(_migrate, codec))
+        yield from in_deletion_turn(thread, sizes.part, partial(_migrate, codec, sizes))
     except Exception:
         with suppress(RaftdError, Overtaken):
-            yield from _delete_if_empty(thread, part_size)
+            yield from _delete_if_empty(thread, sizes.part)
         raise
     with suppress(Overtaken):
-        yield from _delete_if_empty(thread, part_size)
+        yield from _delete_if_empty(thread, sizes.part)
 
 
-def _migrate(codec: Codec, turn: Turn) -> Steps[None]:
+def _migrate(codec: Codec, sizes: Sizes, turn: Turn) -> Steps[None]:
     thread = turn.thread
     tail = yield from read_tail(thread)
     if not tail.revision:
-        tail = yield from append(tail, Appender(tail.segment, codec, turn.part_size), "", None, turn.part_size)
+        tail = yield from append(tail, Appender(tail.segment, codec, sizes), "", None)
     elif not (yield from read(keys.marker_key(thread))):
         yield from apply(Change([Put(keys.marker_key(thread), MARKER)]))
     writer, deadline = yield from read_marks(thread)
-    appender = Appender(tail.segment, codec, turn.part_size)
+    appender = Appender(tail.segment, codec, sizes)
     yield from KeysSource(thread, codec, (yield from Reader(tail, codec).segments())).add_to(appender)
     if appender.entries:
         expiry = Expiry(float(deadline.value)) if writer and deadline and holds(deadline, writer) else None
-        yield from append(tail, appender, writer.text if writer else "", expiry, turn.part_size)
+        yield from append(tail, appender, writer.text if writer else "", expiry)
     # Older clients ignore the marker in some calls, but each of their writes puts this key.
     unwritten = RevisionIs(writer.key, writer.revision) if writer else Missing(keys.writer_key(thread))
     yield from delete_thread(turn if turn.is_delete_only else replace(turn, conditions=[*turn.conditions, unwritten]))

@@ -62,7 +62,7 @@ class Runner:
                 else:
                     step.run(partial(self.run, lease=lease))
             except Exception as error:
-                answer = explained(error) if isinstance(step, Call) else error
+                answer = explained(error, step.request) if isinstance(step, Call) else error
 
     async def arun(self, steps: Steps[T], lease: Lease | str | None = None) -> T:
         """The same, awaited."""
@@ -82,7 +82,7 @@ class Runner:
                 else:
                     await step.arun(partial(self.arun, lease=lease))
             except Exception as error:
-                answer = explained(error) if isinstance(step, Call) else error
+                answer = explained(error, step.request) if isinstance(step, Call) else error
 
     async def _call(self, call: Call[Any], lease: Lease | str | None) -> object:
         if isinstance(self._client, AsyncClient):

@@ -24,6 +24,8 @@ from ._keys import Address
 from ._layouts import Layouts, Policy
 from ._listing import Listing
 from ._log.codec import Codec
+from ._log.ownership import ForeignLog
+from ._log.sizes import Sizes
 from ._migration import migrate, threads_on_keys
 from ._resuming import reject_resume
 from ._runner import Runner
@@ -54,6 +56,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     `sweep_ttl` deletes expired threads, and runs automatically every `sweep_interval_minutes`.
 
     `part_size` is the size of one write in bytes, at most the nodes' `--max-value-size`. A larger value takes several.
+    The saver adapts to `--max-append-size` by itself.
 
     Each thread is a session log, unless the cluster has yet to `migrate`. With `layout="keys"`, new threads are stored
     in keys, which release 0.6 can read."""
@@ -85,7 +88,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
         self._lease = lease
         self._threads = Threads(
             Layouts(_POLICIES.setdefault(client, Policy()), creates_logs=layout == "auto"),
-            part_size,
+            Sizes(part_size),
             exclusive,
             lifetime=seconds("default_ttl", ttl.get("default_ttl")),
             sweep_interval=seconds("sweep_interval_minutes", ttl.get("sweep_interval_minutes")),
@@ -270,7 +273,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     def _migrate(self, thread: str, failures: dict[str, RaftdError]) -> Steps[None]:
         """A thread that is busy or incomplete does not hold up the others."""
         try:
-            yield from migrate(thread, Codec(self.serde), self._threads.part_size)
+            yield from migrate(thread, Codec(self.serde), self._threads.sizes)
         except (Conflict, NotFound) as error:
             failures[thread] = error
 
@@ -296,11 +299,15 @@ def _names(ids: Sequence[str]) -> Iterator[str]:
     return map(str, ids)
 
 
-def _migrated(threads: Sequence[str], failures: Mapping[str, RaftdError]) -> int:
+def _migrated(threads: Sequence[str], errors: Mapping[str, RaftdError]) -> int:
+    """A thread whose name a foreign log has is no failure: it works on keys, and a retry would change nothing."""
+    failures = {thread: error for thread, error in errors.items() if not isinstance(error, ForeignLog)}
+    for thread in sorted(errors.keys() - failures.keys()):
+        _log.warning("thread %s stays on keys: %s", thread, str(errors[thread]))
     if failures:
         first = next(iter(failures.values()))
         raise RaftdError(
             f"{len(failures)} of {len(threads)} threads were not migrated: {', '.join([*failures][:10])}. "
             f"Fix them and call migrate() again. The first error was: {first}"
         ) from first
-    return len(threads)
+    return len(threads) - len(errors)

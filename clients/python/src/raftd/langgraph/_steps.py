@@ -88,15 +88,16 @@ def read_all(prefix: str) -> Steps[dict[str, KeyValue]]:
 
 def read_revisions(prefix: str) -> Steps[dict[str, int]]:
     """The keys with this prefix. Their values do not travel."""
-    return dict((yield from _pages(kv.revisions(prefix, LARGEST_PAGE), lambda pair: pair)))
+    return dict((yield from read_pages(kv.revisions(prefix, LARGEST_PAGE), lambda pair: pair)))
 
 
 def scan(prefix: str, pick: Callable[[KeyValue], T | None]) -> Steps[list[T]]:
     """What `pick` makes of the keys with this prefix, without None. Others may write between two pages."""
-    return _pages(kv.page(prefix, LARGEST_PAGE), pick)
+    return read_pages(kv.page(prefix, LARGEST_PAGE), pick)
 
 
-def _pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Steps[list[T]]:
+def read_pages(call: Call[Page[U]] | None, pick: Callable[[U], T | None]) -> Steps[list[T]]:
+    """What `pick` makes of the items of all pages, without None."""
     picked: list[T] = []
     while call is not None:
         page = yield from answer_to(call)

@@ -3,6 +3,7 @@
 import logging
 import time
 from collections.abc import Collection, Hashable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -12,8 +13,9 @@ from langgraph.checkpoint.base import ChannelVersions, Checkpoint, CheckpointMet
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
 from .. import Forbidden, InvalidRequest, Put, RaftdError
+from .. import _attachments as attachments
 from .. import _sessions as sessions
-from .._messages import Answer, Call
+from .._messages import Answer, Call, Page
 from . import _keys as keys
 from ._exclusive import COMPLETED, Run, begin, note
 from ._keyed import copying, deleting, expiry
@@ -30,12 +32,14 @@ from ._log.appending import Appender
 from ._log.codec import Codec
 from ._log.committing import LOGS, Expiry, append, contending
 from ._log.entries import BLOBS
+from ._log.ownership import thread_info
 from ._log.queues import Queues
 from ._log.reading import Reader
+from ._log.sizes import Sizes
 from ._log.tails import Tail, read_tail
 from ._log.writing import Writer
 from ._migration import KeysSource, migrate
-from ._steps import Change, Steps, answer_to, apply, check_marker, read, read_first
+from ._steps import Change, Steps, answer_to, apply, check_marker, read, read_first, read_pages
 
 if TYPE_CHECKING:
     from langgraph.checkpoint.base import DeltaChannelHistory
@@ -48,7 +52,7 @@ class Threads:
     """The settings and caches of a saver. The serializer is an argument, since LangGraph replaces it in copies."""
 
     layouts: Layouts
-    part_size: int
+    sizes: Sizes
     is_exclusive: bool
     lifetime: float | None
     sweep_interval: float | None
@@ -144,13 +148,13 @@ class Threads:
         def between_keys() -> Steps[None]:
             yield from check_marker(target)
             operation = partial(copying.copy_thread, source, until.time if until else None)
-            yield from confirmed(source, confirmed(target, in_turn(target, self.part_size, operation)))
+            yield from confirmed(source, confirmed(target, in_turn(target, self.sizes.part, operation)))
 
         def from_keys(tail: Tail) -> Steps[None]:
-            appender = Appender(tail.segment, codec, self.part_size)
+            appender = Appender(tail.segment, codec, self.sizes)
             yield from confirmed(source, KeysSource(source, codec).add_to(appender))
             if appender.entries:
-                yield from append(tail, appender, "", until, self.part_size)
+                yield from append(tail, appender, "", until)
 
         def from_log(origin: Tail) -> Steps[None]:
             if source == target or not origin.segment.end:
@@ -158,12 +162,12 @@ class Threads:
             segments = yield from Reader(origin, codec).segments()
             tail = yield from self.layouts.resolve(target)
             if tail is None and (yield from read_first(keys.checkpoints_prefix(target))):
-                yield from migrate(target, codec, self.part_size)
+                yield from migrate(target, codec, self.sizes)
             tail = tail or (yield from read_tail(target))
-            appender = Appender(tail.segment, codec, self.part_size)
+            appender = Appender(tail.segment, codec, self.sizes)
             for segment in segments:
                 appender.splice(segment, {record for record in segment.records if record.kind != BLOBS})
-            yield from append(tail, appender, "", until, self.part_size)
+            yield from append(tail, appender, "", until)
 
         def on_keys() -> Steps[None]:
             yield from check_marker(source)
@@ -189,27 +193,27 @@ class Threads:
 
     def delete(self, thread: str) -> Steps[None]:
         """The keys go first, so that a concurrent migration cannot bring them back."""
-        yield from in_deletion_turn(thread, self.part_size, deleting.delete_thread)
+        yield from in_deletion_turn(thread, self.sizes.part, deleting.delete_thread)
         may_be_unmarked = (yield from self.layouts.expects_logs()) and not (yield from self.layouts.policy.obstacle())
         if may_be_unmarked or (yield from read(keys.marker_key(thread))):
-            yield from rewriting.delete_log(thread, None, self.part_size)
+            yield from rewriting.delete_thread(thread, self.sizes.part)
         self.layouts.tails.drop(thread)
         yield from _delete_replies(thread)
 
     def prune(self, serde: SerializerProtocol, thread: str) -> Steps[None]:
         yield from self.layouts.run(
             thread,
-            lambda: confirmed(thread, in_deletion_turn(thread, self.part_size, partial(deleting.prune, serde))),
-            contending(partial(rewriting.prune, Codec(serde), self.part_size)),
+            lambda: confirmed(thread, in_deletion_turn(thread, self.sizes.part, partial(deleting.prune, serde))),
+            contending(partial(rewriting.prune, Codec(serde), self.sizes)),
         )
         self.layouts.tails.drop(thread)
 
     def delete_run(self, serde: SerializerProtocol, run: str, thread: str, found: Collection[Address]) -> Steps[None]:
         def on_keys() -> Steps[None]:
             yield from check_marker(thread)
-            yield from confirmed(thread, deleting.delete_run(run, thread, found, self.part_size))
+            yield from confirmed(thread, deleting.delete_run(run, thread, found, self.sizes.part))
 
-        on_log = contending(partial(rewriting.delete_run, run, Codec(serde), self.part_size))
+        on_log = contending(partial(rewriting.delete_run, run, Codec(serde), self.sizes))
         yield from self.layouts.run(thread, on_keys, on_log)
         self.layouts.tails.drop(thread)
 
@@ -217,11 +221,13 @@ class Threads:
         place = Address.of_config(config)
         until = self._expiry
         run = Run.of(config) if self.is_exclusive else None
-        common = self.part_size, self.is_exclusive, config.keys() >= COMPLETED, run
+        common = self.is_exclusive, config.keys() >= COMPLETED, run
         with_tail = partial(self.layouts.with_tail, place.thread)
         return (
-            KeysWriter(place, serde, *common, until.time if until else None, self._recent, self._values),
-            Writer(place, Codec(serde), *common, until, lease, self._queues, self.layouts.tails, with_tail),
+            KeysWriter(
+                place, serde, self.sizes.part, *common, until.time if until else None, self._recent, self._values
+            ),
+            Writer(place, Codec(serde), self.sizes, *common, until, lease, self._queues, self.layouts.tails, with_tail),
         )
 
     def _check_serde(self, codec: Codec) -> None:
@@ -243,21 +249,25 @@ class Threads:
 
 
 def _delete_replies(thread: str) -> Steps[None]:
-    prefix = keys.LOGS_PREFIX + keys.encoded(thread) + sessions.ATTACHED
-    listing = sessions.names(prefix)
+    """Those of a foreign log with the thread's name are its own."""
+    name = keys.LOGS_PREFIX + keys.encoded(thread)
+    listing = attachments.candidates(name)
 
-    def has_replies(answer: Answer) -> bool:
-        return answer.status != 404 and bool(listing.read(answer).items)
+    def first_page(answer: Answer) -> Page[tuple[str, bool]]:
+        return Page([], None) if answer.status == 404 else listing.read(answer)
 
     try:
         # A proxy may offer only the routes for keys and heaps.
-        found = yield from answer_to(Call(listing.request, has_replies, accepts=lambda answer: answer.status == 404))
+        call = Call(listing.request, first_page, accepts=lambda answer: answer.status == 404)
+        found = dict((yield from read_pages(call, lambda pair: pair)))
     except (Forbidden, InvalidRequest):
         # The token is for keys alone, or the name is too long to have any.
         return
-    call = sessions.delete_prefix(prefix) if found else None
-    while call is not None:
-        call = (yield from answer_to(call)).next
+    with suppress(Forbidden):
+        if found and (yield from answer_to(sessions.info(name))) and not (yield from thread_info(thread)):
+            return
+    for deletion in attachments.deletions(name, found):
+        yield from read_pages(deletion, lambda _: None)
 
 
 def sweep(part_size: int, now: float) -> Steps[int]:

@@ -1,14 +1,27 @@
 """Turns checkpoints and writes into the entries that follow a segment. Nothing here sends anything."""
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from math import inf
 from typing import NamedTuple
 
 from ... import RaftdError
 from . import deltas
 from .codec import Codec, Typed
-from .entries import BLOBS, CHECKPOINT, Blob, Entry, Record, Version, checksum, encode_directory, encode_record
+from .entries import (
+    BLOBS,
+    CHECKPOINT,
+    Blob,
+    Entry,
+    Record,
+    Version,
+    checksum,
+    encode_directory,
+    encode_record,
+    head_size,
+)
 from .segments import Segment
+from .sizes import Sizes
 
 SMALLEST_DELTA = 512
 MOST_SOURCES = 4
@@ -49,14 +62,16 @@ class Draft:
 class Appender:
     """Collects the entries of one write."""
 
-    def __init__(self, segment: Segment, codec: Codec, part_size: int):
+    def __init__(self, segment: Segment, codec: Codec, sizes: Sizes):
         self.segment = segment.copy()
         """The last segment once the entries are stored."""
         self.entries: list[Entry] = []
         self.runs: set[str] = set()
         """The runs that are new to their segment."""
+        self.sizes = sizes
+        self.limit = sizes.limit
+        """The limit that the entries are made for. Another call may lower that of `sizes` meanwhile."""
         self._codec = codec
-        self._part_size = part_size
 
     def add(self, draft: Draft) -> None:
         record = draft.record
@@ -67,12 +82,14 @@ class Appender:
         parent = segment.checkpoints.get((record.namespace, base or ""))
         inherited = parent.values if parent else {}
         blobs: list[Blob] = []
+        plain: list[Typed] = []
         values: dict[str, tuple[int, Version]] = {}
         written: dict[str, tuple[int, bytes]] = {}
 
         def store(typed: Typed, sources: Mapping[int, bytes]) -> int:
             number = next(reversed(segment.blobs), 0) + len(blobs) + 1
             blobs.append(self._blob(number, typed, sources))
+            plain.append(typed)
             return number
 
         for channel, value in draft.values.items():
@@ -86,7 +103,7 @@ class Appender:
             values[channel] = number, value.version
         state = store(draft.state, {} if record.kind == CHECKPOINT else self._sources(parent, "", len(draft.state[1])))
         metadata = store(draft.metadata, {}) if draft.metadata else None
-        self._append(replace(record, state=state, metadata=metadata, values=values, blobs=blobs))
+        self._append(self._fitted(replace(record, state=state, metadata=metadata, values=values, blobs=blobs), plain))
         segment.known.update(written)
 
     def splice(self, source: Segment, kept: Collection[Record]) -> None:
@@ -103,14 +120,23 @@ class Appender:
             elif blobs := [blob for blob in record.blobs if blob.number in needed]:
                 self._append(Record(BLOBS, record.time, blobs=blobs))
 
+    def _fitted(self, record: Record, plain: Sequence[Typed]) -> Record:
+        """Ranges cannot be split into parts, so the values with the most are stored in full until the rest fit."""
+        while self.limit < inf and head_size(record) > self.limit and any(blob.ranges for blob in record.blobs):
+            blobs = [*record.blobs]
+            _, index = max((len(blob.ranges), index) for index, blob in enumerate(blobs))
+            blobs[index] = self._blob(blobs[index].number, plain[index], {})
+            record = replace(record, blobs=blobs)
+        return record
+
     def _append(self, record: Record) -> None:
         segment = self.segment
         if not segment.length:
-            self.entries += (directory := encode_directory(segment.directory, self._part_size))
+            self.entries += (directory := encode_directory(segment.directory, self.sizes.part, self.limit))
             segment.length = len(directory)
         if record.run is not None and record.run not in segment.runs:
             self.runs.add(record.run)
-        self.entries += (entries := encode_record(record, segment.length, self._part_size))
+        self.entries += (entries := encode_record(record, segment.length, self.sizes.part, self.limit))
         segment.add(record, len(entries))
 
     def _sources(self, parent: Record | None, channel: str, size: int) -> dict[int, bytes]:

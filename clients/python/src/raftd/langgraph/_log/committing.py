@@ -4,6 +4,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from math import inf
 from secrets import randbits, token_hex
 from typing import Any, TypeVar
 
@@ -14,11 +15,11 @@ from ..._session_writes import MAX_ENTRIES, Message, StaleStage, Write
 from ..._stages import Stage
 from .. import _keys as keys
 from .._capacity import Full, detect_full
-from .._steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, apply_all
+from .._steps import LARGEST_TRANSACTION, Change, Overtaken, Steps, answer_to, apply_all
 from .appending import Appender
-from .entries import Entry
-from .segments import Segment
-from .tails import Tail, permitted, read_tail
+from .ownership import ForeignLog
+from .sizes import json_size
+from .tails import Tail, read_tail
 
 T = TypeVar("T")
 
@@ -41,21 +42,23 @@ class Expiry:
     """After how many seconds the cluster deletes the log itself. None if only a sweep may."""
 
 
-def append(tail: Tail, appender: Appender, run: str, expiry: Expiry | None, part_size: int) -> Steps[Tail]:
-    """Stores the entries as a write of the thread, with the keys that belong to them."""
+def append(tail: Tail, appender: Appender, run: str, expiry: Expiry | None) -> Steps[Tail]:
+    """Stores the entries as a write of the thread, with the keys that belong to them. Raises ForeignLog."""
     thread = tail.thread
+    if tail.is_foreign:
+        raise ForeignLog.of(thread)
     write = expiring(tail, expiry)
     state: dict[str, Any] = {**write.set, "writer": [run, randbits(48) + 1]}
     puts = [Put(key, b"") for each in sorted(appender.runs) for key in keys.log_run_keys(thread, each)]
-    if len(puts) > LARGEST_TRANSACTION // 2:
-        yield from apply_all([Change([put]) for put in puts], part_size)
+    if len(puts) > LARGEST_TRANSACTION // 2 or Change(puts).size > appender.limit / 4:
+        yield from apply_all([Change([put]) for put in puts], appender.sizes.part)
         puts = []
     if not (tail.revision and tail.is_marked):
         puts += [Put(keys.marker_key(thread), MARKER), Put(keys.LAYOUT_KEY, LOGS)]
         if len(keys.log_name(thread)) == keys.LONGEST_NAME:
             state["thread"] = keys.encoded(thread)
     write = replace(write, set=state, keys=[*write.keys, *puts])
-    return replace((yield from commit(tail, write, appender.entries, appender.segment, part_size)), is_marked=True)
+    return replace((yield from commit(tail, write, appender)), is_marked=True)
 
 
 def expiring(tail: Tail, expiry: Expiry | None) -> Write:
@@ -67,30 +70,33 @@ def expiring(tail: Tail, expiry: Expiry | None) -> Write:
     return Write(set={"expires": expiry.time}, ttl=ttl, keys=[Put(keys.deadline_key(tail.thread), repr(expiry.time))])
 
 
-def commit(tail: Tail, write: Write, entries: Sequence[Entry], segment: Segment, part_size: int) -> Steps[Tail]:
-    """Entries beyond `part_size` bytes are staged first. Raises Overtaken if the log has changed."""
+def commit(tail: Tail, write: Write, appender: Appender | None = None) -> Steps[Tail]:
+    """Entries that exceed one write are staged first. Raises Overtaken if the log has changed, or if the entries must
+    be made again for a lower limit."""
+    entries = appender.entries if appender else []
     name = keys.log_name(tail.thread)
     unset = [*write.unset, "pause"] if "pause" in tail.state else write.unset
     write = replace(write, append=[Message(entry) for entry in entries], unset=unset)
-    batches = list(_batches(write.append, part_size))
     try:
-        if len(batches) > 1:
+        if appender and (batches := _staged(write, appender)):
             stage = Stage(name, tail.segment.end if write.truncate is None else write.truncate)
             write.stage = stage.id
             offset = 0
             for batch in batches:
-                yield from permitted(stage.add(offset, list(writes.encoded(batch))))
+                yield from answer_to(stage.add(offset, list(writes.encoded(batch))))
                 offset += len(batch)
-        result = yield from permitted(writes.write(name, write.body, tail.revision))
+        result = yield from answer_to(writes.write(name, write.body, tail.revision))
     except (RaftdError, Full) as error:
         if write.stage:
             with suppress(RaftdError):
                 yield stage.discard()
-        if isinstance(error, SessionChanged | StaleStage):
+        if isinstance(error, SessionChanged | StaleStage) or (
+            appender and appender.sizes.learn(error) < appender.limit
+        ):
             raise Overtaken from None
         raise
     state = {name: value for name, value in {**tail.state, **write.set}.items() if name not in unset}
-    return Tail(segment, result.revision, result.epoch, state, tail.is_marked)
+    return Tail(appender.segment if appender else tail.segment, result.revision, result.epoch, state, tail.is_marked)
 
 
 def contending(operation: Callable[[Tail], Steps[T]]) -> Callable[[Tail], Steps[T]]:
@@ -102,11 +108,11 @@ def contending(operation: Callable[[Tail], Steps[T]]) -> Callable[[Tail], Steps[
     def attempt(tail: Tail) -> Steps[T]:
         nonlocal attempts, token
         attempts += 1
-        if attempts > LOSSES_BEFORE_PAUSE and "pause" not in tail.state:
+        if attempts > LOSSES_BEFORE_PAUSE and tail.revision and "pause" not in tail.state:
             token = token_hex(8)
             request = writes.write(keys.log_name(tail.thread), Write(set={"pause": token}).body, must_exist=True)
             with suppress(SessionChanged, Full):
-                yield from detect_full(permitted(request))
+                yield from detect_full(answer_to(request))
             tail = yield from read_tail(tail.thread, tail)
         deadline = time.monotonic() + PAUSE_SECONDS
         while tail.state.get("pause", token) != token and time.monotonic() < deadline:
@@ -117,10 +123,21 @@ def contending(operation: Callable[[Tail], Steps[T]]) -> Callable[[Tail], Steps[
     return attempt
 
 
-def _batches(messages: Sequence[Message], part_size: int) -> Iterator[Sequence[Message]]:
+def _staged(write: Write, appender: Appender) -> list[Sequence[Message]]:
+    """The batches of a stage. Empty if the entries fit into the write itself."""
+    if appender.limit == inf:
+        sizes = [len(entry["body"]) + ENTRY_OVERHEAD for entry in appender.entries]
+        is_too_large = False
+    else:
+        sizes = [json_size(entry) for entry in appender.entries]
+        is_too_large = sum(sizes) + json_size([write.set, write.unset]) + Change(write.keys).size > appender.limit
+    batches = list(_batches(write.append, sizes, min(appender.sizes.part, appender.limit)))
+    return batches if len(batches) > 1 or (sizes and is_too_large) else []
+
+
+def _batches(messages: Sequence[Message], sizes: Sequence[int], part_size: float) -> Iterator[Sequence[Message]]:
     start = size = 0
-    for index, message in enumerate(messages):
-        own = len(message.data["body"]) + ENTRY_OVERHEAD
+    for index, own in enumerate(sizes):
         if index > start and (size + own > part_size or index - start == MAX_ENTRIES):
             yield messages[start:index]
             start = index

@@ -20,11 +20,13 @@ from binascii import a2b_base64, b2a_base64
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from json import JSONEncoder
+from math import inf
 from typing import Any, NamedTuple
 from zlib import crc32
 
 from ... import RaftdError
 from .deltas import Range
+from .sizes import json_size
 
 LAYOUT = 1
 CHECKPOINT = "checkpoint"
@@ -32,6 +34,8 @@ WRITES = "writes"
 BLOBS = "blobs"
 DIRECTORY = "directory"
 PART = "part"
+FRAMING = 64
+"""The most bytes that `at`, `check` and an empty `body` add to an entry, and that a part has beside its body."""
 
 _canonical = JSONEncoder(sort_keys=True, separators=(",", ":"), check_circular=False).encode
 
@@ -102,7 +106,17 @@ def namespace_hash(namespace: str) -> bytes:
     return id_hash("/" + namespace)
 
 
-def encode_record(record: Record, at: int, part_size: int) -> list[Entry]:
+def encode_record(record: Record, at: int, part_size: int, limit: float = inf) -> list[Entry]:
+    """No body exceeds `part_size` bytes. No entry exceeds `limit`, provided that `head_size` does not."""
+    return _in_parts(_head(record), b"".join(blob.data for blob in record.blobs), at, part_size, limit)
+
+
+def head_size(record: Record) -> int:
+    """The bytes of what cannot be split into parts."""
+    return json_size(_head(record)) + FRAMING
+
+
+def _head(record: Record) -> Entry:
     head = {
         "kind": record.kind,
         "time": record.time,
@@ -117,13 +131,12 @@ def encode_record(record: Record, at: int, part_size: int) -> list[Entry]:
         "values": record.values or None,
         "blobs": [[*blob[:-1], len(blob.data)] for blob in record.blobs],
     }
-    members = {name: value for name, value in head.items() if value is not None}
-    return _in_parts(members, b"".join(blob.data for blob in record.blobs), at, part_size)
+    return {name: value for name, value in head.items() if value is not None}
 
 
-def encode_directory(directory: Directory, part_size: int) -> list[Entry]:
+def encode_directory(directory: Directory, part_size: int, limit: float) -> list[Entry]:
     head = {"kind": DIRECTORY, "layout": LAYOUT, "segments": [[each.length, len(each.hashes)] for each in directory]}
-    return _in_parts(head, b"".join(each.hashes for each in directory), 0, part_size)
+    return _in_parts(head, b"".join(each.hashes for each in directory), 0, part_size, limit)
 
 
 def decode(entries: Sequence[Entry]) -> Record | Directory:
@@ -166,9 +179,11 @@ def _check(entry: Entry, body: bytes) -> int:
     return crc32(_canonical(members).encode(), crc32(body) if entry["kind"] == DIRECTORY else 0)
 
 
-def _in_parts(head: Entry, body: bytes, at: int, part_size: int) -> list[Entry]:
-    size = max(1, part_size * 3 // 4)
+def _in_parts(head: Entry, body: bytes, at: int, part_size: int, limit: float) -> list[Entry]:
+    size = max(1, int(min(part_size, limit - FRAMING)) * 3 // 4)
     starts = range(0, len(body) or 1, size)
     pieces = [b2a_base64(body[start : start + size], newline=False).decode() for start in starts]
+    if limit < inf and json_size(head) + FRAMING + len(pieces[-1]) > limit:
+        pieces.append("")
     heads = [*[{"kind": PART}] * (len(pieces) - 1), {**head, "check": _check(head, body)}]
     return [{**heads[index], "at": at + index, "body": piece} for index, piece in enumerate(pieces)]

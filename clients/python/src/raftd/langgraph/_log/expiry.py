@@ -5,20 +5,20 @@ from random import SystemRandom
 
 from ... import Delete, RevisionIs, SessionChanged
 from ... import _session_writes as writes
-from ... import _sessions as sessions
 from .. import _keys as keys
 from .._capacity import refresh_unless_full
-from .._steps import PART_SIZE, Change, Steps, attempt, scan
+from .._steps import Change, Steps, answer_to, attempt, scan
 from .committing import Expiry, commit, expiring
+from .ownership import thread_info
 from .rewriting import delete_keys
-from .tails import Tail, Tails, permitted
+from .tails import Tail, Tails
 
 
 def renew(tail: Tail, expiry: Expiry, tails: Tails) -> Steps[None]:
     """Keeps a thread that expires until this time at least. Raises Overtaken if the log has changed."""
 
     def refresh() -> Steps[None]:
-        tails.put((yield from commit(tail, expiring(tail, expiry), (), tail.segment, PART_SIZE)))
+        tails.put((yield from commit(tail, expiring(tail, expiry))))
 
     if tail.state.get("expires", expiry.time) < expiry.time:
         yield from refresh_unless_full(f"thread {tail.thread}", refresh())
@@ -33,13 +33,13 @@ def sweep(part_size: int, now: float) -> Steps[int]:
     count = 0
     for deadline in due:
         thread = keys.last_name(deadline.key)
-        if info := (yield from permitted(sessions.info(keys.log_name(thread)))):
+        if info := (yield from thread_info(thread)):
             expires = (info.state or {}).get("expires")
             if expires is None:
                 yield from attempt(Change([Delete(deadline.key)], [RevisionIs(deadline.key, deadline.revision)]))
             if expires is None or expires > now:
                 continue
             with suppress(SessionChanged):
-                yield from permitted(writes.delete(info.name, info.revision))
+                yield from answer_to(writes.delete(info.name, info.revision))
         count += yield from delete_keys(thread, part_size)
     return count

@@ -10,21 +10,18 @@ The state of the log has these members:
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
-from ... import Forbidden
+from ... import RaftdError
 from ... import _session_views as views
 from ..._cache import Cache
-from ..._messages import Call
 from ..._sessions import data_of
 from .. import _keys as keys
 from .._steps import LARGEST_PAGE, Overtaken, Steps, answer_to
 from .entries import Entry
+from .ownership import is_thread
 from .segments import Segment, damaged
 
-T = TypeVar("T")
-
-RULE = "--write 'sessions/langgraph/*'"
 FIELDS = "index,data"
 CACHE_BYTES = 128 * 1024 * 1024
 
@@ -39,6 +36,8 @@ class Tail:
     state: Mapping[str, Any]
     is_marked: bool = False
     """Whether the thread has its marker among the keys."""
+    is_foreign: bool = False
+    """True if the thread has no log, but a foreign log has its name."""
 
     @classmethod
     def absent(cls, thread: str) -> "Tail":
@@ -72,19 +71,11 @@ class Tails:
         self._cache.put(thread, None)
 
 
-def permitted(call: Call[T]) -> Steps[T]:
-    """Sends a request for logs. Raises Forbidden with the rule that the token lacks."""
-    try:
-        return (yield from answer_to(call))
-    except Forbidden as error:
-        raise Forbidden(f"LangGraph threads in session logs need a token with {RULE}: {error}") from None
-
-
 def read_tail(thread: str, known: Tail | None = None) -> Steps[Tail]:
     """Reads only what follows a `known` tail, if that is still valid. Raises Overtaken if the log is rewritten."""
     name = keys.log_name(thread)
     if known and known.segment.records:
-        view, has_more = yield from permitted(views.page_from(name, FIELDS, LARGEST_PAGE, known.segment.end - 1))
+        view, has_more = yield from answer_to(views.page_from(name, FIELDS, LARGEST_PAGE, known.segment.end - 1))
         if view is None:
             return Tail.absent(thread)
         if view.revision == known.revision:
@@ -92,11 +83,17 @@ def read_tail(thread: str, known: Tail | None = None) -> Steps[Tail]:
         # A restored backup keeps the epoch, so the last known entry is compared too.
         last, *entries = [*map(data_of, view.rows)] or [None]
         is_same = isinstance(last, dict) and last.get("time") == known.segment.records[-1].time
-        if view.epoch == known.epoch and is_same and not has_more:
+        # A write after a trim would keep `raftctl undo` from restoring the log in place.
+        is_whole = (view.first_index or 0) <= known.segment.start
+        if view.epoch == known.epoch and is_same and is_whole and not has_more:
             return replace(known, segment=known.segment.extended(entries), revision=view.revision, state=view.state)
-    view, _ = yield from permitted(views.page(name, FIELDS, 1, None))
+    view, _ = yield from answer_to(views.page(name, FIELDS, 1, None))
     if view is None:
         return Tail.absent(thread)
+    if not is_thread(view.state, view.data()):
+        return replace(Tail.absent(thread), is_foreign=True)
+    if view.next_index and not view.rows:
+        raise _trimmed(thread, view.next_index - 1)
     segment = Segment(thread)
     if view.rows:
         last = data_of(view.rows[0])
@@ -113,10 +110,18 @@ def read_entries(thread: str, epoch: int, start: int, end: int) -> Steps[list[En
     entries: list[Entry] = []
     while (index := start + len(entries)) < end:
         call = views.page_from(keys.log_name(thread), FIELDS, min(LARGEST_PAGE, end - index), index)
-        view, _ = yield from permitted(call)
+        view, _ = yield from answer_to(call)
         if view is None or view.epoch != epoch or view.next_index < end:
             raise Overtaken
         if not view.rows or view.rows[0]["index"] != index:
-            raise damaged(thread, f"entry {index} was trimmed")
+            raise _trimmed(thread, index)
         entries += map(data_of, view.rows)
     return entries
+
+
+def _trimmed(thread: str, index: int) -> RaftdError:
+    return RaftdError(
+        f"thread {thread}: its session log is damaged: entry {index} was trimmed. Restore it now with `raftctl undo "
+        f"REVISION`; `raftctl changes --prefix '{keys.log_name(thread)}'` shows the revision. Exclude "
+        f"{keys.LOGS_PREFIX} from jobs that trim logs, and call saver.prune() instead."
+    )

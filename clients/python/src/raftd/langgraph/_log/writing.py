@@ -23,6 +23,7 @@ from .committing import Expiry, append, contending
 from .entries import CHECKPOINT, WRITES, Record
 from .queues import Queues, Submission
 from .reading import Reader
+from .sizes import Sizes
 from .tails import Tail, Tails
 
 Errors = Mapping[Submission, Exception]
@@ -34,7 +35,7 @@ class Writer:
 
     place: Address
     codec: Codec
-    part_size: int
+    sizes: Sizes
     is_exclusive: bool
     is_graph: bool
     """False for a direct call, which may copy a checkpoint without its parent."""
@@ -104,7 +105,7 @@ class Writer:
         if self.run and name != self.run.name and number != self.run.seen:
             return dict.fromkeys(batch, conflict(tail.thread))
         reader = Reader(tail, self.codec)
-        appender = Appender(tail.segment, self.codec, self.part_size)
+        appender = Appender(tail.segment, self.codec, self.sizes)
         errors = {}
         for each in batch:
             try:
@@ -116,7 +117,7 @@ class Writer:
                 appender.add(each.draft)
         if appender.entries:
             run = self.run.name if self.run else ""
-            self.tails.put((yield from append(tail, appender, run, self.expiry, self.part_size)))
+            self.tails.put((yield from append(tail, appender, run, self.expiry)))
         return errors
 
     def _check(self, saved: SavedCheckpoint, reader: Reader) -> Steps[None]:

@@ -1,0 +1,41 @@
+"""Tells the log of a thread from a foreign one: any program may have logs under `langgraph/`."""
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ... import Conflict, SessionInfo
+from ... import _session_views as views
+from ... import _sessions as sessions
+from .. import _keys as keys
+from .._steps import Steps, answer_to
+
+
+class ForeignLog(Conflict):
+    """A write needs the name that a foreign log has."""
+
+    @classmethod
+    def of(cls, thread: str) -> "ForeignLog":
+        return cls(
+            f"the session log {keys.log_name(thread)} is not a LangGraph thread, so the saver does not write to it. "
+            "Move that log to another name, or use another thread_id."
+        )
+
+
+def is_thread(state: Mapping[str, Any] | None, last: Sequence[Any] = ()) -> bool:
+    """`last` has the data of the last entry. Either is enough, since a program may have changed the other."""
+    match (state or {}).get("writer"), last:
+        case [str(run), int()], _ if re.fullmatch("([0-9a-f]{16})?", run):
+            return True
+        case _, [{"kind": str(), "at": int(), "check": int(), "body": str()}]:
+            return True
+    return False
+
+
+def thread_info(thread: str) -> Steps[SessionInfo | None]:
+    """None if the log is absent or foreign. It also works for a damaged thread."""
+    info = yield from answer_to(sessions.info(keys.log_name(thread)))
+    if info is None or is_thread(info.state):
+        return info
+    view, _ = yield from answer_to(views.page(info.name, "index,data", 1, None))
+    return info if view and is_thread(view.state, view.data()) else None

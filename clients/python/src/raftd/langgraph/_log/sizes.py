@@ -1,0 +1,28 @@
+"""How large the writes to a log may be."""
+
+import json
+import re
+from dataclasses import dataclass
+from math import inf
+
+
+@dataclass
+class Sizes:
+    """Those of one saver, in bytes."""
+
+    part: int
+    """The preferred size of a write."""
+    limit: float = inf
+    """The lowest --max-append-size that a node has reported. Nodes report it only when they reject a write."""
+
+    def learn(self, error: Exception) -> float:
+        """Records and returns the limit that the error names. Infinity if it names none."""
+        match = re.search(r"--max-append-size allows (\d+)", str(error))
+        limit = int(match[1]) if match else inf
+        self.limit = min(self.limit, limit)
+        return limit
+
+
+def json_size(value: object) -> int:
+    """An upper bound of the bytes that a node counts for it."""
+    return len(json.dumps(value, separators=(",", ":")))
