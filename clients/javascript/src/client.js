@@ -21,6 +21,7 @@ import { pointerLogOf } from "./reply-log.js";
 import { matchesOf, searchRequest } from "./search.js";
 import { Session } from "./session.js";
 import { infoOf } from "./summary.js";
+import { warnOfMissedThreads } from "./thread-logs.js";
 import { Transport } from "./transport.js";
 import { copyOf, ifRevision, keyValueOf, operationOf, segment, valueMembers } from "./wire.js";
 
@@ -86,7 +87,7 @@ export class Client {
    * @param {string} prefix @param {WriteOptions} options
    */
   deletePrefix(prefix, options = {}) {
-    return this.#deleteAll("kv", "delete", prefix, options);
+    return warnOfMissedThreads(this, prefix, options, () => this.#deleteAll("kv", "delete", prefix, options));
   }
 
   /** @param {string} kind @param {string} verb @param {string} prefix @param {WriteOptions} options */

@@ -220,3 +220,23 @@ test("an incomplete purge names its members: after the timeout, or at once if th
     assert.equal(polls, outages + 1);
   }
 });
+
+test("a delete of keys warns of the LangGraph threads that remain", async () => {
+  const { emitWarning } = process;
+  const warnings = [];
+  const warns = async (prefix, hasLayout = true) => {
+    if (hasLayout) await client.put("langgraph/layout", "log");
+    await client.deletePrefix(prefix);
+    return /misses the LangGraph threads/.test(warnings.pop());
+  };
+  process.emitWarning = (message) => warnings.push(message);
+  try {
+    assert.ok(!await warns("langgraph/"));
+    await client.session("langgraph/thread").appendMessage("entry");
+    assert.ok(!await warns("langgraph/", false));
+    for (const prefix of ["lang", "langgraph/", "langgraph/checkpoints/thread/"]) assert.ok(await warns(prefix));
+    for (const prefix of ["langgraph/store/", "langgraph/checkpoints/th/"]) assert.ok(!await warns(prefix));
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+});
