@@ -1,0 +1,104 @@
+"""The report: one HTML file without scripts or external resources."""
+
+from html import escape
+
+from .charts import Axis, Line, chart
+from .results import Results
+from .steps import COLUMNS, Step
+
+TIMELINE_SECONDS = 0.1
+"""The interval of `raftctl bench --timeline`."""
+STYLE = """
+:root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
+body { max-width: 1080px; margin: 2rem auto; padding: 0 1rem }
+h1, h2, figure { margin: 0 }
+h2 { font-size: 1.1rem }
+.problem { border-left: 4px solid #d33; background: #d332; padding: .5rem 1rem; white-space: pre-wrap }
+.charts { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(400px, 100%), 1fr)); gap: 2rem }
+.charts, .table { margin: 2rem 0 1rem; overflow-x: auto }
+.columns-2 { grid-column: 1 / -1; min-width: 700px }
+figcaption { display: flex; gap: 1rem; align-items: baseline }
+figcaption span::before { content: ""; display: inline-block; width: 1rem; margin: .3rem; border-top: 2px solid }
+text, circle { fill: currentColor; font-size: 13px }
+polyline { fill: none; stroke: currentColor; stroke-width: 2 }
+.first { color: #2b7bd6 }
+.second { color: #c9620a }
+.guide { color: #808080; stroke-dasharray: 5 4 }
+.grid { stroke: #8884 }
+.band { fill: #d333; stroke: #d336 }
+table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; white-space: nowrap }
+th, td { padding: .3rem .7rem; border-bottom: 1px solid #8884; text-align: right }
+tr > :nth-last-child(-n + 3) { text-align: left }
+"""
+
+
+def page(results: Results) -> str:
+    target = f"The cluster at {results.endpoints}" if results.endpoints else "Three nodes and the load on one machine"
+    charts = _load_charts(results.steps) if results.steps else []
+    if results.failover:
+        charts.append(_failover_chart(results.failover))
+    return f"""<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>raftd load test</title>
+<style>{STYLE}</style>
+<h1>raftd load test</h1>
+<p>{escape(target)} · {results.value_size:,}-byte values · {results.connections} connections ·
+{results.duration} s per step · {results.started:%Y-%m-%d %H:%M %Z}</p>
+{"".join(f'<p class="problem">{escape(problem)}</p>' for problem in results.problems)}
+<ul>{"".join(f"<li>{escape(finding)}</li>" for finding in results.findings)}</ul>
+<div class="charts">{"".join(charts)}</div>
+<div class="table">{_table(results)}</div>
+<p>A step is sustained if it achieves 95 % of the offered load. Latency counts from the time when a put was due, so it
+includes the wait for a free connection.</p>
+</html>"""
+
+
+def _load_charts(steps: list[Step]) -> list[str]:
+    load = Axis("offered load, puts/s", [step.offered for step in steps], is_logarithmic=True)
+    throughput = [
+        Line("offered", "guide", [(step.offered, step.offered) for step in steps]),
+        Line("achieved", "first", [(step.offered, step.achieved) for step in steps]),
+    ]
+    latency = [
+        Line("p50", "first", [(step.offered, step.p50) for step in steps]),
+        Line("p99", "second", [(step.offered, step.p99) for step in steps]),
+    ]
+    return [
+        chart(title, load, Axis.logarithmic(unit, [y for line in lines for _, y in line.points]), lines)
+        for title, unit, lines in [("Throughput", "puts/s", throughput), ("Latency", "ms", latency)]
+    ]
+
+
+def _failover_chart(step: Step) -> str:
+    # The last interval is incomplete.
+    rates = [count / TIMELINE_SECONDS for count in step.result["timeline"][:-1]]
+    seconds = step.result["seconds"]
+    gap_start = step.result["longest_gap_at_ms"] / 1000
+    gap_ms = step.result["longest_gap_ms"]
+    return chart(
+        "Failover",
+        Axis.linear("seconds since the load began", seconds),
+        Axis.linear("puts/s, per 100 ms", max([step.offered, *rates])),
+        [
+            Line("offered", "guide", [(0, step.offered), (seconds, step.offered)]),
+            Line("achieved", "first", [((index + 0.5) * TIMELINE_SECONDS, rate) for index, rate in enumerate(rates)]),
+        ],
+        band=(gap_start, gap_start + gap_ms / 1000, f"longest gap: {gap_ms:,.0f} ms"),
+        columns=2,
+    )
+
+
+def _table(results: Results) -> str:
+    rows = [_row("th", [*COLUMNS, "loaded", "checked", "result"])]
+    outcomes = [(step, "sustained" if step.is_sustained else "not sustained") for step in results.steps]
+    for step, outcome in [*outcomes, (results.failover, "leader killed"), (results.failed, "failed")]:
+        if step:
+            nodes = [", ".join(sorted(step.result.get(field) or ["none"])) for field in ("loaded", "checked")]
+            rows.append(_row("td", [*step.cells, *nodes, step.result["stopped"] or outcome]))
+    return f"<table>{''.join(rows)}</table>"
+
+
+def _row(tag: str, cells: list[str]) -> str:
+    return f"<tr>{''.join(f'<{tag}>{escape(cell)}</{tag}>' for cell in cells)}</tr>\n"
