@@ -11,11 +11,18 @@ PRELUDE = 'set -ex; printed=$(mktemp); curl() { command curl --fail "$@"; }'
 UNITS = "B|[KMGT]iB|µs|ms|s|min"
 ROLES = [("leader", "follower"), ("yes", "-")]
 """Words that an election exchanges."""
+PORTS = [1, 2, 3, 4, 1001, 1002, 1003, 1004]
+"""The ports of the examples, as offsets from 7000."""
 
 
 def blocks(page: str | Path, language: str = "sh") -> list[str]:
     """The page's fenced blocks of that language, in order."""
     return re.findall(rf"(?ms)^```{language}\n(.*?)^```", (REPOSITORY / page).read_text())
+
+
+def on_ports(base: int, text: str) -> str:
+    """The text with its PORTS moved from 7000 to `base`."""
+    return re.sub(r"[78]00[1-4]", lambda port: str(base + int(port[0]) - 7000), text)
 
 
 def checked(commands: str) -> str:
