@@ -10,10 +10,10 @@ from support.commands import output_of, run
 from support.nodes import STEADY
 from support.waiting import eventually
 from testbed import instant_fsync, manual
+from testbed.manual import PORTS, on_ports
 from testbed.ports import free_base
 from testbed.programs import REPOSITORY
 
-PORTS = [1, 2, 3, 4, 1001, 1002, 1003, 1004]
 PATIENT_REMOVALS = """
 raftctl() {
     [[ $1 == replace || $1 == leave ]] || { command raftctl "$@"; return; }
@@ -44,10 +44,6 @@ def start_cluster(spawn, script, data):
     urls = [f"http://127.0.0.1:{base + port}/health" for port in (1001, 1002, 1003)]
     eventually("/health", lambda: run("curl", "-fs", "--fail-early", *urls).status == 0)
     return base
-
-
-def on_ports(base, text):
-    return re.sub(r"[78]00[1-4]", lambda port: str(base + int(port[0]) - 7000), text)
 
 
 def type_in(folder, commands, functions=""):
@@ -94,6 +90,20 @@ def test_shown_output_must_match_apart_from_figures(tmp_path, printed, matches):
 def test_the_readme_starts_administers_and_loads_a_cluster(patient, programs, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(programs.raftd.parent), prepend=os.pathsep)
     type_in(tmp_path, on_ports(free_base(PORTS), manual.blocks("README.md")[-1]))
+
+
+@pytest.mark.extended
+def test_the_shell_example_of_the_readme_runs_twice_and_leaves_nothing(patient, programs, tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(programs.raftd.parent), prepend=os.pathsep)
+    example = on_ports(free_base(PORTS), manual.blocks("README.md")[-1])
+    nothing_is_left = 'test -z "$(jobs -pr)$(ls -A)"\n'
+    type_in(tmp_path, "mkdir empty; cd empty; TMPDIR=$PWD\n" + 2 * (example + nothing_is_left))
+
+
+def test_the_diagram_of_the_readme_names_real_folders():
+    (diagram,) = manual.blocks("README.md", "text")
+    folders = re.findall(r"Sources/[\w/]+", diagram)
+    assert folders and [folder for folder in folders if not (REPOSITORY / folder).is_dir()] == []
 
 
 def test_the_agent_of_the_readme_survives_its_leader(programs, tmp_path):
