@@ -1,0 +1,229 @@
+"""Compares the parser of responses with h11, on generated responses that are split at every point."""
+
+import re
+from collections.abc import Iterator
+from itertools import product
+from random import Random
+from typing import NamedTuple
+
+import h11
+import pytest
+from raftd._network import NetworkError
+from raftd._responses import ResponseParser
+
+OK = b"HTTP/1.1 200 OK\r\n"
+SIZED = OK + b"Content-Length: 2\r\n\r\nab"
+CHUNKED = OK + b"Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n"
+FRAMINGS = ["length", "chunks", "close"]
+STATUSES = [200, 201, 204, 205, 304, 404, 503]
+FIELDS = [
+    b"ETag: 1",
+    b"ETag:\t2 ",
+    b"Raftd-Index:7",
+    b"Vary:",
+    b"Location: Content-Length: 1",
+    b"X-Content-Length: 1",
+    b"x_!~.: \xe9:A",
+    b"Date: a\r\n\t b",
+    b"Vary: a\r\n Connection: close",
+    b"Connection: close",
+    b"connection: a, CLOSE",
+    b"Connection: keep-alive, closed",
+]
+BODY_PARTS = [b"a", b"\r", b"\n", b"\r\n", b"0\r\n\r\n", b"\0\xff", OK]
+DEFECTS = [
+    (rb"^HTTP/1\.\d ", [b"http/1.1 ", b"HTTP/1.1", b"HTTP/1.11 ", b"HTTP/1.x ", b" HTTP/1.1 ", b"HTTP/1.1  "]),
+    (rb"(?<=^HTTP/1\.\d )\d+", [b"20", b"2000", b"2x0", b"+20", b"101"]),
+    (rb"\n", [b"\nETag\r\n", b"\nETag : 1\r\n", b"\n: 1\r\n", b"\nRaftd-\xe9: 1\r\n", b"\nA(: 1\r\n"]),
+    (rb"(?i)(?<=\ncontent-length: )", [b"+", b"-", b"0x", b"0_", b"0 ", b"99,", b"0\r\nContent-Length: "]),
+    (rb"(?<=OK\r\nContent-Length: )\d+(?=\r\n\r\n)", [b"", b","]),
+    (rb"(?<=chunked\r\n\r\n)", [b"+", b"-", b"0x", b"0_", b" ", b"g", b";", b"\r\n"]),
+    (rb"(?=\r\n0+\r\n\r\n\Z)", [b"x", b"\r", b" "]),
+]
+"""A place in a response, and what makes the response malformed there."""
+
+
+class Response(NamedTuple):
+    status: int
+    headers: dict[str, str]
+    body: bytes
+    needs_eof: bool
+    allows_reuse: bool
+
+
+def comparable(headers: dict[str, str]) -> dict[str, str]:
+    """Without the fields that h11 normalizes. The body shows their effect."""
+    return {name: value for name, value in headers.items() if name not in ("content-length", "transfer-encoding")}
+
+
+def by_h11(method: str, data: bytes) -> Response | None:
+    """None if it rejects the data, which the EOF follows."""
+    connection = h11.Connection(h11.CLIENT)
+    connection.send(h11.Request(method=method, target="/", headers=[("Host", "node")]))
+    connection.send(h11.EndOfMessage())
+    connection.receive_data(data)
+    body = b""
+    try:
+        while not isinstance(event := connection.next_event(), h11.EndOfMessage):
+            if event is h11.NEED_DATA:
+                connection.receive_data(b"")
+            elif isinstance(event, h11.Response):
+                head = event
+            elif isinstance(event, h11.Data):
+                body += event.data
+    except h11.RemoteProtocolError:
+        return None
+    headers = {name.decode(): value.decode("latin-1") for name, value in head.headers}
+    excess, is_closed = connection.trailing_data
+    allows_reuse = connection.their_state is h11.DONE and not excess and not is_closed
+    return Response(head.status_code, comparable(headers), body, is_closed, allows_reuse)
+
+
+def by_client(parser: ResponseParser, method: str, pieces: list[bytes]) -> Response | None:
+    parser.expect(method)
+    body = b""
+    try:
+        for piece in filter(None, pieces):
+            parser.feed(piece)
+            body += parser.take_body()
+        if needs_eof := not parser.is_complete:
+            parser.feed(b"")
+    except NetworkError:
+        return None
+    assert parser.is_complete
+    return Response(parser.status, comparable(dict(parser.headers)), body, needs_eof, parser.allows_reuse)
+
+
+def splits(data: bytes) -> Iterator[list[bytes]]:
+    yield from ([data[:point], data[point:]] for point in range(len(data)))
+    yield [bytes([byte]) for byte in data]
+
+
+def check(method: str, data: bytes, expected: Response | None) -> None:
+    parser = ResponseParser()
+    for pieces in splits(data):
+        assert by_client(parser, method, pieces) == expected, (method, pieces)
+        if not parser.allows_reuse:
+            parser = ResponseParser()
+
+
+def generate(random: Random, framing: str, method: str = "GET", status: int = 200) -> bytes:
+    """A valid response. Many are spelled as a node spells them, for which the parser has a fast path."""
+
+    def mostly(usual: bytes, *others: bytes) -> bytes:
+        return usual if random.random() < 0.75 else random.choice(others)
+
+    def fields(*required: bytes) -> bytes:
+        lines = [*required, *random.choices(FIELDS, k=random.choice([0, 0, 1, 3]))]
+        random.shuffle(lines)
+        return b"".join(line + newline for line in [*lines, b""])
+
+    def head(status: int, *required: bytes) -> bytes:
+        version, reason = mostly(b"1.1", b"1.0", b"1.2"), mostly(b" OK", b"", b" ", b" a:\t\xe9")
+        return b"HTTP/%b %d%b%b%b" % (version, status, reason, newline, fields(*required))
+
+    def size_line(size: int) -> bytes:
+        return mostly(b"%x", b"%X", b"00%x") % size + mostly(b"", b" \t", b";a", b';a="b;1"') + b"\r\n"
+
+    newline = mostly(b"\r\n", b"\n")
+    parts = [b"".join(random.choices(BODY_PARTS, k=random.randint(1, 4))) for _ in range(random.randrange(4))]
+    body = b"".join(parts)
+    required = []
+    if framing == "length":
+        length = mostly(b"N", b"0N", b"N, N", b"N\r\nContent-Length: N").replace(b"N", b"%d" % len(body))
+        required = [mostly(b"Content-Length: ", b"content-LENGTH:\t") + length]
+    elif framing == "chunks":
+        required = [mostly(b"Transfer-Encoding: chunked", b"transfer-encoding:Chunked ")]
+        body = b"".join(size_line(len(part)) + part + b"\r\n" for part in parts) + size_line(0) + fields()
+    interim = b"".join(map(head, random.sample([100, 103, 199], random.choice([0, 0, 0, 1, 2]))))
+    return interim + head(status, *required) + (b"" if method == "HEAD" or status in (204, 304) else body)
+
+
+def test_valid_responses(random: Random) -> None:
+    for framing, method, status in product(FRAMINGS, ["GET", "PUT", "HEAD"], STATUSES + [200] * 10):
+        data = generate(random, framing, method, status) + random.choice([b""] * 8 + [b"\r\n", SIZED])
+        assert (expected := by_h11(method, data)), data
+        check(method, data, expected)
+
+
+@pytest.mark.parametrize("field", FIELDS)
+def test_each_field_in_the_response_of_a_node(field: bytes) -> None:
+    data = SIZED.replace(OK, OK + field + b"\r\n")
+    check("GET", data, by_h11("GET", data))
+
+
+def test_truncated_responses(random: Random) -> None:
+    for framing in FRAMINGS * 3:
+        data = generate(random, framing)
+        for end in range(1, len(data)):
+            assert by_client(ResponseParser(), "GET", [data[:end]]) == by_h11("GET", data[:end]), data[:end]
+
+
+@pytest.mark.parametrize(("place", "defects"), DEFECTS)
+def test_malformed_responses(place: bytes, defects: list[bytes], random: Random) -> None:
+    for defect in defects:
+        outcomes = []
+        for valid in [SIZED, CHUNKED, *(generate(random, framing) for framing in FRAMINGS)]:
+            if (data := re.sub(place, defect, valid, count=1)) != valid:
+                outcomes.append(by_h11("GET", data))
+                check("GET", data, outcomes[-1])
+        assert None in outcomes, defect
+
+
+def test_responses_with_a_random_edit(random: Random) -> None:
+    """The client may accept more than h11 (TOLERATED), but its result never depends on the split."""
+    for framing in FRAMINGS * 30:
+        valid = generate(random, framing)
+        point = random.randrange(len(valid))
+        byte = bytes([random.choice(b"\r\n\t :;,01aF\0\xff")])
+        data = valid[:point] + random.choice([b"", byte, byte + valid[point : point + 1]]) + valid[point + 1 :]
+        # The last two tests of this file cover these differences.
+        if b"HTTP/0." not in data and not (framing == "chunks" and re.search(rb"\nContent-Length:", data)):
+            check("GET", data, by_h11("GET", data) or by_client(ResponseParser(), "GET", [data]))
+
+
+# The deliberate differences. Section numbers refer to RFC 9112. test_responses.py checks the size limits.
+
+TOLERATED = {
+    "blank lines before the status line": (SIZED, OK, b"\r\n\n" + OK),
+    "an indented line after the status line is ignored (2.2)": (SIZED, OK, OK + b" A: b\r\n"),
+    "control characters in the reason": (SIZED, b"OK", b"O\0\rK"),
+    "a status below 100 is interim": (SIZED, OK, b"HTTP/1.1 099 A\r\n\r\n" + OK),
+    "empty elements in a list of lengths": (SIZED, b": 2", b": ,2,"),
+    "empty elements in a list of codings": (CHUNKED, b"chunked", b",chunked,"),
+    "other transfer codings are left to the decoder (6.1)": (CHUNKED, b"chunked", b"gzip, chunked"),
+    "without a final chunked, the EOF ends the body (6.3)": (OK + b"\r\nab", OK, OK + b"Transfer-Encoding: gzip\r\n"),
+    "the length is not validated without a body (6.3)": (SIZED.replace(b"200", b"304"), b": 2", b": x"),
+    "a bare LF around a chunk": (CHUNKED, b"\r\nab\r\n", b"\nab\n"),
+    "whitespace before a chunk extension (7.1.1)": (CHUNKED, b"\n2", b"\n2 ;a"),
+    "a chunk size of over 20 digits": (CHUNKED, b"\n2", b"\n%021x" % 2),
+    "trailers are not validated": (CHUNKED, b"\n0\r\n", b"\n0\r\nno field\r\n"),
+}
+"""A valid response, and a replacement in it that h11 rejects and that does not change the client's result."""
+
+
+@pytest.mark.parametrize(("valid", "old", "new"), TOLERATED.values(), ids=list(TOLERATED))
+def test_only_the_client_tolerates(valid: bytes, old: bytes, new: bytes) -> None:
+    data = valid.replace(old, new)
+    assert by_h11("GET", data) is None and (expected := by_h11("GET", valid))
+    check("GET", data, expected)
+
+
+def test_only_the_client_accepts_control_characters_in_a_value() -> None:
+    data = SIZED.replace(OK, OK + b"A: b\0\rc\r\n")
+    assert by_h11("GET", data) is None
+    check("GET", data, Response(200, {"a": "b\0\rc"}, b"ab", needs_eof=False, allows_reuse=True))
+
+
+@pytest.mark.parametrize("version", [b"0.9", b"2.0"])
+def test_only_the_client_rejects_another_major_version(version: bytes) -> None:
+    data = SIZED.replace(b"1.1", version)
+    assert by_h11("GET", data)
+    check("GET", data, None)
+
+
+def test_only_the_client_closes_after_chunks_with_a_length() -> None:
+    """It may be an attempt at response splitting (6.3)."""
+    data = CHUNKED.replace(OK, OK + b"Content-Length: 1\r\n")
+    assert (expected := by_h11("GET", data)) and expected.allows_reuse
+    check("GET", data, expected._replace(allows_reuse=False))
