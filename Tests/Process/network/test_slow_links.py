@@ -1,16 +1,18 @@
 """Replication over links whose rate or round trip is the limit.
 
-The tests count bytes and outcomes. A stall of the machine may rightly cause an election, and with it resent entries and
-unknown outcomes. So those counts must hold in one of a few attempts, and safety in all of them."""
+The tests count bytes and outcomes, and the first attempt decides. Only an election together with a measured stall of
+the machine invalidates its counts. Longer election timeouts would also lengthen the time limits under test."""
 
 import json
 import random
+import warnings
 from collections import Counter
 from contextlib import suppress
 from functools import partial
 
 import pytest
 from support.nodes import PATIENCE, roles
+from support.stalls import StallMeter
 from support.waiting import eventually, wait_voters
 from testbed.client import NoAnswer, NotSent
 from testbed.links import Link
@@ -19,7 +21,11 @@ from testbed.writers import Writers
 pytestmark = [pytest.mark.root, pytest.mark.debian("iproute2")]
 
 SLOW = Link(rtt_ms=30, mbit=10)
-ATTEMPTS = 3
+DEFAULT_STALL_SECONDS = 0.2
+PATIENT_STALL_SECONDS = 1.4
+"""The shortest stall that can cause an election: the minimum election timeout, less the heartbeat interval."""
+MAX_INVALID_ATTEMPTS = 3
+MAX_FAILED_QUERIES = 3
 HANG_SECONDS = 60
 MAX_COPIES = 1.5
 """Per link. The headers of IP and TCP add 4 %."""
@@ -47,14 +53,22 @@ def append(node, log, text):
     assert answer.status == 200, answer.text
 
 
-def in_one_attempt(attempt):
-    """`attempt` takes its number, and returns a description of the counts that are too high, or None."""
-    problems = []
-    for number in range(ATTEMPTS):
-        if (problem := attempt(number)) is None:
-            return
-        problems.append(problem)
-    pytest.fail("; ".join(problems))
+def current_term(cluster):
+    return eventually("the leader's status", cluster.wait_leader().status)["term"]
+
+
+def judge(cluster, attempt, stall_seconds):
+    """`attempt` takes its number, asserts safety, and returns a description of the counts that are wrong, or None."""
+    for number in range(MAX_INVALID_ATTEMPTS):
+        with StallMeter() as stalls:
+            term = current_term(cluster)
+            if (problem := attempt(number)) is None:
+                return
+            elections = current_term(cluster) - term
+        problem += f", with {elections} elections and a longest stall of {stalls.longest_seconds:.2f} s"
+        assert elections > 0 and stalls.longest_seconds >= stall_seconds, problem
+        warnings.warn(f"a stall invalidated an attempt: {problem}", stacklevel=2)
+    pytest.fail(f"the machine stalled in every attempt; in the last, {problem}")
 
 
 def test_a_large_message_is_stored_once_and_crosses_each_link_once(network, formed_cluster):
@@ -77,7 +91,7 @@ def test_a_large_message_is_stored_once_and_crosses_each_link_once(network, form
         )
         return f"it was sent {copies:.1f} times" if copies > MAX_COPIES else None
 
-    in_one_attempt(attempt)
+    judge(cluster, attempt, PATIENT_STALL_SECONDS)
 
 
 def test_a_new_cluster_with_tls_admits_a_distant_member_and_stores_conversations(network, linked_cluster):
@@ -91,7 +105,7 @@ def test_a_new_cluster_with_tls_admits_a_distant_member_and_stores_conversations
     append(distant, "distant", "hello")
     wait_voters(cluster, 3)
     # A stall may fail a query of the member's release, but the distance alone must not.
-    assert distant.logged.count("does not report its release") <= ATTEMPTS
+    assert distant.logged.count("does not report its release") <= MAX_FAILED_QUERIES
     assert until_answered(distant, "GET", "/v1/sessions/near").json()["next_index"] == 1
 
 
@@ -120,7 +134,7 @@ def test_a_member_behind_a_slow_link_catches_up_with_few_resent_bytes(network, f
         cluster.wait_caught_up()
         return f"the backlog was sent {copies():.1f} times" if copies() > MAX_COPIES else None
 
-    in_one_attempt(attempt)
+    judge(cluster, attempt, DEFAULT_STALL_SECONDS)
 
 
 def test_under_overload_a_write_is_acknowledged_or_rejected_and_absent(network, formed_cluster):
@@ -143,4 +157,4 @@ def test_under_overload_a_write_is_acknowledged_or_rejected_and_absent(network, 
         statuses = Counter(write.status for write in writers.writes)
         return None if statuses.keys() == {201, 503} else f"the responses were {dict(statuses)}"
 
-    in_one_attempt(attempt)
+    judge(cluster, attempt, PATIENT_STALL_SECONDS)
