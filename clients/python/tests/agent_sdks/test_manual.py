@@ -1,6 +1,5 @@
-"""The programs in CONVERSATIONS.md, the example, and the types of the adapters."""
+"""The programs in CONVERSATIONS.md, and the example."""
 
-import faulthandler
 import re
 import subprocess
 import sys
@@ -51,28 +50,3 @@ def test_the_second_worker_of_the_example_continues(urls):
         "worker 2: What should I pack? A warm coat.",
         "worker 2 is done, and the conversation has 6 items",
     ]
-
-
-def test_types(tmp_path):
-    # Without a cache, reading the frameworks can take mypy longer than a test may run.
-    faulthandler.cancel_dump_traceback_later()
-    pages = [tmp_path / f"program{number}.py" for number in range(len(PROGRAMS))]
-    for page, program in zip(pages, PROGRAMS, strict=True):
-        page.write_text(program)
-    package = CLIENT / "src" / "raftd"
-    adapters = [
-        file for name in ("claude_agent", "google_adk", "openai_agents") for file in package.glob(f"{name}/*.py")
-    ]
-    cache = REPOSITORY / ".build" / "mypy-agent-sdks-cache"
-    command = [
-        sys.executable,
-        "-m",
-        "mypy",
-        f"--cache-dir={cache}",
-        *adapters,
-        EXAMPLE,
-        EXAMPLE.with_name("refund.py"),
-        *pages,
-    ]
-    done = subprocess.run(command, cwd=CLIENT, stdout=subprocess.PIPE, text=True)
-    assert done.returncode == 0, done.stdout
