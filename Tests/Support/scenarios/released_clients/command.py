@@ -1,6 +1,6 @@
 """Usage: scripts/prove/released-clients [FILE…] [--short] [--release VERSION…] [--suite NAME…] [--clients WHICH…]
 
-Runs the client tests of the last two releases, from the Git history, against the current server: with the current
+Runs the client tests of each release since 0.5, from the Git history, against the current server: with the current
 clients, and with the release's own. Tests/Released/VERSION/client-tests.toml lists the tests that must fail. Exit
 status 1 if another test fails, or if a listed test passes or does not exist.
 """
@@ -22,6 +22,7 @@ from testbed.running import Arguments, conclude, fresh_folder
 from . import expectations
 from .suites import SUITES, Outcomes
 
+OLDEST_RELEASE = "0.5"
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {
     "current": ["test_client.py", "test_replace.py", "client.test.js"],
@@ -114,7 +115,7 @@ def main() -> int:
     os.environ["RAFTD_BIN_DIR"] = str(Programs.find().raftd.parent)
     folder = fresh_folder("released-clients")
     violations = []
-    for release in options.release:
+    for release in options.release or (checked_releases()[-2:] if options.short else checked_releases()):
         for number, clients in enumerate(options.clients):
             trial = Trial(release, clients, folder / f"{release}-{clients if clients.isalnum() else number}")
             trial.prepare()
@@ -123,12 +124,16 @@ def main() -> int:
     return conclude(folder, violations)
 
 
+def checked_releases() -> list[str]:
+    versions = list(releases())
+    return versions[versions.index(OLDEST_RELEASE) :]
+
+
 def arguments() -> argparse.ArgumentParser:
-    last_two = list(releases())[-2:]
     parser = Arguments(__doc__)
     parser.add_argument("files", nargs="*", metavar="FILE", help="patterns such as 'agent_sdks/test_openai*'")
-    parser.add_argument("--short", action="store_true", help="a few files of each release")
-    parser.add_argument("--release", nargs="+", choices=last_two, default=last_two, help="the tests of these releases")
+    parser.add_argument("--short", action="store_true", help="a few files of the last two releases")
+    parser.add_argument("--release", nargs="+", choices=checked_releases(), help="the tests of these releases")
     parser.add_argument("--suite", nargs="+", choices=SUITES, default=list(SUITES), help="only these suites")
     parser.add_argument(
         "--clients",
