@@ -56,7 +56,7 @@ def test_search_finds_names_titles_and_messages(world: World, filler: Filler) ->
     sought = 'Tromsø "<b>"'
     filler.messages("sought/deep", said("x" * (1 << 20)), said("no"), said(f"Is {sought} cold?"))
     filler.messages("sought/none", said("Tromsø"))
-    filler.messages("sought/title", set={"title": sought.upper()})
+    filler.messages("sought/@raftd/title", set={"title": sought.upper()})
     filler.messages(f"sought/{quote(sought)}", said("no"))
     filler.messages("sought/none/@raftd/replies/1", said(sought))
     filler.messages("unsought", said(sought))
@@ -64,7 +64,7 @@ def test_search_finds_names_titles_and_messages(world: World, filler: Filler) ->
     page.get_by_label("Search conversations").fill(sought.lower())
     page.keyboard.press("Enter")
     expect(page.locator("main")).to_contain_text("Found in 3 of 4 sessions.")
-    expect(page.locator("td.title")).to_have_text(["sought/deep", f"sought/{sought}", "sought/title"])
+    expect(page.locator("td.title")).to_have_text(["sought/deep", "sought/@raftd/title", f"sought/{sought}"])
     expect(page.locator("mark")).to_have_text(sought)
     page.get_by_role("link", name="#2").click()
     expect(page.locator(".turn .prose")).to_have_text([f"Is {sought} cold?"])

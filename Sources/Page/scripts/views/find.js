@@ -85,6 +85,8 @@ class Search {
   }
 }
 
+const ATTACHMENT_NAME = /\/@raftd\/(replies(\/|$)|paused$)/;
+
 /** The node searches the entries, and then the page the names and titles.
     @type {(prefix: string, text: string, signal: AbortSignal) => AsyncGenerator<SearchStep>} */
 async function* searchSessions(prefix, text, signal) {
@@ -99,7 +101,7 @@ async function* searchSessions(prefix, text, signal) {
   const pages = pagesOf(`v1/sessions?detail=true&state=true&${scope}`, (answer) => answer.sessions, signal);
   for await (const { items, isLast } of pages(ROWS)) {
     // Like the node, it skips replies and paused runs.
-    for (const { name, state, changed_at: changed } of items.filter(({ name }) => !name.includes("/@raftd/"))) {
+    for (const { name, state, changed_at: changed } of items.filter(({ name }) => !ATTACHMENT_NAME.test(name))) {
       const isNew = !found.has(name) && hasInAnyCase([name, decodeName(name), titleOf(state) ?? ""], text);
       yield { isDone: true, cells: isNew ? matchCells(name, state, changed, null) : undefined };
     }
