@@ -14,6 +14,7 @@ from testbed.ports import LOOPBACK
 from testbed.programs import REPOSITORY
 
 from .machine import Machine
+from .outages import CLIENT_TIMEOUT_SECONDS
 from .users import ChatUser, GraphUser, Probe, User
 
 # The rules that the tutorial and LANGGRAPH.md name.
@@ -67,7 +68,7 @@ class Application:
     def __exit__(self, *_: object) -> None:
         self._stack.close()
 
-    def client(self, token: str, *urls: str, timeout: float = 10.0) -> Client:
+    def client(self, token: str, *urls: str, timeout: float = CLIENT_TIMEOUT_SECONDS) -> Client:
         """Of all nodes, unless `urls` names some. It is closed with the application."""
         client = Client(*(urls or self._urls), token=self._tokens[token], authority=self._authority, timeout=timeout)
         return self._stack.enter_context(client)

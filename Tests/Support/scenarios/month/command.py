@@ -3,8 +3,8 @@
 A month of unattended operation. Installs a cluster with the manual's commands, on two machines 2 ms apart and a third
 at 40 ms. The chat example and LangGraph workers use it while disks are wiped and filled, links are throttled and cut,
 the bucket fails and nodes restart. The operator only undoes one delete and erases one user. Exit status 1 unless the
-cluster heals after each fault, comes to rest, and has every acknowledged message but no erased one, also after a
-restore. Needs root.
+cluster resumes writes in time and heals after each fault, comes to rest, and has every acknowledged message but no
+erased one, also after a restore. Needs root.
 """
 
 import sys

@@ -8,15 +8,19 @@ from itertools import combinations
 from random import Random
 
 from testbed.links import Link, Network
+from testbed.node import NodeFailure
 from testbed.s3 import S3Server
 
 from .health import leader, wait_healthy
 from .machine import Machine
-from .services import NODE
+from .outages import ROUND_TRIP_SECONDS, Period
+from .services import NODE, POLL_SECONDS
 
-NEAR, FAR = Link(rtt_ms=2), Link(rtt_ms=40)
+NEAR, FAR = Link(rtt_ms=2), Link(rtt_ms=ROUND_TRIP_SECONDS * 1000)
 REPLACEMENT_SECONDS = 75.0
 """The minute of `replace-after`, and the beginning of the transfer."""
+START_SECONDS = 30.0
+"""For a node to load its data, which depends on the CPU and the disk instead of a timer."""
 PATIENT_CURL = "curl --silent --retry 120 --retry-delay 1 --retry-all-errors --cacert /etc/raftd/ca.pem"
 
 Fault = Callable[[Machine], None]
@@ -28,6 +32,8 @@ class Faults:
 
     def __init__(self, machines: list[Machine], network: Network, bucket: S3Server, seed: int):
         self._machines, self._network, self._bucket = machines, network, bucket
+        self.blackouts: list[Period] = []
+        """From each power failure of all machines until a majority of the nodes has started."""
         self._random = Random(seed)
         self._conditions: dict[str, Condition] = {
             "throttled links": self._throttled,
@@ -103,10 +109,17 @@ class Faults:
             machine.run(f"{PATIENT_CURL} {machine.url}/readyz")
 
     def _crash_all(self, _: Machine) -> None:
+        start = time.monotonic()
         for machine in self._machines:
             machine.power_off()
+        before = {machine: machine.completed_starts() for machine in self._machines}
         for machine in self._machines:
             machine.power_on()
+        while sum(machine.completed_starts() > count for machine, count in before.items()) <= len(before) // 2:
+            if time.monotonic() > start + START_SECONDS:
+                raise NodeFailure(f"no majority has started {START_SECONDS:g} s after a power failure")
+            time.sleep(POLL_SECONDS)
+        self.blackouts.append(Period(start, time.monotonic()))
 
     @contextmanager
     def _throttled(self) -> Iterator[None]:

@@ -1,12 +1,10 @@
 """Compares what the cluster stores with what was acknowledged to its users."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
-from itertools import pairwise
+from collections.abc import Iterator
 
 from .application import Application
 from .machine import Machine
-from .users import User
 
 
 def violations(application: Application, machines: list[Machine]) -> Iterator[str]:
@@ -18,12 +16,6 @@ def violations(application: Application, machines: list[Machine]) -> Iterator[st
             for conversation, acknowledged in user.acknowledged.items():
                 for defect in _defects(list(acknowledged), user.stored(client, conversation)):
                     yield f"{machine.name}, {conversation}: {defect:.200}"
-
-
-def longest_gap(users: Iterable[User], begin: float, end: float) -> tuple[float, float]:
-    """The length and the start of the longest period in which no write of these users was acknowledged."""
-    times = sorted(time for user in users for time in user.write_times if begin < time < end)
-    return max((later - earlier, earlier) for earlier, later in pairwise([begin, *times, end]))
 
 
 def _defects(acknowledged: list[str], stored: list[str]) -> Iterator[str]:

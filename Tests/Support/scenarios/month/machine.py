@@ -75,6 +75,10 @@ class Machine:
             raise NodeFailure(f"{self.name}: the last command exited with {shell.returncode}:\n{errors}{output}")
         return output
 
+    def completed_starts(self) -> int:
+        """How often its node has loaded its data and opened its ports."""
+        return (self._folder / f"{NODE}.log").read_bytes().count(b" ready ")
+
     def power_off(self) -> None:
         self.services.kill(NODE, SHIPPER, BACKUP)
 

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from testbed.s3 import S3Server
 
-from . import health, judge, operator
+from . import health, judge, operator, outages
 from .application import Application
 from .faults import Faults
 from .machine import Machine
+from .outages import Period
 from .services import NODE
-from .users import User
 
 QUIET_SECONDS = 10
 """Of load between two faults."""
@@ -38,6 +38,7 @@ class Month:
         end = time.monotonic()
         self._application.dismiss()
         self._report(end)
+        yield from self._check_outages(Period(self._events[0][0], end))
         yield from self._check_cluster()
         yield from self._check_restore()
         for machine in self._machines:
@@ -63,11 +64,20 @@ class Month:
             if user.errors:
                 print(f"{user.prefix}: {len(user.errors)} calls failed, the last with {user.errors[-1]:.300}")
         print(f"{self._injected} faults in {end - self._begin:.0f} s; acknowledged messages: {dict(messages)}")
-        groups: dict[str, list[User]] = {"any client": users, "one client of all nodes": [self._application.probe]}
-        for whom, some in groups.items():
-            length, start = judge.longest_gap(some, self._events[0][0], end)
-            event = max(each for each in self._events if each[0] <= start + length)[1]
-            print(f"the longest time without a successful write of {whom}: {length:.1f} s, during {event}")
+
+    def _check_outages(self, run: Period) -> Iterator[str]:
+        of_all = outages.gaps((at for user in self._application.users for at in user.write_times), run)
+        of_probe = outages.gaps(self._application.probe.write_times, run)
+        for whom, gaps in {"any client": of_all, "one client of all nodes": of_probe}.items():
+            longest = max(gaps, key=lambda gap: gap.seconds)
+            print(f"the longest time without a successful write of {whom}: {self._describe(longest)}")
+        print(f"the longest time without a majority: {max(each.seconds for each in self._faults.blackouts):.1f} s")
+        for outage, limit in outages.too_long(of_probe, self._faults.blackouts):
+            yield f"a client of all nodes could not write for {self._describe(outage)}; the limit is {limit:.1f} s"
+
+    def _describe(self, outage: Period) -> str:
+        _, event = max(each for each in self._events if each[0] <= outage.end)
+        return f"{outage.seconds:.1f} s, during {event}"
 
     def _check_cluster(self) -> Iterator[str]:
         self._announce("checking the cluster")
