@@ -303,7 +303,7 @@ import Testing
     }
 
     @Test func theVersionIsPrinted() {
-        #expect(parse("--version") == .print("raftd 0.7.0"))
+        #expect(parse("--version") == .print("raftd 0.8.0"))
     }
 
     @Test func whatTheDescriptorsAllowLimitsTheConnections() throws {

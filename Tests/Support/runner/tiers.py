@@ -4,7 +4,9 @@ from dataclasses import dataclass
 
 from .builds import SWIFT_OPTIONS, WITH_TESTS
 
-LAST_RELEASE = "0.6"
+LAST_RELEASE = "0.7"
+LAST_OLDER_FORMAT = "0.6"
+"""The last release with an older disk format: only an upgrade from it exercises the hold."""
 SLOW_SWIFT_TESTS = (
     "CrashPointTests/everyCrash|CrashTests/crashes(UnderLoad|OfAGroupOfOne)?LoseNothing|partitionsAndLossBreakNoPromise"
     "|disksThatFillAndEmptyLoseNothing|TrialTests/(promisesHold|aSeedGoesOneWay)|manyRacesLoseNothing"
@@ -85,6 +87,7 @@ FLEET = "scripts/prove/conversation-fleet"
 FROM_LAST_RELEASE = f'--from "$(nice -n 7 scripts/build-release {LAST_RELEASE})/raftd"'
 UPGRADE = f"scripts/prove/upgrade {FROM_LAST_RELEASE}"
 ROLLBACK = f"scripts/prove/rollback {FROM_LAST_RELEASE}"
+FROM_OLDER_FORMAT = FROM_LAST_RELEASE.replace(LAST_RELEASE, LAST_OLDER_FORMAT)
 FULL_SIZE = ["stalls", "proxy", "restarts", "grow", "close", "contents", "disk-full", "verdict", "compactions"]
 """The scenarios that run with their default options, which include time bounds."""
 
@@ -108,6 +111,7 @@ NIGHTLY = [
     Part("healing", f"{NIGHTLY_TESTS} healing -s"),
     Part("kubernetes", f"{NIGHTLY_TESTS} {OF_OTHER_JOBS}", "scripts/prove/processes long/test_kubernetes.py"),
     Part("packaging", PACKAGE, f"{PACKAGE} --only portable", needs_binaries=False),
+    Part("from-git", "scripts/prove/from-git", needs_binaries=False),
     Part("tutorial", "scripts/prove/page --tier nightly chat/test_tutorial.py -s"),
     Part("real-model", "scripts/prove/page --tier nightly chat/test_real_model.py -s"),
     Part("replies", " && ".join(f"scripts/prove/{tests} --tier nightly" for tests in REPLY_TESTS)),
@@ -119,6 +123,7 @@ NIGHTLY = [
         needs_binaries=False,
         is_cpu_bound=True,
     ),
+    Part("format-upgrade", f"scripts/prove/upgrade {FROM_OLDER_FORMAT} && scripts/prove/rollback {FROM_OLDER_FORMAT}"),
     Part("released-clients", "scripts/prove/released-clients"),
     Part("python-runtimes", "scripts/prove/python-runtimes"),
     Part("stream-soak", "scripts/measure/streams --parts soak --systems raftd"),

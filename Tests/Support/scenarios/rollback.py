@@ -4,6 +4,7 @@ Upgrades a cluster of three under load from an older release, with RAFTD_MAX_FOR
 snapshots, compare their states and are backed up, and then return to the older binary. A second upgrade is finished,
 after which that binary must reject the directories. A standalone node does the same. The older raftctl must be beside
 RAFTD. Exit status 1 if a step fails, a format changes while it is held, an acknowledged write is lost or nodes differ.
+If both releases have the same disk format, nothing is held, and the older binary must serve after every upgrade.
 With --mb, the cluster's conversations must survive, also in backups, and only handovers may cause elections.
 """
 
@@ -36,13 +37,21 @@ def main() -> int:
     old = Programs(options.old, options.old.with_name("raftctl"))
     folder = fresh_folder("rollback")
     flags = [*FREQUENT_SNAPSHOTS, *election_flags(options)]
-    violations = roll_back_cluster(old, new, folder / "cluster", flags, options)
-    violations += roll_back_lone_node(old, new, folder / "lone", flags)
+    newest = newest_format(new, folder / "newest")
+    violations = roll_back_cluster(old, new, newest, folder / "cluster", flags, options)
+    violations += roll_back_lone_node(old, new, newest, folder / "lone", flags)
     return conclude(folder, violations)
 
 
+def newest_format(programs: Programs, folder: Path) -> int:
+    with Cluster(programs, folder, [], []) as cluster:
+        cluster.nodes.append(Node.standalone(programs.raftd, folder, folder / "node1.log"))
+        cluster.start()
+        return status(cluster.nodes[0])["log_format"]
+
+
 def roll_back_cluster(
-    old: Programs, new: Programs, folder: Path, flags: list[str], options: argparse.Namespace
+    old: Programs, new: Programs, newest: int, folder: Path, flags: list[str], options: argparse.Namespace
 ) -> list[str]:
     with three_nodes(old, folder, flags, options.links) as cluster:
         cluster.start()
@@ -65,7 +74,7 @@ def roll_back_cluster(
             # A large state takes minutes to reach a snapshot, so it does so only in the first pass.
             if not options.mb or holders != cluster.nodes:
                 wait_snapshots(cluster, pads_log=options.mb > 0)
-            expect_format(cluster.nodes, held)
+            expect_format(cluster.nodes, held, newest)
         wait_comparison(cluster)
         cluster.wait_for(
             "a healthy status", lambda: cluster.nodes[0].get("/v1/cluster").json()["status"] == "healthy", HANG_SECONDS
@@ -78,16 +87,20 @@ def roll_back_cluster(
 
         restart_all(new, cluster.nodes)
         restart_all(new, [])
-        cluster.wait_for("a newer format", lambda: all(status(node)["log_format"] > held for node in cluster.nodes))
+        cluster.wait_for("the new format", lambda: all(status(node)["log_format"] == newest for node in cluster.nodes))
+        if held == newest:
+            restart_all(old, [])
         wait_comparison(cluster)
         load.stop()
         violations += restarts.judge(options) + mixed.finish() + load.verify() + conversations.verify(cluster.nodes)
         if not violations:
             print(f"three nodes: {load.summary}, none lost", mixed.summary, sep="\n", flush=True)
+        if held == newest:
+            return violations
         return violations + [text for node in cluster.nodes for text in refusal_of_directory(node, old)]
 
 
-def roll_back_lone_node(old: Programs, new: Programs, folder: Path, flags: list[str]) -> list[str]:
+def roll_back_lone_node(old: Programs, new: Programs, newest: int, folder: Path, flags: list[str]) -> list[str]:
     with Cluster(old, folder, [], []) as cluster:
         node = Node.standalone(old.raftd, folder, folder / "node1.log", *flags)
         cluster.nodes.append(node)
@@ -102,7 +115,7 @@ def roll_back_lone_node(old: Programs, new: Programs, folder: Path, flags: list[
         load = Load(cluster, cluster.nodes, 4, 200, 1)
         load.start()
         wait_snapshots(cluster)
-        expect_format([node], held)
+        expect_format([node], held, newest)
         check_backups(node, old, new, folder, ForkedConversations(0))
         cluster.restart(node, old.raftd)
         load.stop()
@@ -112,7 +125,11 @@ def roll_back_lone_node(old: Programs, new: Programs, folder: Path, flags: list[
             print(f"one node: {load.summary}, none lost", flush=True)
         hold(node, None)
         cluster.restart(node, new.raftd)
-        return violations + refusal_of_directory(node, old)
+        if held < newest:
+            return violations + refusal_of_directory(node, old)
+        cluster.restart(node, old.raftd)
+        expect_conversation([node], 2)
+        return violations
 
 
 def hold(node: Node, disk_format: int | None) -> None:
@@ -126,10 +143,10 @@ def status(node: Node) -> dict:
     return node.get("/raft/status").json()
 
 
-def expect_format(nodes: list[Node], disk_format: int) -> None:
+def expect_format(nodes: list[Node], disk_format: int, newest: int) -> None:
     for node in nodes:
         found = status(node)
-        if found["log_format"] != disk_format or not found["format_hold"]:
+        if found["log_format"] != disk_format or bool(found["format_hold"]) != (disk_format < newest):
             raise NodeFailure(f"{node.node_id} is not held at format {disk_format}: {found}")
 
 
