@@ -21,6 +21,17 @@ public final class NameResolver {
         let expiryNanoseconds: UInt64
     }
 
+    private struct Request {
+        let port: UInt16
+        /// True if the last known addresses are no answer.
+        let needsLookup: Bool
+        let completion: Completion
+
+        func finish(_ result: Result<[SocketAddress], ReactorError>) {
+            completion(result.map { $0.map { $0.with(port: port) } })
+        }
+    }
+
     /// The number of look-ups made, without requests that shared one or used the cache.
     public private(set) var lookupCount = 0
 
@@ -33,7 +44,7 @@ public final class NameResolver {
     private var waiting: [String] = []
     private var running = 0
     /// The requests of each host whose look-up waits or runs; none once they got the last known addresses.
-    private var requests: [String: [(port: UInt16, completion: Completion)]] = [:]
+    private var requests: [String: [Request]] = [:]
     /// Ends the wait for look-ups of hosts with known addresses.
     private var patience: [String: Timer] = [:]
 
@@ -49,11 +60,13 @@ public final class NameResolver {
     /// Resolves `host`, a name or an IP address, to addresses in the system's order of preference.
     /// - Parameters:
     ///   - port: the port of the resulting addresses.
+    ///   - needsLookup: true to get the result of a look-up, even if that is slow or fails, and never older addresses.
     ///   - completion: called once from the loop, never within this call. A success has at least one address.
-    public func resolve(host: String, port: UInt16, completion: @escaping Completion) {
+    public func resolve(host: String, port: UInt16, needsLookup: Bool = false, completion: @escaping Completion) {
         if let numeric = SocketAddress(ip: host, port: port) {
             return loop.defer { completion(.success([numeric])) }
         }
+        if needsLookup { cache[host] = nil }
         if let answer = cache[host], loop.nowNanoseconds < answer.expiryNanoseconds {
             return loop.defer { completion(answer.result.map { $0.map { $0.with(port: port) } }) }
         }
@@ -61,7 +74,7 @@ public final class NameResolver {
             waiting.append(host)
             if lastKnown[host] != nil { beginWait(for: host) }
         }
-        requests[host, default: []].append((port, completion))
+        requests[host, default: []].append(Request(port: port, needsLookup: needsLookup, completion: completion))
         startLookups()
         // The look-up that runs has taken too long already.
         if lastKnown[host] != nil, patience[host] == nil { loop.defer { self.losePatience(with: host) } }
@@ -73,16 +86,13 @@ public final class NameResolver {
         patience[host] = timer
     }
 
-    /// Gives all who wait for a host its last known addresses. Its look-up goes on.
+    /// Passes the last known addresses of a host to the requests that accept them. Its look-up continues.
     private func losePatience(with host: String) {
         patience.removeValue(forKey: host)?.close()
         guard let addresses = lastKnown[host], let asked = requests[host] else { return }
-        requests[host] = []
-        for (port, completion) in asked { completion(.success(addresses.map { $0.with(port: port) })) }
+        requests[host] = asked.filter(\.needsLookup)
+        for request in asked where !request.needsLookup { request.finish(.success(addresses)) }
     }
-
-    /// Removes the host from the cache. Its last addresses stay known.
-    public func forget(_ host: String) { cache[host] = nil }
 
     private func startLookups() {
         while running < Self.maximumLookups, !waiting.isEmpty {
@@ -103,12 +113,10 @@ public final class NameResolver {
     fileprivate func ended(_ host: String, _ result: Result<[SocketAddress], ReactorError>) {
         running -= 1
         patience.removeValue(forKey: host)?.close()
-        let result = remember(host, result)
+        let known = remember(host, result)
         let asked = requests.removeValue(forKey: host) ?? []
         startLookups()
-        for (port, completion) in asked {
-            completion(result.map { $0.map { $0.with(port: port) } })
-        }
+        for request in asked { request.finish(request.needsLookup ? result : known) }
     }
 
     /// Caches a result like that of a look-up.

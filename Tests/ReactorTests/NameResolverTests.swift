@@ -69,6 +69,22 @@ extension ReactorTests {
             #expect(found == ["127.0.0.2:1", "127.0.0.2:2"])
         }
 
+        @Test func aRequestThatNeedsALookUpGetsItsFailure() throws {
+            let host = String(repeating: "a", count: 64) + ".invalid"
+            var counts: [Bool: Int] = [:]
+            try onLoop { loop in
+                let resolver = NameResolver(on: loop)
+                resolver.remember(host, .success([try #require(SocketAddress(ip: "127.0.0.2", port: 0))]))
+                for needsLookup in [true, false] {
+                    resolver.resolve(host: host, port: 1, needsLookup: needsLookup) {
+                        counts[needsLookup] = (try? $0.get().count) ?? 0
+                    }
+                }
+                loop.run()
+            }
+            #expect(counts == [true: 0, false: 1])
+        }
+
         /// A label of more than 63 bytes is no name, as the system knows without asking anybody.
         @Test func aBadNameIsAnError() throws {
             var errors: [ReactorError] = []

@@ -6,15 +6,19 @@ import Replica
 struct LeaderProbe {
     let loop: EventLoop
     let resolver: NameResolver
-    /// The time limit for an answer.
+    /// The time limit for the look-up, and again for the connection.
     let timeoutMilliseconds: UInt64
 
     /// - Parameter completion: called once, from the loop.
     func dial(_ address: String, completion: @escaping (ProbeResult) -> Void) {
         guard let target = HostPort(address) else { return loop.defer { completion(.failed) } }
-        // The node may have moved, and its old IP address belong to another.
-        resolver.forget(target.host)
-        resolver.resolve(host: target.host, port: target.port) { result in
+        var pending: ((ProbeResult) -> Void)? = completion
+        let timeout = Timer(on: loop) { pending.take()?(.failed) }
+        timeout.start(afterMilliseconds: timeoutMilliseconds)
+        // The node may have moved, so a refusal at its last known IP address proves nothing.
+        resolver.resolve(host: target.host, port: target.port, needsLookup: true) { result in
+            timeout.close()
+            guard let completion = pending.take() else { return }
             guard case .success(let addresses) = result else { return completion(.failed) }
             dial(addresses, completion: completion)
         }

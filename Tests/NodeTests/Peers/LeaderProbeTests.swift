@@ -1,3 +1,4 @@
+import Glibc
 import Reactor
 import Replica
 import Testing
@@ -97,14 +98,20 @@ struct LeaderProbeTests {
     }
 
     /// Somebody else may have the old address by now, and refuse.
-    @Test func theNameIsLookedUpAnew() throws {
+    @Test(arguments: [false, true]) func theNameIsLookedUpAnew(isSlow: Bool) throws {
         let process = try ListeningProcess(on: loop)
         // A byte ends the probe before its timeout.
         process.onAccept = { $0.write([1]) }
         resolver.remember("localhost", .success([try #require(SocketAddress(ip: "127.0.0.2", port: 0))]))
+        // The look-up queues behind others, whose callers stall the loop for longer than the resolver waits.
+        let others = isSlow ? ["", "\0", "a" + Self.invalidName, "b" + Self.invalidName] : []
+        for host in others { resolver.resolve(host: host, port: 1) { _ in usleep(150_000) } }
         #expect(try dial("localhost", process.port, completion: process.close) == [.connected])
-        #expect(resolver.lookupCount == 1)
+        #expect(resolver.lookupCount == others.count + 1)
     }
+
+    /// The system rejects a label of over 63 bytes without asking a name server.
+    private static let invalidName = String(repeating: "a", count: 64) + ".invalid"
 }
 
 /// A process with a port, which holds its connections unless the test says otherwise.
