@@ -79,6 +79,11 @@ import Testing
         #expect(all("tea").found == ["c#0"] && all("tea", prefix: "c/@raftd/").found.count == 1)
     }
 
+    @Test mutating func otherLogsBesideTheAttachmentsAreFound() {
+        for name in ["replies", "paused", "notes", "paused-jobs"] { write("c/@raftd/\(name)", [#""tea""#]) }
+        #expect(all("tea").found.sorted() == ["c/@raftd/notes#0", "c/@raftd/paused-jobs#0"])
+    }
+
     @Test mutating func aCursorDoesNotLeadOutOfThePrefix() {
         write("other", [#""tea""#])
         #expect(page("tea", prefix: "own", after: "99/99.99:other").matches.isEmpty)

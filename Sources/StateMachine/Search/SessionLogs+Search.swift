@@ -12,6 +12,14 @@ extension SessionLogs {
     private static let scanned: (logs: Int, entries: Int, bytes: Int) = (256, 4096, 256 << 10)
     /// Marks the logs that the clients attach to a conversation, such as its streamed replies.
     private static let attachment: BytePattern = BytePattern(Array("/@raftd/".utf8))
+    private static let reply = BytePattern(Array("/@raftd/replies/".utf8))
+
+    /// True for the names of a reply, of the pointer to the replies, and of a paused run.
+    private static func isAttachment(_ name: [UInt8]) -> Bool {
+        guard attachment.isIn(name[...]) else { return false }
+        return reply.isIn(name[...])
+            || ["/@raftd/replies", "/@raftd/paused"].contains { name.suffix($0.utf8.count).elementsEqual($0.utf8) }
+    }
 
     /// - Complexity: O(logs with the prefix), and O(bytes) that are scanned.
     func search(_ search: SessionSearch, loaded: LoadedBlocks, byTime: Bool) -> SessionAnswer {
@@ -59,7 +67,7 @@ extension SessionLogs {
         let searchesAttachments: Bool = Self.attachment.isIn(search.prefix[...])
         for place in places {
             guard let view = view(place.log.name, loaded: loaded) else { continue }
-            let end: UInt64 = !searchesAttachments && Self.attachment.isIn(place.log.name[...]) ? 0 : place.end
+            let end: UInt64 = !searchesAttachments && Self.isAttachment(place.log.name) ? 0 : place.end
             let indexes: Range<UInt64> = view.page(before: end, PageFill(limit: max(1, entries), maxBytes: bytes))
             let size: Int = view.byteCount(of: indexes)
             guard size <= bytes && entries > 0 || entries == Self.scanned.entries else { return (stretches, true) }
