@@ -54,6 +54,8 @@ public final class SimulatedNode {
     var clock: SimulatedClock
     /// The longest round trip that has lengthened its time limits in the last half second, and when it last did.
     var roundTrip: (milliseconds: UInt64, at: Instant) = (0, .zero)
+    /// The longest simulated time from one of its pings to the response.
+    var longestPingMilliseconds: UInt64 = 0
     /// The time at which the process was stopped, if it is, and at which it last went on.
     var pausedSince: Instant?
     var resumedAt = Instant.zero

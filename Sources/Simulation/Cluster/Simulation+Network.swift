@@ -16,7 +16,7 @@ extension Simulation {
             return deliverLater(.sendFailed(context, .notSent(reason: "connect to \(address): refused")), to: node)
         }
         let opened = SimulatedNetwork.Exchange(
-            sender: node.place, boot: node.boot, recipient: recipient, context: context, channel: channel)
+            sender: node.place, boot: node.boot, recipient: recipient, context: context, channel: channel, sentAt: now)
         let exchange = network.open(opened)
         if let links { return links.send(request, as: opened, id: exchange, now: now, using: &random) }
         let timeout = now.advanced(byMicroseconds: network.settings.timeoutMicroseconds)
@@ -88,6 +88,10 @@ extension Simulation {
 
     func arrive(_ response: PeerResponse, exchange: UInt64) {
         guard let closed = network.close(exchange) else { return }
+        if case .ping = closed.context {
+            let sender = nodes[closed.sender]
+            sender.longestPingMilliseconds = max(sender.longestPingMilliseconds, now.milliseconds(since: closed.sentAt))
+        }
         deliver(.peerResponse(response, closed.context), to: closed.sender, boot: closed.boot)
     }
 

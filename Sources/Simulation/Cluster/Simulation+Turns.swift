@@ -34,7 +34,8 @@ extension Simulation {
         }
         for effect in effects { perform(effect, at: node) }
         noteVoters(of: replica.raft, node)
-        let roundTrip: UInt64 = replica.raft.roundTrips.longest
+        // An estimate above the simulated delay must not widen the bounds that judge the node.
+        let roundTrip: UInt64 = min(replica.raft.roundTrips.longest, node.longestPingMilliseconds)
         if roundTrip >= node.roundTrip.milliseconds || now.milliseconds(since: node.roundTrip.at) > 500 {
             node.roundTrip = (roundTrip, now)
         }

@@ -11,6 +11,7 @@ public struct SimulatedNetwork {
         let recipient: Int
         let context: SendContext
         let channel: Channel
+        let sentAt: Instant
     }
 
     /// The exchange that an answer belongs to.
