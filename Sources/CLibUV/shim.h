@@ -86,6 +86,19 @@ static inline int clibuv_unsent_bytes(int descriptor) {
     return ioctl(descriptor, SIOCOUTQNSD, &count) == 0 ? count : 0;
 }
 
+/// The rate at which the network last delivered a TCP socket's packets, in bytes per second: 0 if it is unknown, and
+/// -1 if no packet is in flight.
+static inline int64_t clibuv_delivery_rate(int descriptor) {
+    // glibc's structure ends before tcpi_delivery_rate, and <linux/tcp.h> conflicts with it.
+    union {
+        struct tcp_info head;
+        struct { char skipped[160]; int64_t delivery_rate; } tail;
+    } info;
+    socklen_t size = sizeof info.tail;
+    if (getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || size < sizeof info.tail) return 0;
+    return info.head.tcpi_unacked == 0 && info.tail.delivery_rate > 0 ? -1 : info.tail.delivery_rate;
+}
+
 // glibc keeps small freed blocks in "fast bins", and merges them all in one later call: tens of milliseconds after a
 // mass disconnect or delete.
 static inline void clibuv_disable_fast_bins(void) { mallopt(M_MXFAST, 0); }

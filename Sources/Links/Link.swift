@@ -5,7 +5,7 @@ public struct Link: Sendable {
     /// The round trip is the least of the last samples, so that load does not inflate it. Fewer than the minimum say
     /// nothing, since the first ones include handshakes.
     static let sampleCount: ClosedRange<Int> = 3...10
-    /// The time for which a link counts as congested after a slow transfer has advanced.
+    /// The time for which a link counts as delayed or congested after a slow transfer has advanced.
     static let congestionMilliseconds: UInt64 = 2_000
     /// The time for which the response to a ping is current.
     private static let conditionMilliseconds: UInt64 = 3_000
@@ -16,6 +16,7 @@ public struct Link: Sendable {
     /// In microseconds, the newest last.
     private var samples: [UInt32] = []
     private var response: (condition: MemberCondition, at: Instant)?
+    private var delayedAt: Instant?
     private var congestedAt: Instant?
     private var score: (value: UInt64, at: Instant) = (0, .zero)
 
@@ -29,12 +30,18 @@ public struct Link: Sendable {
         response.flatMap { now.milliseconds(since: $0.at) < Self.conditionMilliseconds ? $0.condition : nil }
     }
 
+    /// True if a transfer is slow, because of the link or of a busy process.
+    public func isDelayed(now: Instant) -> Bool {
+        delayedAt.map { now.milliseconds(since: $0) < Self.congestionMilliseconds } ?? false
+    }
+
+    /// True if this node sends more than the link carries.
     public func isCongested(now: Instant) -> Bool {
         congestedAt.map { now.milliseconds(since: $0) < Self.congestionMilliseconds } ?? false
     }
 
-    /// True if it was congested in the last half minute. Catching up again by a snapshot would be expensive.
-    public func isSlow(now: Instant) -> Bool { congestedAt.map { now.milliseconds(since: $0) < 30_000 } ?? false }
+    /// True if it was delayed in the last half minute. Catching up again by a snapshot would be expensive.
+    public func isSlow(now: Instant) -> Bool { delayedAt.map { now.milliseconds(since: $0) < 30_000 } ?? false }
 
     public func isSaturated(now: Instant) -> Bool { score(at: now) >= Self.saturationScore.lowerBound }
 
@@ -46,12 +53,14 @@ public struct Link: Sendable {
     mutating func pingEnded(_ condition: MemberCondition?, sentAt: Instant, now: Instant) {
         response = condition.map { ($0, now) }
         // A queue of this cluster's own making is no distance.
-        guard condition != nil, needsSamples || !isCongested(now: now) else { return }
+        guard condition != nil, needsSamples || !isDelayed(now: now) else { return }
         samples.append(UInt32(clamping: now.nanoseconds(since: sentAt) / 1000))
         if samples.count > Self.sampleCount.upperBound { samples.removeFirst() }
     }
 
-    mutating func noteSlowTransfer(now: Instant) {
+    mutating func noteSlowTransfer(isCongested: Bool, now: Instant) {
+        delayedAt = now
+        guard isCongested else { return }
         // Several connections may report the same interval.
         let gain: UInt64 = min(PeerTimeouts.sampleMilliseconds, now.milliseconds(since: congestedAt ?? .zero))
         score = (min(Self.saturationScore.upperBound, score(at: now) + gain), now)

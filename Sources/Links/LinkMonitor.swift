@@ -15,7 +15,9 @@ public struct LinkMonitor: Sendable {
     /// The time from which on ``update(_:now:)`` is due.
     public private(set) var nextUpdate: Instant = .zero
     public private(set) var roundTrips: RoundTrips = RoundTrips()
-    /// True while this node's writes wait for congested links: its own, or its leader's.
+    /// True while this node's writes wait for slow transfers, whatever their cause. Time limits are then longer.
+    public private(set) var isDelayed: Bool = false
+    /// True while they wait for congested links: its own, or its leader's. Only then is overload rejected.
     public private(set) var isCongested: Bool = false
 
     public init() {}
@@ -43,8 +45,8 @@ public struct LinkMonitor: Sendable {
         return condition != nil && links[instance]?.needsSamples == true
     }
 
-    public mutating func noteSlowTransfer(with instance: InstanceID, now: Instant) {
-        links[instance, default: Link()].noteSlowTransfer(now: now)
+    public mutating func noteSlowTransfer(with instance: InstanceID, isCongested: Bool, now: Instant) {
+        links[instance, default: Link()].noteSlowTransfer(isCongested: isCongested, now: now)
         nextUpdate = now
     }
 
@@ -52,7 +54,7 @@ public struct LinkMonitor: Sendable {
         links = links.filter { link in members.contains { $0.instance == link.key } }
     }
 
-    /// Derives ``roundTrips`` and ``isCongested``.
+    /// Derives ``roundTrips``, ``isDelayed`` and ``isCongested``.
     public mutating func update(_ raft: borrowing Raft, now: Instant) {
         nextUpdate = now.advanced(byMilliseconds: PeerTimeouts.sampleMilliseconds)
         let leader: InstanceID? = raft.leader?.instance
@@ -67,15 +69,23 @@ public struct LinkMonitor: Sendable {
             let nearest: ArraySlice<UInt32> = electors.sorted().prefix(max(0, raft.configuration.quorum - 1))
             roundTrips.election = Self.distance(nearest.last)
         }
+        isDelayed = blocksWrites(raft, others, now: now) { $0.isDelayed(now: now) }
+        isCongested = isDelayed && blocksWrites(raft, others, now: now) { $0.isCongested(now: now) }
+    }
+
+    /// True if this node's writes cannot commit without a link that `isSlow`.
+    private func blocksWrites(_ raft: borrowing Raft, _ others: [Member], now: Instant, isSlow: (Link) -> Bool) -> Bool
+    {
         guard raft.isLeader else {
-            let link: Link? = self[leader]
-            return isCongested = link?.isCongested(now: now) == true || link?.condition(now: now)?.isCongested == true
+            guard let link = self[raft.leader?.instance] else { return false }
+            return isSlow(link) || link.condition(now: now)?.isCongested == true
         }
-        var (congested, clear): (Int, Int) = (0, 1)
+        var slow = 0
+        var clear = 1
         for voter in others where !voter.isLearner && !raft.isSilent(voter.number, now: now) {
-            if self[voter.instance]?.isCongested(now: now) == true { congested += 1 } else { clear += 1 }
+            if self[voter.instance].map(isSlow) == true { slow += 1 } else { clear += 1 }
         }
-        isCongested = congested > 0 && clear < raft.configuration.quorum
+        return slow > 0 && clear < raft.configuration.quorum
     }
 
     private static func distance(_ microseconds: UInt32?) -> UInt64 {
@@ -98,13 +108,13 @@ public struct LinkMonitor: Sendable {
 
     /// The same for a write, which may wait behind large ones.
     public var writeExtensionMilliseconds: UInt64 {
-        isCongested ? Self.maximumWaitMilliseconds : readExtensionMilliseconds
+        isDelayed ? Self.maximumWaitMilliseconds : readExtensionMilliseconds
     }
 
     /// The time by which the limit of a connection is extended at present.
     /// - Parameter channel: `nil` for other connections to a member.
     public func timeoutExtension(for channel: Channel?, to instance: InstanceID?, now: Instant) -> UInt64 {
-        if isCongested, channel == .propose || channel == .proposeLarge { return Self.maximumWaitMilliseconds }
-        return self[instance]?.isCongested(now: now) == true ? Link.congestionMilliseconds : 0
+        if isDelayed, channel == .propose || channel == .proposeLarge { return Self.maximumWaitMilliseconds }
+        return self[instance]?.isDelayed(now: now) == true ? Link.congestionMilliseconds : 0
     }
 }

@@ -29,6 +29,12 @@ extension TCPConnection {
     /// The written bytes that TCP has not sent yet, in this process and in the kernel.
     public var unsentBytes: Int { isClosed ? 0 : pendingBytes + Int(clibuv_unsent_bytes(descriptor)) }
 
+    /// TCP's measurement of the link, in bytes per second: 0 if it has none, and `nil` while no packet is in flight.
+    public var deliveryRate: Int? {
+        let rate = isClosed ? -1 : Int(clibuv_delivery_rate(descriptor))
+        return rate < 0 ? nil : rate
+    }
+
     /// True while the peer is slower than the writer; see `highWaterMark`. Writing is still possible, but a writer should wait for
     /// ``TCPConnectionDelegate/drained(_:)``.
     public var isCongested: Bool { outgoing.isCongested }

@@ -62,9 +62,9 @@ extension Replica {
         return condition
     }
 
-    func noteSlowTransfer(with instance: InstanceID, on channel: Channel?, now: Instant) {
+    func noteSlowTransfer(with instance: InstanceID, on channel: Channel?, isCongested: Bool, now: Instant) {
         guard let member = raft.configuration.member(of: instance) else { return }
-        links.noteSlowTransfer(with: instance, now: now)
+        links.noteSlowTransfer(with: instance, isCongested: isCongested, now: now)
         raft.step(.congested(instance), now: now)
         if channel == .fetch { chunks.noteFetchProgress(of: member.number, now: now) }
         if channel == .bulk { snapshotTransfers.noteProgress(of: member.number, now: now) }

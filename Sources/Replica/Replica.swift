@@ -164,7 +164,8 @@ public final class Replica {
         case .peerRequest(let request, let token): handlePeerRequest(request, token: token, now: now)
         case .peerResponse(let response, let context): handlePeerResponse(response, context: context, now: now)
         case .sendFailed(let context, let failure): sendFailed(context, failure, now: now)
-        case .slowTransfer(let instance, let channel): noteSlowTransfer(with: instance, on: channel, now: now)
+        case .slowTransfer(let instance, let channel, let isCongested):
+            noteSlowTransfer(with: instance, on: channel, isCongested: isCongested, now: now)
         case .entryApplied(let result): entryApplied(result)
         case .diskCompleted(let id): diskCompleted(id, now: now)
         case .diskStalled(let id, let completed, let reason): diskStalled(id, completed, reason: reason, now: now)

@@ -22,7 +22,7 @@ struct ProgressTimeoutTests {
         drip.start(afterMilliseconds: 10, repeatingMilliseconds: 10)
         let client = bench.client(server.port)
         client.progress = ProgressTimeouts(roundTrips: 0)
-        client.progress?.onSlowTransfer = { reports += 1 }
+        client.progress?.onSlowTransfer = { reports += $0.isCongested ? 0 : 1 }
         // A stall of this process is no silence of the server.
         var lastChecked = -1
         client.progress?.timeoutExtension = {

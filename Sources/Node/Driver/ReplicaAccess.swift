@@ -20,7 +20,7 @@ protocol ReplicaAccess: ReplicaClient {
     /// Reports that an instance has closed its connection to the cluster port.
     func connectionClosed(by instance: InstanceID)
     /// A large transfer on a connection from this instance is slow, but advancing.
-    func noteSlowTransfer(with instance: InstanceID)
+    func noteSlowTransfer(with instance: InstanceID, isCongested: Bool)
     /// Forwards a client's message to the node that holds its stream.
     func relay(_ message: RelayedMessage, completion: @escaping (HTTPResponse) -> Void)
 

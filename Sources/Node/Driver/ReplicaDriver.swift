@@ -195,7 +195,9 @@ final class ReplicaDriver: ReplicaAccess {
 
     func connectionClosed(by instance: InstanceID) { receive(.connectionClosed(instance)) }
 
-    func noteSlowTransfer(with instance: InstanceID) { receive(.slowTransfer(instance, nil)) }
+    func noteSlowTransfer(with instance: InstanceID, isCongested: Bool) {
+        receive(.slowTransfer(instance, nil, isCongested: isCongested))
+    }
 
     /// A session has ended if the node that holds its stream is no longer a member.
     func relay(_ message: RelayedMessage, completion: @escaping (HTTPResponse) -> Void) {

@@ -203,8 +203,9 @@ final class PeerLinks {
         progress.timeoutExtension = { [replica, loop] in
             replica.timeoutExtension(for: channel, to: address, now: Instant(nanoseconds: loop.nowNanoseconds))
         }
-        progress.onSlowTransfer = { [weak self] in
-            if let instance = self?.replica.instance(at: address) { self?.onInput?(.slowTransfer(instance, channel)) }
+        progress.onSlowTransfer = { [weak self] transfer in
+            guard let instance = self?.replica.instance(at: address) else { return }
+            self?.onInput?(.slowTransfer(instance, channel, isCongested: transfer.isCongested))
         }
         return progress
     }

@@ -132,8 +132,9 @@ final class APIServer {
         port.onClientGone = { [unowned self] tag in
             if let instance = tag.base as? InstanceID { replica.connectionClosed(by: instance) }
         }
-        port.onSlowTransfer = { [unowned self] tag in
-            if let instance = tag.base as? InstanceID { replica.noteSlowTransfer(with: instance) }
+        port.onSlowTransfer = { [unowned self] tag, transfer in
+            guard let instance = tag.base as? InstanceID else { return }
+            replica.noteSlowTransfer(with: instance, isCongested: transfer.isCongested)
         }
     }
 

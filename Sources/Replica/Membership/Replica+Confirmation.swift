@@ -9,7 +9,7 @@ extension Replica {
             return
         }
         confirmation.requested(failure: nil, now: now)
-        guard raft.commitIndex < raft.log.lastIndex, !links.isCongested else { return confirmation.standstill = nil }
+        guard raft.commitIndex < raft.log.lastIndex, !links.isDelayed else { return confirmation.standstill = nil }
         guard let (index, since) = confirmation.standstill, index == raft.commitIndex else {
             return confirmation.standstill = (raft.commitIndex, now)
         }

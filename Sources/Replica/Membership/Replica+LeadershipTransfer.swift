@@ -128,7 +128,7 @@ extension Replica {
                 .conflict, "the state of \(name) differs from the majority's: it cannot lead", now: now)
         }
         // An attempt would stop writes until it has failed.
-        if links[member.instance]?.isCongested(now: now) == true,
+        if links[member.instance]?.isDelayed(now: now) == true,
             let progress = raft.progress.first(where: { $0.number == member.number }),
             progress.matchIndex < raft.commitIndex, let bytes = backlogBytes(progress),
             bytes > raft.uncommittedBytes + settings.raft.maxBytesPerAppend

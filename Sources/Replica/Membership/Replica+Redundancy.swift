@@ -83,7 +83,7 @@ extension Replica {
         else { return .unresponsive }
         if !progress.hasSpace { return .diskFull }
         if progress.isMissingEntries || raft.lagging.contains(voter.number) { return .lagging }
-        if record?.isDelayed == true, links[voter.instance]?.isCongested(now: now) == true { return .lagging }
+        if record?.isDelayed == true, links[voter.instance]?.isDelayed(now: now) == true { return .lagging }
         guard isGraceOver(since: record?.standstill?.since, now: now) else { return nil }
         return progress.state == .snapshot ? .lagging : .stalled
     }

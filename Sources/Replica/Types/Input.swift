@@ -13,7 +13,8 @@ public enum Input: Sendable {
     /// An `Effect.send` that will not be answered.
     case sendFailed(SendContext, SendFailure)
     /// A large transfer to or from a member is slow, but advancing. The channel is `nil` on a connection that the member made.
-    case slowTransfer(InstanceID, Channel?)
+    /// `isCongested` if the link is known to be the cause, and not a busy process.
+    case slowTransfer(InstanceID, Channel?, isCongested: Bool)
     /// The result of an `Effect.apply`.
     indirect case entryApplied(ApplyJob.Result)
 

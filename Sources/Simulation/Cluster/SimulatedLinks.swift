@@ -26,7 +26,7 @@ public final class SimulatedLinks {
     enum Output {
         case event(Simulation.Event, at: Instant)
         /// A large transfer is advancing. `channel` is `nil` at the node that has accepted the connection.
-        case progress(at: Int, peer: Int, Channel?)
+        case progress(at: Int, peer: Int, Channel?, isSending: Bool)
     }
 
     /// One direction of a connection.
@@ -237,15 +237,17 @@ public final class SimulatedLinks {
 
     /// A sender notices bytes that have waited since the last sample; a receiver only a single message that takes so long.
     private func sample(_ connection: Connection) -> [Output] {
-        let client: Output = .progress(at: connection.sender, peer: connection.recipient, connection.channel)
-        let server: Output = .progress(at: connection.recipient, peer: connection.sender, nil)
+        let client = {
+            Output.progress(at: connection.sender, peer: connection.recipient, connection.channel, isSending: $0)
+        }
+        let server = { Output.progress(at: connection.recipient, peer: connection.sender, nil, isSending: $0) }
         var outputs: [Output] = []
         for (stream, sender, receiver) in [
             (connection.requests, client, server), (connection.responses, server, client),
         ] {
             let first: UInt64? = stream.messages.first?.exchange
             if let first, let sampled = stream.sampled, stream.hasAdvanced, first <= sampled.last {
-                outputs += first == sampled.first ? [sender, receiver] : [sender]
+                outputs += first == sampled.first ? [sender(true), receiver(false)] : [sender(true)]
             }
             let waiting: Int = stream.messages.reduce(-stream.sentBytes) { $0 + $1.size }
             stream.sampled = waiting < 16 << 10 ? nil : first.map { ($0, stream.messages.last?.exchange ?? $0) }

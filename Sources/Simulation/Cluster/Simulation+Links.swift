@@ -21,9 +21,9 @@ extension Simulation {
         for output in outputs {
             switch output {
             case .event(let event, let time): queue.add(event, at: time)
-            case .progress(let place, let peer, let channel):
+            case .progress(let place, let peer, let channel, let isSending):
                 guard let instance = nodes[peer].instance else { continue }
-                deliver(.slowTransfer(instance, channel), to: place, boot: nodes[place].boot)
+                deliver(.slowTransfer(instance, channel, isCongested: isSending), to: place, boot: nodes[place].boot)
             }
         }
         after(milliseconds: 1) { $0.step(links) }

@@ -370,12 +370,12 @@ extension HTTPClient {
             sampleTimer.take()?.close()
             return
         }
-        guard progress.sample(tcp, oldest: inFlight.first, now: loop.nowNanoseconds) else { return }
+        guard let transfer = progress.sample(tcp, oldest: inFlight.first, now: loop.nowNanoseconds) else { return }
         // On a full link TCP may need several retransmissions, and progress is watched here anyway.
         if let milliseconds = options.userTimeoutMilliseconds {
             tcp.setUserTimeout(milliseconds: UInt32(clamping: 4 * UInt64(milliseconds)))
         }
-        progress.onSlowTransfer()
+        progress.onSlowTransfer(transfer)
     }
 
     private func deadlineReached() {

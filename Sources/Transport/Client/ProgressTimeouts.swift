@@ -11,7 +11,7 @@ public final class ProgressTimeouts {
     /// Returns the present extension of all limits, in milliseconds.
     public var timeoutExtension: () -> UInt64 = { 0 }
     /// Called at every sample that finds a large transfer slow, but advancing.
-    public var onSlowTransfer: () -> Void = {}
+    public var onSlowTransfer: (SlowTransfer) -> Void = { _ in }
 
     private let roundTrips: UInt64
     /// In nanoseconds. The round trip is the time that the last connection took to be made.
@@ -37,13 +37,12 @@ public final class ProgressTimeouts {
         incoming = endsResponse ? (incoming.message + 1, 0) : (incoming.message, incoming.bytes + byteCount)
     }
 
-    /// - Returns: true if a large transfer is slow, but advancing.
-    func sample(_ tcp: TCPConnection, oldest: HTTPExchange?, now: UInt64) -> Bool {
+    func sample(_ tcp: TCPConnection, oldest: HTTPExchange?, now: UInt64) -> SlowTransfer? {
         let sent: Int = meter.sentBytes
-        let isSlow: Bool = meter.sample(tcp, written: writtenBytes, incoming: incoming)
+        let transfer = meter.sample(tcp, written: writtenBytes, incoming: incoming)
         // The kernel of a peer that hangs still takes later requests.
         if let oldest, sent < oldest.endOffset, meter.sentBytes > sent { lastProgress = now }
-        return isSlow
+        return transfer
     }
 
     /// Moves the deadlines that have passed, as far as progress permits.

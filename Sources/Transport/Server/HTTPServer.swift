@@ -28,7 +28,7 @@ public final class HTTPServer {
     public var onClientGone: ((AnyHashable) -> Void)?
 
     /// Called ten times a second with the tag of each connection on which a large transfer is slow, but advancing.
-    public var onSlowTransfer: ((AnyHashable) -> Void)?
+    public var onSlowTransfer: ((AnyHashable, SlowTransfer) -> Void)?
 
     /// The TLS of new connections; nil for plain HTTP. Those that are open go on as they began.
     public var tls: TLSContext?
@@ -228,7 +228,7 @@ public final class HTTPServer {
         let timer: Timer = Timer(on: loop) { [weak self] in
             guard let self else { return }
             for session in sessions {
-                if let tag = session.tag, session.sampleTransfer() { onSlowTransfer?(tag) }
+                if let tag = session.tag, let transfer = session.sampleTransfer() { onSlowTransfer?(tag, transfer) }
             }
         }
         let interval: UInt64 = TransferMeter.intervalMilliseconds

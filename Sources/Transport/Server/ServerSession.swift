@@ -136,8 +136,8 @@ final class ServerSession: TCPConnectionDelegate, Responder {
         if streams.isEmpty { tcp.close() } else { tcp.abort() }
     }
 
-    /// - Returns: true if a large request or response is slow, but advancing.
-    func sampleTransfer() -> Bool {
+    /// - Returns: `nil` unless a large request or response is slow, but advancing.
+    func sampleTransfer() -> SlowTransfer? {
         meter.sample(tcp, written: writtenBytes, incoming: (requestCount, connection.demands().bodyBytes))
     }
 

@@ -213,7 +213,7 @@ final class StubReplica: ReplicaAccess {
 
     func submit(_: PeerRequest, for _: ResponseHandle) { preconditionFailure("no node asks") }
     func submit(_: AdminRequest, then _: @escaping (AdminResponse) -> Void) { preconditionFailure("no operator asks") }
-    func noteSlowTransfer(with _: InstanceID) { preconditionFailure("no node connects") }
+    func noteSlowTransfer(with _: InstanceID, isCongested _: Bool) { preconditionFailure("no node connects") }
     func connectionClosed(by _: InstanceID) { preconditionFailure("no node connects") }
     func nodeState(clientAddress _: String?) -> NodeState { preconditionFailure("nobody asks") }
     func survey(_: NodeState, then _: @escaping ClusterSurvey.Completion) { preconditionFailure("nobody asks") }
