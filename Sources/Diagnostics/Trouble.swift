@@ -125,11 +125,11 @@ extension Trouble {
         let consequence = isAlone ? " Each cluster accepts writes that the others never see." : ""
         return Trouble(
             isAlone ? .critical : .degraded,
-            "\(list(names)), listed in --peers, \(belong) than this node, which is in \(cluster).\(consequence)",
+            "\(list(names)), listed in --peers or --join, \(belong) than this node, which is in \(cluster).\(consequence)",
             cure: """
                 Find out which cluster has your data, and keep that one. Stop the other nodes, move their data \
                 directories away, and start them with --join and the address of a remaining node; if they should not \
-                be members, remove them from --peers
+                be members, remove them from those options
                 """)
     }
 

@@ -168,7 +168,7 @@ extension Replica {
             noteResponder(response, at: member, now: now)
             if refusal == .otherCluster { remindIfMember(member, response.header, now: now) }
         }
-        if case .greeting(let address) = context { return greetingAnswered(response.header, at: address) }
+        if case .greeting(let address) = context { return greetingAnswered(response.header, at: address, now: now) }
         if case .refused(.wiped) = response.body { reportWiped(to: response.header.sender) }
         guard !isForeign(response.header) else {
             let remedy: String = raft.isFormed || takeover.inviter == .none ? "" : " (to join it, restart with --join)"
@@ -224,7 +224,7 @@ extension Replica {
         case .readIndex(let round):
             noteRequestFailure(failure, now: now)
             readIndexFailed(round: round, now: now)
-        case .greeting(let address): greetingAnswered(nil, at: address)
+        case .greeting(let address): greetingAnswered(nil, at: address, now: now)
         case .namesake(let address): namesakeAnswered(nil, at: address, now: now)
         case .hello(let address): formation?.failed(address, reason: failure.reason)
         case .knock: joinAnswered(.unreachable(reason: failure.reason), now: now)

@@ -142,12 +142,7 @@ public final class Replica {
         reportExceededMaxFormat()
         if let warning = settings.purge.warning { report(.warning, warning) }
         if let suspension { report(.error, suspension) }
-        if settings.join != nil, raft.configuration.members.map(\.instance) == [identity.instance] {
-            report(
-                .warning,
-                "--join has no effect: this directory belongs to cluster \(raft.clusterID), which has no other member"
-            )
-        }
+        prepareJoinRequest(seed: seed)
     }
 
     /// Takes an input. The work that follows is collected until `flush`.

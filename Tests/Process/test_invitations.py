@@ -8,6 +8,7 @@ from support.callers import api, peer, refusal
 from support.commands import output_of
 from support.nodes import grow, roles, start
 from support.secure import Authority
+from support.tokens import require_tokens
 from support.waiting import eventually, wait_logged, wait_voters
 from testbed.client import Access
 
@@ -42,6 +43,17 @@ def test_an_invited_node_restarts_in_its_own_process(programs, started_cluster, 
     join(second, first)
     assert api(second).get("key").text == "value"
     assert second.stop(timeout=60) == 0
+
+
+@pytest.mark.parametrize("is_secured", [False, True], ids=["plain", "secured"])
+def test_the_join_flag_adds_an_empty_node_that_has_run_alone(programs, started_cluster, tmp_path, is_secured):
+    ca = Authority(programs.raftctl, tmp_path).file if is_secured else None
+    flags = [f"--cluster-ca={ca}", "--http-cert=auto"] if is_secured else []
+    first, second = started_cluster(*flags, count=2, founders=1, authorities=ca).nodes
+    assert (require_tokens(first) if is_secured else api(first)).put("key", "value").status == 201
+    second.stop()
+    second.start("--join", first.cluster_address)
+    eventually("the node to have the key", lambda: (answer := second.ask("/v1/kv/key")) and answer.text == "value")
 
 
 def test_a_node_that_its_peers_do_not_know_waits_to_be_added(new_cluster):

@@ -21,6 +21,8 @@ public struct Takeover {
     public let formationStart: Instant
     /// True once this process has known a leader.
     public var hasHadLeader: Bool = false
+    /// The join requests of a node that was started with `--join` after it had formed an empty cluster of its own.
+    public var request: ClusterJoin?
 
     public init(state: State, hasData: Bool, formationStart: Instant) {
         self.state = state

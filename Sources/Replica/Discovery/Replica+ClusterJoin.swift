@@ -129,7 +129,7 @@ extension Replica {
     }
 
     func joinAnswered(_ answer: JoinAnswer, now: Instant) {
-        guard let target = clusterJoin?.target else { return }
+        guard let target = clusterJoin?.target else { return invitationRequestEnded(answer, now: now) }
         switch answer {
         case .accepted:
             clusterJoin?.isVolunteer = false

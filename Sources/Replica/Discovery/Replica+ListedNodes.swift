@@ -7,14 +7,15 @@ extension Replica {
         for address in listedNodes.due(now: now) { send(hello(to: address), .greeting(address: address)) }
     }
 
-    func greetingAnswered(_ header: PeerHeader?, at address: String) {
+    func greetingAnswered(_ header: PeerHeader?, at address: String, now: Instant) {
         let header = header.flatMap { $0.clusterID == .none || $0.sender.instance == identity.instance ? nil : $0 }
         let answer = header.map { ListedNodes.Found(name: $0.sender.nodeID, cluster: $0.clusterID) }
         listedNodes.take(answer, from: address, isForeign: answer.map { $0.cluster != raft.clusterID } ?? false)
+        if let answer { requestInvitation(to: answer.cluster, at: address, now: now) }
         let trouble = otherClusters
         guard trouble != reported.otherClusters else { return }
         reported.otherClusters = trouble
-        if let trouble { report(.error, "\(trouble)") }
+        if let trouble, takeover.request?.isAsking != true { report(.error, "\(trouble)") }
     }
 
     /// The trouble that listed nodes belong to other clusters; `nil` if none does. That of a member's address shows elsewhere.

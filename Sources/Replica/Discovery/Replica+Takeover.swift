@@ -45,6 +45,36 @@ extension Replica {
         return nil
     }
 
+    /// Applies `--join` at the start of a node that is a cluster of one.
+    func prepareJoinRequest(seed: UInt64) {
+        guard settings.join != nil, isOnlyMember else { return }
+        guard takeover.hasData else { return takeover.request = ClusterJoin(settings.join, peers: [], seed: seed) }
+        report(.warning, "--join has no effect: this node has data of its own cluster, \(raft.clusterID)")
+    }
+
+    /// Sends `POST /raft/join` if `--join` names this address. The node keeps its cluster until it is invited, since two
+    /// nodes that name each other must not both give theirs up.
+    func requestInvitation(to cluster: ClusterID, at target: String, now: Instant) {
+        guard let request = takeover.request, request.target == target, !request.isAsking, now >= request.nextTry,
+            cluster != raft.clusterID, !isStopping, objection(toJoining: cluster) == nil
+        else { return }
+        takeover.request?.ask()
+        effects.append(
+            .requestJoin(to: target, nodeID: identity.nodeID, address: address, asLearner: request.asLearner))
+    }
+
+    func invitationRequestEnded(_ answer: JoinAnswer, now: Instant) {
+        let reason: String =
+            switch answer {
+            case .accepted: "no invitation has arrived"
+            case .refused(let message, _), .unreachable(let message): message
+            }
+        guard takeover.request?.answered(reason, isSlow: false, now: now) == true, !takeover.isDiscarding else {
+            return
+        }
+        report(.warning, "cannot join the cluster that --join names: \(reason)")
+    }
+
     /// True for a node without `--peers` and `--join` that has not formed its cluster yet.
     var formsAlone: Bool { !raft.isFormed && clusterJoin == nil && formation?.formation.peers.isEmpty == true }
 

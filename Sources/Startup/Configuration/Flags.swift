@@ -99,7 +99,7 @@ struct ClusterFlags: ParsableArguments {
     var peers: [String] = []
 
     @Option(
-        help: "Join the cluster through this member. Ignored unless the data directory is empty.",
+        help: "Join the cluster through this member. Ignored if the node has data, or has been a member.",
         value: "host:port")
     var join: String?
 
