@@ -45,7 +45,8 @@ import Transport
         variables["RAFTCTL_TOKEN"] = nil
         #expect(
             try found(nil)
-                == FoundToken(token: try #require(BearerToken(Array(Self.text("4").utf8)[...])), source: home))
+                == FoundToken(
+                    token: try #require(BearerToken(Array(Self.text("4").utf8)[...])), source: home, isFile: true))
         variables["HOME"] = "\(folder.path)/nobody"
         #expect(try found(nil) == nil)
         #expect(try found("/dev/null") == nil)

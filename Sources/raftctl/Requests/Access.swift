@@ -1,7 +1,6 @@
 import Bytes
 import HTTP
 import Raft
-import Storage
 import TLS
 import Transport
 
@@ -11,6 +10,8 @@ struct Access {
     private let hasOwnAuthority: Bool
     private let found: FoundToken?
     private let sendsTokenInPlainText: Bool
+    /// True if the token is from a node's data directory, so that only this node accepts it.
+    let hasOperatorToken: Bool
 
     /// - Parameters:
     ///   - authority: whose certificates are trusted; nil for the system's authorities.
@@ -25,14 +26,12 @@ struct Access {
         }
         hasOwnAuthority = authority != nil
         found = token
+        hasOperatorToken = token?.isOperatorToken ?? false
         self.sendsTokenInPlainText = sendsTokenInPlainText
     }
 
     /// A node replaces its operator token at each start, and would audit a request with the previous one.
-    var token: BearerToken? { (hasOperatorToken ? found?.reread : found)?.token }
-
-    /// True if the token is from a node's data directory, so that only this node accepts it.
-    var hasOperatorToken: Bool { found?.source.split(separator: "/").last == NodeDirectory.operatorToken[...] }
+    var token: BearerToken? { found?.reread.token }
 
     /// Makes a client speak to this endpoint. The token stays here if it must not go there.
     func configure(_ options: inout HTTPClientOptions, for endpoint: Endpoint) {

@@ -1,11 +1,16 @@
 import Bytes
+import Glibc
 import HTTP
+import Raft
+import Storage
 
 /// A token, and where it was found.
 struct FoundToken: Equatable {
     let token: BearerToken
     /// A file or a variable, for messages.
     let source: String
+    /// True if `source` is a regular file, which can be read again.
+    var isFile: Bool = false
 
     /// Looks for a token: in `file`, then in the file of `RAFTCTL_TOKEN_FILE`, then in `RAFTCTL_TOKEN`, then in
     /// `~/.config/raftctl/token`. The first of them that is there decides.
@@ -28,8 +33,19 @@ struct FoundToken: Equatable {
 
     /// The token that its file has now; itself if that cannot be read.
     var reread: FoundToken {
+        guard isFile else { return self }
         // discarded: a node that starts is rewriting the file
-        (try? FoundToken.read(source)) ?? self
+        return (try? FoundToken.read(source)) ?? self
+    }
+
+    /// True if its file is the one that a node keeps in its data directory, by whatever path or link it was named.
+    var isOperatorToken: Bool {
+        guard isFile, let resolved = realpath(StandardIO.resolved(source), nil) else { return false }
+        defer { free(resolved) }
+        let path = String(cString: resolved)
+        let directory = PrivateFolder.parent(of: path)
+        return path == "\(directory)/\(NodeDirectory.operatorToken)"
+            && StandardIO.exists("\(directory)/\(FormatFile.path)")
     }
 
     private static func savedPath(variable: (String) -> String?) -> String? {
@@ -41,7 +57,10 @@ struct FoundToken: Equatable {
         guard let bytes = try StandardIO.readSecret(file: path) else { return nil }
         let text = try Result { () throws(SavedText.Failure) in try SavedText.utf8(bytes) }
             .mapError { ToolFailure("cannot read \(path): \($0)") }.get()
-        return try parse(String(decoding: text, as: UTF8.self), source: path)
+        var found = try parse(String(decoding: text, as: UTF8.self), source: path)
+        var status = stat()
+        found.isFile = stat(StandardIO.resolved(path), &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+        return found
     }
 
     private static func parse(_ text: String, source: String) throws(ToolFailure) -> FoundToken {
