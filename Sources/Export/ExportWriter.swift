@@ -18,6 +18,8 @@ public final class ExportWriter {
     public private(set) var totals: Totals = Totals()
     /// False if selected data is missing from the export.
     public private(set) var isComplete: Bool = true
+    /// The number of LangGraph threads in session logs whose marker keys were exported.
+    public private(set) var threadMarkers: Int = 0
     let output: any ExportOutput
     private let spoolBytes: Int
     private var ready: [UInt8]
@@ -72,6 +74,7 @@ public final class ExportWriter {
     func add(_ key: KeyRecord) throws {
         key.write(to: &ready)
         totals.keys += 1
+        if key.marksThreadLog { threadMarkers += 1 }
         if let thread = key.threadWithHeap, incompleteThreads.insert(thread).inserted {
             omit(
                 "the large values of the LangGraph thread \(thread.shown), which are heaps. Call RaftdSaver.migrate() and export again, or use a backup"

@@ -14,6 +14,12 @@ struct KeyRecord {
     /// In milliseconds.
     var ttl: UInt64?
 
+    /// True for the key by which the LangGraph saver marks a thread that is stored as a session log.
+    var marksThreadLog: Bool {
+        key.starts(with: "langgraph/checkpoints/".utf8)
+            && key.reversed().starts(with: "//0b7040400b704040~".utf8.reversed())
+    }
+
     /// The thread, if this key of the LangGraph saver stands for a value that is stored as a heap.
     var threadWithHeap: [UInt8]? {
         guard key.starts(with: "langgraph/".utf8), value.isEmpty else { return nil }

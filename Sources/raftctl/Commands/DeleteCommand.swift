@@ -42,7 +42,7 @@ struct DeleteCommand: ClusterCommand {
             } else {
                 try deleteInBatches(target, of: "key", write, on: client)
             }
-            return
+            return warnOfThreads(on: client)
         }
         let request = HTTPClientRequest(.delete, APIPath.key(key), headers: write.headers)
         let document = try client.send(request, effect: .once).document()
@@ -53,5 +53,18 @@ struct DeleteCommand: ClusterCommand {
                 isDeleted ? "\(key) deleted at revision \(document["revision"]?.uint64 ?? 0)" : "\(key) did not exist")
         case .json: Console.say(JSONValue.object(document).text)
         }
+    }
+
+    private func warnOfThreads(on client: ClusterClient) {
+        let checkpoints = "langgraph/checkpoints/"
+        guard checkpoints.hasPrefix(key) || key.hasPrefix(checkpoints) else { return }
+        let logs = PagedList(target: "/v1/sessions?prefix=langgraph/", member: "sessions", isStale: false)
+        // discarded: a token that may not list the logs gets the warning too
+        guard (try? logs.forEach(on: client, limit: 1) { _ in })?.count != 0 else { return }
+        Console.complain(
+            """
+            warning: deleting keys misses the LangGraph threads that are session logs. Delete one with the saver's \
+            delete_thread(), or all with `raftctl session delete --prefix langgraph/`
+            """)
     }
 }

@@ -113,6 +113,13 @@ struct ExportCommand: ClusterCommand {
         }
         try writer.finish()
         try output.finish()
+        if writer.threadMarkers > 0, !data.selection.includes(session: Array("langgraph/".utf8)) {
+            Console.complain(
+                """
+                warning: this export misses \(ShownText.count(writer.threadMarkers, "LangGraph thread")), since threads \
+                are session logs. To include them, export --prefix langgraph/ without --only
+                """)
+        }
         var fields = writer.totals.fields
         fields["complete"] = .bool(writer.isComplete)
         let summary = cluster.output == .json ? JSONValue.object(fields).text : "exported \(writer.totals.text)"
