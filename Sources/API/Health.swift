@@ -5,11 +5,12 @@ import ReplicaTypes
 
 /// `GET /livez` and `GET /readyz`.
 enum Health {
-    /// The response to `GET /livez`. By its header `Raftd-Cluster`, which everybody may read, a client finds out whether an address leads to the
-    /// cluster that it means, before it sends a token there.
+    /// The response to `GET /livez`. Its headers need no token, so that a client can check which cluster and node an
+    /// address reaches before it sends one there.
     @Sendable static func live(_ node: NodeState) -> HTTPResponse {
         let cluster = node.status.clusterID
-        return plain(.ok, "ok\n", cluster == .none ? [] : [HTTPHeader("Raftd-Cluster", cluster.description)])
+        let headers = cluster == .none ? [] : [HTTPHeader("Raftd-Cluster", cluster.description)]
+        return plain(.ok, "ok\n", headers + [HTTPHeader("Raftd-Node", node.status.nodeID)])
     }
 
     /// The response to `GET /readyz`, with one line for each check.

@@ -5,6 +5,7 @@ public struct Ledger {
         public var sequence: Int
     }
 
+    /// By the number of the key.
     public private(set) var promises: [Promise?]
     public private(set) var acknowledged = 0
 

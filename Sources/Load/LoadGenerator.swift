@@ -13,6 +13,12 @@ public struct LoadResult {
     public var errors: [String: Int] = [:]
     public var leaderChanges = 0
     public var sent = 0
+    /// The longest time without an acknowledged put, in nanoseconds since the start.
+    public var longestGap: Range<UInt64> = 0..<0
+    /// The number of acknowledged puts in each 100 ms.
+    public var timeline: [Int] = []
+    /// The server's message if it has rejected a put for lack of space, which ends the run.
+    public var spaceError: String?
 }
 
 /// Sends puts and reads over kept-alive connections, one at a time on each, distributed evenly over the nodes.
@@ -24,7 +30,13 @@ public final class LoadGenerator {
     public private(set) var ledger: Ledger
     public private(set) var result = LoadResult()
 
-    private var idle: [Int]
+    /// The numbers of the keys that a put has written, or may have written.
+    public private(set) var writtenKeys: Set<Int> = []
+
+    private let keyNumbers: [Int]
+    /// A queue, so that a low rate reaches every node too.
+    private var idle: ArraySlice<Int>
+    private var lastPutAt: UInt64 = 0
     private var nextSequence = 0
     private var putCount = 0
     private var outstanding = 0
@@ -36,14 +48,19 @@ public final class LoadGenerator {
 
     /// - Parameters:
     ///   - connections: each must allow one request at a time. They are closed after the run.
+    ///   - foreignKeys: the numbers of keys that hold other data, and are skipped.
     ///   - onProgress: called with one line every second.
-    public init(on loop: EventLoop, connections: [HTTPClient], plan: LoadPlan, onProgress: @escaping (String) -> Void) {
+    public init(
+        on loop: EventLoop, connections: [HTTPClient], plan: LoadPlan, foreignKeys: Set<Int>,
+        onProgress: @escaping (String) -> Void
+    ) {
         self.loop = loop
         self.plan = plan
         self.connections = connections
         self.onProgress = onProgress
-        ledger = Ledger(keys: plan.keys)
-        idle = Array(connections.indices.reversed())
+        keyNumbers = Array((0...).lazy.filter { !foreignKeys.contains($0) }.prefix(plan.keys))
+        ledger = Ledger(keys: plan.keys + foreignKeys.count)
+        idle = ArraySlice(connections.indices)
     }
 
     /// Runs the load until all requests are answered.
@@ -56,18 +73,22 @@ public final class LoadGenerator {
         let progress = Timer(on: loop) { [unowned self] in showProgress() }
         progress.start(afterMilliseconds: 1_000, repeatingMilliseconds: 1_000)
         self.progress = progress
-        loop.run()
+        // A late response to an earlier request of the caller stops the loop too.
+        while self.pacer != nil { loop.run() }
         for connection in connections { connection.close() }
     }
+
+    /// Sends no further request.
+    public func stop() { endsAt = 0 }
 
     private var isOver: Bool { nextSequence >= plan.count || loop.nowNanoseconds >= endsAt }
 
     /// Sends the requests that are due on idle connections. If there is none, the waiting time counts as latency.
     private func sendDue() {
-        while !isOver, let connection = idle.last {
+        while !isOver, let connection = idle.first {
             let due = dueTime(of: nextSequence)
             guard due <= loop.nowNanoseconds else { return }
-            idle.removeLast()
+            idle.removeFirst()
             send(nextSequence, dueAt: due, on: connection)
             nextSequence += 1
         }
@@ -84,9 +105,9 @@ public final class LoadGenerator {
         result.sent += 1
         let isRead = plan.isRead(sequence) && putCount > 0
         // Reads jump among the keys that were put: 7919 is prime.
-        let key = isRead ? sequence * 7919 % min(putCount, plan.keys) : putCount % plan.keys
+        let key = keyNumbers[isRead ? sequence * 7919 % min(putCount, plan.keys) : putCount % plan.keys]
         if !isRead { putCount += 1 }
-        let path = "/v1/kv/" + plan.key(key)
+        let path = "/v1/kv/" + LoadPlan.key(key)
         let request =
             isRead ? HTTPClientRequest(.get, path) : HTTPClientRequest(.put, path, body: plan.value(sequence))
         connections[connection].send(request, timeoutMilliseconds: 10_000) { [unowned self] answer in
@@ -110,18 +131,40 @@ public final class LoadGenerator {
         case .success(let response) where response.status.hundreds == 2:
             guard let revision = response.revision else { return fail("200 without an ETag") }
             result.puts.record(latency)
-            if let put { ledger.acknowledge(key: put.key, sequence: put.sequence, revision: revision) }
-        case .success(let response): fail("\(response.status.code) \(LoadGenerator.code(response))")
+            if let put { acknowledge(put, at: revision) }
+        case .success(let response):
+            fail("\(response.status.code) \(LoadGenerator.field("code", of: response))")
+            if let put, response.status == .gatewayTimeout { writtenKeys.insert(put.key) }
+            guard response.status == .insufficientStorage else { return }
+            result.spaceError = LoadGenerator.field("error", of: response)
+            stop()
         case .failure(.refused): fail("connection refused")
-        case .failure(let error): fail(error.mayHaveBeenReceived ? "connection lost" : "not sent")
+        case .failure(let error):
+            fail(error.mayHaveBeenReceived ? "connection lost" : "not sent")
+            if let put, error.mayHaveBeenReceived { writtenKeys.insert(put.key) }
         }
+    }
+
+    private func acknowledge(_ put: (key: Int, sequence: Int), at revision: UInt64) {
+        if ledger.promises[put.key] == nil { writtenKeys.insert(put.key) }
+        ledger.acknowledge(key: put.key, sequence: put.sequence, revision: revision)
+        endGap()
+        result.timeline[result.timeline.count - 1] += 1
+    }
+
+    /// Ends the time without an acknowledged put, and extends the timeline to the present.
+    private func endGap() {
+        let now = loop.nowNanoseconds - startedAt
+        if now - lastPutAt > result.longestGap.count { result.longestGap = lastPutAt..<now }
+        lastPutAt = now
+        while result.timeline.count <= now / 100_000_000 { result.timeline.append(0) }
     }
 
     private func fail(_ kind: String) { result.errors[kind, default: 0] += 1 }
 
-    private static func code(_ response: HTTPClientResponse) -> String {
+    private static func field(_ name: String, of response: HTTPClientResponse) -> String {
         do {
-            return try JSONParser.parse(response.body).object?["code"]?.string ?? "without a code"
+            return try JSONParser.parse(response.body).object?[name]?.string ?? "without a \(name)"
         } catch {
             return "without JSON"
         }
@@ -139,7 +182,8 @@ public final class LoadGenerator {
 
     private func finish() {
         result.seconds = Double(loop.nowNanoseconds - startedAt) / 1_000_000_000
-        pacer?.close()
+        endGap()
+        pacer.take()?.close()
         progress?.close()
         loop.stop()
     }

@@ -19,9 +19,20 @@ public struct LoadPlan {
         (self.count, self.durationSeconds, self.keys, self.valueSize) = (count, durationSeconds, keys, valueSize)
     }
 
-    func key(_ number: Int) -> String {
+    public static func key(_ number: Int) -> String {
         let digits = String(number)
-        return LoadPlan.prefix + String(repeating: "0", count: max(0, 8 - digits.count)) + digits
+        return prefix + String(repeating: "0", count: max(0, 8 - digits.count)) + digits
+    }
+
+    /// The inverse of ``key(_:)``; `nil` for any other key.
+    public static func number(ofKey text: String) -> Int? {
+        Int(text.dropFirst(prefix.count)).flatMap { $0 >= 0 && key($0) == text ? $0 : nil }
+    }
+
+    /// The number of the write that has this value; `nil` if no load has written it.
+    public static func sequence(ofValue text: String) -> Int? {
+        guard text.utf8.count >= 24, text.utf8.dropFirst(20).allSatisfy({ $0 == UInt8(ascii: ".") }) else { return nil }
+        return Int(text.prefix(20))
     }
 
     /// True if the request of this number is a read.

@@ -37,8 +37,8 @@ import Testing
         for (usesTLS, member) in [(false, "h2:1"), (true, "https://h2:1")] {
             let status = NodeStatus(document: document, usesTLS: usesTLS)
             #expect(status.memberEndpoints.map(\.endpoint.description).last == member)
-            #expect(status.clientAddresses.map(\.address.description) == ["h1:2", "https://h2:2"])
-            #expect(status.clientAddress?.description == "h1:2")
+            #expect(status.clientAddresses.map(\.endpoint.description) == ["h1:2", "https://h2:2"])
+            #expect(status.clientAddress?.endpoint.description == "h1:2")
         }
     }
 }

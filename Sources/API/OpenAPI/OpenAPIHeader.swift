@@ -77,6 +77,7 @@ struct OpenAPIHeader: Sendable {
     static let retryAfter = OpenAPIHeader("Retry-After", "count", "The number of seconds to wait before a retry.")
     static let location = OpenAPIHeader("Location", "string", "The path of the web interface.")
     static let cluster = OpenAPIHeader("Raftd-Cluster", "string", "The ID of the node's cluster, once it has one.")
+    static let node = OpenAPIHeader("Raftd-Node", "string", "The ID of the node that responds.")
     static let fileName = OpenAPIHeader(
         "Content-Disposition", "string", "A file name with the snapshot's revision: `raftd-REVISION.backup`.")
     static let omittedHeaps = OpenAPIHeader(

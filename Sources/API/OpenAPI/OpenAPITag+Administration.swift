@@ -138,7 +138,7 @@ extension OpenAPITag {
             operations: [
                 .init(
                     request: "GET /livez", id: "getLiveness", summary: "Liveness probe: 200 while the node responds.",
-                    answer: .text, answerHeaders: [.cluster]),
+                    answer: .text, answerHeaders: [.cluster, .node]),
                 .init(
                     request: "GET /readyz", id: "getReadiness",
                     summary:

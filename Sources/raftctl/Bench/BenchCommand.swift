@@ -1,4 +1,5 @@
 import ArgumentParser
+import Bytes
 import Console
 import HTTP
 import Load
@@ -13,7 +14,13 @@ struct BenchCommand: ClusterCommand {
         discussion: """
             With --rate, the load is open-loop: requests are scheduled at fixed times, and latency is measured from \
             the scheduled time, including any wait for a free connection. Without it, each connection sends its next \
-            request as soon as it has the previous response. Exit status 1 if a node is missing an acknowledged write.
+            request as soon as it has the previous response.
+
+            The keys are bench/00000000 and up, and stay unless you give --cleanup. One that holds other data is \
+            skipped. A run that fills the cluster stops, and deletes the keys that it has written.
+
+            Exit status 1 if a node is missing an acknowledged write or cannot be checked, the cluster is full, or no \
+            put succeeds.
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -24,7 +31,10 @@ struct BenchCommand: ClusterCommand {
     @Option(help: ArgumentHelp("Requests per second across all connections; 0 is unlimited.", valueName: "n"))
     var rate = 0
 
-    @Option(help: ArgumentHelp("The percentage of requests that are linearizable reads.", valueName: "percent"))
+    @Option(
+        help: ArgumentHelp(
+            "The percentage of requests that are linearizable reads. The first request is always a put.",
+            valueName: "percent"))
     var reads = 0
 
     @Option(help: ArgumentHelp("The total number of requests. Without it, --duration applies.", valueName: "n"))
@@ -45,6 +55,12 @@ struct BenchCommand: ClusterCommand {
     @Flag(help: "Skip the final verification of every node.")
     var skipCheck = false
 
+    @Flag(help: "Delete the keys of this and earlier runs at the end, also after Ctrl-C. With --count 0, do only that.")
+    var cleanup: Bool = false
+
+    @Flag(help: "With --output json, add the number of acknowledged puts in each 100 ms.")
+    var timeline: Bool = false
+
     func validate() throws {
         guard (1...10_000).contains(connections) else {
             throw ValidationError("--connections must be 1 to 10000")
@@ -54,8 +70,8 @@ struct BenchCommand: ClusterCommand {
         guard (1...86_400).contains(duration.seconds) else {
             throw ValidationError("--duration must be 1 to 86400 seconds")
         }
-        guard count.map({ (1...1_000_000_000).contains($0) }) ?? true else {
-            throw ValidationError("--count must be 1 to 1000000000")
+        guard count.map({ (1...1_000_000_000).contains($0) || $0 == 0 && cleanup }) ?? true else {
+            throw ValidationError("--count must be 1 to 1000000000, or 0 with --cleanup")
         }
         guard (1...10_000_000).contains(keys) else { throw ValidationError("--keys must be 1 to 10000000") }
         guard (24...1 << 20).contains(valueSize) else {
@@ -64,36 +80,90 @@ struct BenchCommand: ClusterCommand {
     }
 
     func run(on client: ClusterClient) throws {
+        guard count != 0 else { return try cleanUp(on: client) }
         let nodes = client.nodes
-        let members = try client.members()
-        let statuses = members.compactMap(\.status)
-        if let status = statuses.first {
-            for case .stranger(let failure) in nodes.neighbours(at: statuses.compactMap(\.clientAddress), in: status) {
-                throw failure
-            }
-        }
-        let targets = try nodes.access.permitted(to.addresses(among: statuses))
-        guard !targets.isEmpty else {
-            throw ToolFailure(
-                "no node to benchmark: no node at \(cluster.endpoints) has a client port and matches --to \(to.rawValue)",
-                ToolExit.unavailable)
-        }
-        let plan = LoadPlan(
-            connections: connections, rate: rate, readPercent: reads, count: count ?? Int.max,
-            durationSeconds: count == nil ? Int(duration.seconds) : 86_400,
-            keys: keys, valueSize: valueSize)
-        let clients = (0..<connections).map { nodes.client(at: targets[$0 % targets.count]) { $0.maxInFlight = 1 } }
-        let generator = LoadGenerator(on: nodes.loop, connections: clients, plan: plan, onProgress: StandardIO.progress)
-        let monitor = LeaderMonitor(nodes, addresses: members.filter { $0.status != nil }.map(\.endpoint))
+        let found = try client.members()
+        let members = try BenchNodes(found, nodes)
+        let targets = try targets(among: members, nodes.access)
+        // The cleanup must survive the loss of the node in --endpoints.
+        try client.learnEndpoints()
+        let stored = try BenchKeys(client: client).list()
+        let generator = LoadGenerator(
+            on: nodes.loop,
+            connections: (0..<connections).map {
+                nodes.client(at: targets[$0 % targets.count].endpoint) { $0.maxInFlight = 1 }
+            }, plan: plan, foreignKeys: Set(stored.filter { $0.sequence == nil }.map(\.number)),
+            onProgress: StandardIO.progress)
+        let interruption = try Interruption(on: nodes.loop, onSignal: generator.stop)
+        defer { interruption.end() }
+        let monitor = LeaderMonitor(nodes, addresses: found.filter { $0.status != nil }.map(\.endpoint))
         monitor.start()
         generator.run()
-        StandardIO.endProgress()
         var result = generator.result
         result.leaderChanges = monitor.stop()
-        let check = skipCheck ? nil : WriteCheck(nodes, addresses: members.map(\.endpoint)).run(generator.ledger)
-        let report = BenchReport(plan: plan, result: result, check: check)
+
+        // A full cluster rejects the writes of applications, so it does not wait for the check.
+        let isFull = result.spaceError != nil
+        let checker = WriteCheck(nodes: nodes, members: members, interruption: interruption)
+        let check = skipCheck || isFull ? nil : checker.run(generator.ledger)
+        var tally = KeyTally(left: generator.writtenKeys.union(stored.filter { $0.sequence != nil }.map(\.number)))
+        var problems = problems(of: result)
+        do {
+            if cleanup || isFull { try delete(on: client, &tally) { cleanup || generator.writtenKeys.contains($0) } }
+        } catch let failure as ToolFailure {
+            problems.append("cannot delete the keys: \(failure.message). Retry with `\(BenchKeys.cleanupCommand)`")
+        }
+
+        let report = BenchReport(
+            plan: plan, result: result, check: check, loaded: targets.prefix(min(connections, result.sent)).map(\.id),
+            keys: tally, isInterrupted: interruption.isReceived, showsTimeline: timeline)
+        StandardIO.endProgress()
         Console.say(cluster.output == .json ? report.json : report.text)
-        if let check, !check.isClean { throw ExitCode(1) }
+        for problem in problems { Console.complain(problem) }
+        if !problems.isEmpty || check?.isClean == false { throw ExitCode.failure }
+    }
+
+    private var plan: LoadPlan {
+        LoadPlan(
+            connections: connections, rate: rate, readPercent: reads, count: count ?? Int.max,
+            durationSeconds: count == nil ? Int(duration.seconds) : 86_400, keys: keys, valueSize: valueSize)
+    }
+
+    /// The addresses that receive the load. Warns of each member that is unreachable.
+    private func targets(among members: BenchNodes, _ access: Access) throws(ToolFailure) -> [AdvertisedAddress] {
+        for member in members.unreachable { Console.complain("warning: cannot load or check \(member)") }
+        let selected = members.reachable.filter { to.includes(role: $0.role) }.map(\.address)
+        let permitted = try access.permitted(selected.map(\.endpoint))
+        guard !permitted.isEmpty else {
+            throw ToolFailure(
+                "no node to benchmark: no node at \(cluster.endpoints) has a reachable client port and matches --to \(to.rawValue)",
+                ToolExit.unavailable)
+        }
+        return selected.filter { permitted.contains($0.endpoint) }
+    }
+
+    private func problems(of result: LoadResult) -> [String] {
+        if let reason = result.spaceError {
+            return ["the run stopped because the cluster is full (\(reason)). Lower --keys or --value-size"]
+        }
+        let (kind, latency) = reads == 100 ? ("read", result.reads) : ("put", result.puts)
+        return latency.count == 0 && !result.errors.isEmpty ? ["no \(kind) succeeded: see the errors"] : []
+    }
+
+    private func cleanUp(on client: ClusterClient) throws {
+        var tally = KeyTally(left: [])
+        try delete(on: client, &tally) { _ in true }
+        StandardIO.endProgress()
+        let document: JSONValue = ["keys_left": JSONValue(UInt64(0)), "keys_deleted": JSONValue(UInt64(tally.deleted))]
+        Console.say(cluster.output == .json ? document.text : "\(ShownText.count(tally.deleted, "key")) deleted")
+    }
+
+    private func delete(on client: ClusterClient, _ tally: inout KeyTally, where isSelected: (Int) -> Bool) throws {
+        try BenchKeys(client: client).delete(where: isSelected) { numbers in
+            tally.deleted += numbers.count
+            tally.left.subtract(numbers)
+        }
+        tally.left = tally.left.filter { !isSelected($0) }
     }
 }
 
@@ -103,13 +173,11 @@ enum LoadTarget: String, ExpressibleByArgument, CaseIterable {
     case leader
     case followers
 
-    func addresses(among statuses: [NodeStatus]) -> [Endpoint] {
-        statuses.filter { status in
-            switch self {
-            case .all: true
-            case .leader: status.role == "Leader"
-            case .followers: status.role == "Follower"
-            }
-        }.compactMap(\.clientAddress)
+    func includes(role: String) -> Bool {
+        switch self {
+        case .all: true
+        case .leader: role == "Leader"
+        case .followers: role == "Follower"
+        }
     }
 }

@@ -1,11 +1,30 @@
 import Bytes
 import Load
 
+/// The keys of load tests that a run has deleted, and those that it leaves.
+struct KeyTally {
+    /// Their numbers. A put with an unknown outcome counts as stored.
+    var left: Set<Int>
+    var deleted: Int = 0
+
+    var text: String {
+        guard let first = left.min(), let last = left.max() else { return "\(deleted) deleted, none left" }
+        let range = first == last ? LoadPlan.key(first) : "\(LoadPlan.key(first)) to \(LoadPlan.key(last))"
+        return (deleted > 0 ? "\(deleted) deleted, " : "")
+            + "\(left.count) left, \(range); `\(BenchKeys.cleanupCommand)` deletes them"
+    }
+}
+
 /// The results of a benchmark, for output.
 struct BenchReport {
     let plan: LoadPlan
     let result: LoadResult
     let check: WriteCheck.Verdict?
+    /// The IDs of the nodes that have received requests.
+    let loaded: [String]
+    let keys: KeyTally
+    let isInterrupted: Bool
+    let showsTimeline: Bool
 
     private static let percentiles: [(name: String, fraction: Double)] = [
         ("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p99.9", 0.999), ("p99.99", 0.9999),
@@ -40,7 +59,10 @@ struct BenchReport {
         let errors = result.errors.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
         lines.append("errors        " + (errors.isEmpty ? "none" : errors.joined(separator: ", ")))
         lines.append("leader changes seen: \(result.leaderChanges)")
+        lines.append("load sent to  \(loaded.joined(separator: ", "))")
+        lines.append("keys          \(keys.text)")
         if let check { lines += describe(check) }
+        if isInterrupted, check == nil { lines.append("check         skipped: the run was interrupted") }
         return lines.joined(separator: "\n")
     }
 
@@ -50,7 +72,8 @@ struct BenchReport {
         }
         var lines = ["check FAILED  \(ShownText.count(check.missing, "acknowledged write")) missing"]
         lines += check.examples.map { "  \($0)" }
-        if !check.unreachable.isEmpty { lines.append("  not checked: \(check.unreachable.joined(separator: ", "))") }
+        if !check.checked.isEmpty { lines.append("  checked: \(check.checked.joined(separator: ", "))") }
+        lines += check.unreachable.map { "  not checked: \($0)" }
         return lines
     }
 
@@ -82,7 +105,18 @@ struct BenchReport {
             pair("missing", check.missing, &writer)
             pair("nodes_checked", check.checked.count, &writer)
             pair("nodes_unreachable", check.unreachable.count, &writer)
+            pair("checked", .array(check.checked.map(JSONValue.string)), &writer)
+            pair("not_checked", .array(check.unreachable.map(JSONValue.string)), &writer)
         }
+        pair("loaded", .array(loaded.map(JSONValue.string)), &writer)
+        pair("keys_left", keys.left.count, &writer)
+        pair("keys_deleted", keys.deleted, &writer)
+        pair(
+            "stopped", result.spaceError != nil ? .string("full") : isInterrupted ? .string("interrupted") : .null,
+            &writer)
+        pair("longest_gap_ms", Double(result.longestGap.count) / 1_000_000, &writer)
+        pair("longest_gap_at_ms", Double(result.longestGap.lowerBound) / 1_000_000, &writer)
+        if showsTimeline { pair("timeline", .array(result.timeline.map { JSONValue(UInt64($0)) }), &writer) }
         writer.endObject()
         return String(decoding: writer.bytes, as: UTF8.self)
     }
@@ -102,6 +136,11 @@ struct BenchReport {
     private func pair(_ name: String, _ number: Double, _ writer: inout JSONWriter) {
         writer.key(name)
         writer.value(number)
+    }
+
+    private func pair(_ name: String, _ value: JSONValue, _ writer: inout JSONWriter) {
+        writer.key(name)
+        value.write(to: &writer)
     }
 
     private func milliseconds(_ nanoseconds: UInt64) -> String { BenchReport.fixed(Double(nanoseconds) / 1_000_000, 2) }

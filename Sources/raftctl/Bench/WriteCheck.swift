@@ -5,7 +5,7 @@ import Load
 /// Reads all keys from every node and compares them with the acknowledged writes.
 struct WriteCheck {
     struct Verdict {
-        /// The nodes that were compared, and those that could not be.
+        /// The nodes that were compared, and those that could not be, each with the reason.
         var checked: [String] = []
         var unreachable: [String] = []
         var missing = 0
@@ -15,55 +15,52 @@ struct WriteCheck {
         var isClean: Bool { missing == 0 && unreachable.isEmpty }
     }
 
-    private let nodes: NodeClients
-    private let addresses: [Endpoint]
+    private static let catchUpNanoseconds: UInt64 = 30_000_000_000
 
-    init(_ nodes: NodeClients, addresses: [Endpoint]) {
-        self.nodes = nodes
-        self.addresses = addresses
-    }
+    let nodes: NodeClients
+    let members: BenchNodes
+    let interruption: Interruption
 
-    func run(_ ledger: Ledger) -> Verdict {
-        var verdict = Verdict()
-        for address in addresses {
-            guard let status = caughtUp(address, to: ledger.highestRevision), let client = status.clientAddress,
-                compare(status.nodeID, at: client, ledger, &verdict)
-            else {
-                verdict.unreachable.append(address.description)
-                continue
+    /// - Returns: `nil` if it was interrupted.
+    func run(_ ledger: Ledger) -> Verdict? {
+        var verdict = Verdict(unreachable: members.unreachable)
+        for address in members.reachable.map(\.address) where !interruption.isReceived {
+            StandardIO.progress("checking \(address.id)")
+            if let reason = wait(for: address, toApply: ledger.highestRevision) {
+                verdict.unreachable.append("\(address.id) (\(reason))")
+            } else if compare(address.id, at: address.endpoint, ledger, &verdict) {
+                verdict.checked.append(address.id)
+            } else {
+                verdict.unreachable.append("\(address.id) (\(address.endpoint) did not list its keys)")
             }
-            verdict.checked.append(status.nodeID)
         }
-        return verdict
+        return interruption.isReceived ? nil : verdict
     }
 
-    /// Waits up to 30 s until the node has applied `revision`.
-    private func caughtUp(_ address: Endpoint, to revision: UInt64) -> NodeStatus? {
-        for _ in 0..<300 {
-            let answer = nodes.ask([(address, HTTPClientRequest(.get, "/raft/status"))])[0]
-            if let status = NodeStatus(answer), status.number("last_applied") >= revision {
-                return status
+    /// - Returns: the reason why the node has not applied `revision` in time; `nil` if it has.
+    private func wait(for address: AdvertisedAddress, toApply revision: UInt64) -> String? {
+        let deadline = Moment.now + Self.catchUpNanoseconds
+        while true {
+            let reason: String
+            switch nodes.status(at: address) {
+            case .success(let status) where status.number("last_applied") >= revision: return nil
+            case .success: reason = "it has not applied revision \(revision)"
+            case .failure(let failure): reason = failure.message
             }
+            guard Moment.now < deadline, !interruption.isReceived else { return reason }
             nodes.pause(milliseconds: 100)
         }
-        return nil
     }
 
     /// Reads the node's local data in pages and compares them. Returns false if the node does not answer.
     private func compare(_ nodeID: String, at client: Endpoint, _ ledger: Ledger, _ verdict: inout Verdict) -> Bool {
-        var found: [Int: (revision: UInt64, sequence: Int)] = [:]
+        var found: [Int: StoredKey] = [:]
         var after: String?
         repeat {
             let start = after.map { "&start_after=\(RequestTarget.percentEncoded($0.utf8))" } ?? ""
-            let target =
-                "/v1/kv?prefix=\(RequestTarget.percentEncoded(LoadPlan.prefix.utf8))&limit=1000&consistency=stale\(start)"
-            guard let page = page(client, target) else { return false }
-            for entry in page["entries"]?.array ?? [] {
-                guard let key = entry.object?["key"]?.string, let number = Int(key.dropFirst(LoadPlan.prefix.count)),
-                    let revision = entry.object?["revision"]?.uint64, let value = entry.object?["value"]?.string
-                else { continue }
-                found[number] = (revision, Int(value.prefix(20)) ?? -1)
-            }
+            let target = "\(BenchKeys.listTarget)&limit=1000&consistency=stale\(start)"
+            guard !interruption.isReceived, let page = page(client, target) else { return false }
+            for key in (page["entries"]?.array ?? []).compactMap(StoredKey.init) { found[key.number] = key }
             after = page["next"]?.string
         } while after != nil
         for (key, promise) in ledger.promises.enumerated() {

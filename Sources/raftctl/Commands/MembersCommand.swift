@@ -49,7 +49,7 @@ private struct MemberTable {
     init(_ status: NodeStatus) {
         self.status = status
         let named = status.memberAddresses
-        let clients = Dictionary(status.clientAddresses.map { ($0.id, $0.address.description) }) { first, _ in first }
+        let clients = Dictionary(status.clientAddresses.map { ($0.id, $0.endpoint.description) }) { first, _ in first }
         let nameless = status.peers.filter { peer in !named.contains { $0.address == peer } }
         rows =
             named.map { id, address in

@@ -99,7 +99,7 @@ extension ClusterClient {
         // A node that waits to join knows nobody's address but its own.
         var answer = nodes.firstStatus(from: endpoints) { $0.leaderID != nil && !$0.clientAddresses.isEmpty }
         if case .success(let known) = answer, known.clientAddresses.isEmpty, !nodes.access.hasOperatorToken {
-            let others = known.memberEndpoints.map(\.endpoint).filter { !endpoints.contains($0) }
+            let others = known.memberEndpoints.filter { !endpoints.contains($0.endpoint) }
             answer = nodes.firstStatus(from: try verified(others, in: known)) { !$0.clientAddresses.isEmpty }
         }
         switch answer {
@@ -108,7 +108,7 @@ extension ClusterClient {
             let found = status.clientAddresses.filter { !nodes.access.hasOperatorToken || $0.id == status.nodeID }
             let leader = found.filter { $0.id == status.leaderID }
             let others = found.filter { $0.id != status.leaderID }
-            clientAddresses = try nodes.access.permitted(try clientPorts((leader + others).map(\.address), in: status))
+            clientAddresses = try nodes.access.permitted(try clientPorts(leader + others, in: status))
         case .failure(let failure):
             guard failure.status == ToolExit.unavailable else { throw failure }
             silence = failure.message
@@ -118,7 +118,7 @@ extension ClusterClient {
 
     /// The addresses that nodes of the cluster answer at; or else the endpoints that are client ports themselves.
     /// - Parameter status: of the node that has told the addresses.
-    private func clientPorts(_ told: [Endpoint], in status: NodeStatus) throws(ToolFailure) -> [Endpoint] {
+    private func clientPorts(_ told: [AdvertisedAddress], in status: NodeStatus) throws(ToolFailure) -> [Endpoint] {
         do throws(ToolFailure) {
             let found = try verified(told, in: status)
             return found.isEmpty ? nodes.clientPorts(among: endpoints, in: status) : found
@@ -129,19 +129,28 @@ extension ClusterClient {
         }
     }
 
-    /// Those of the addresses at which a node of the cluster answers.
+    /// Those of the addresses at which a node of the cluster answers. Any member serves any request, so one that
+    /// answers for another, as behind a load balancer, is the last choice, unless it would reject the token.
     /// - Throws: if only nodes of others do.
-    private func verified(_ told: [Endpoint], in status: NodeStatus) throws(ToolFailure) -> [Endpoint] {
+    private func verified(_ told: [AdvertisedAddress], in status: NodeStatus) throws(ToolFailure) -> [Endpoint] {
         silence = nil
         var found: [Endpoint] = []
+        var substitutes: [Endpoint] = []
         var stranger: ToolFailure?
-        for (endpoint, neighbour) in zip(told, nodes.neighbours(at: told, in: status)) {
+        for (address, neighbour) in zip(told, nodes.neighbours(at: told.map(\.endpoint), in: status)) {
             switch neighbour {
-            case .member: found.append(endpoint)
-            case .stranger(let failure): stranger = failure
-            case .silent(let failure): silence = failure.message
+            case .member(let id):
+                if let failure = address.mismatch(with: id) {
+                    silence = address.explaining(failure).message
+                    if !nodes.access.hasOperatorToken { substitutes.append(address.endpoint) }
+                } else {
+                    found.append(address.endpoint)
+                }
+            case .stranger(let failure): stranger = address.explaining(failure)
+            case .silent(let failure): silence = address.explaining(failure).message
             }
         }
+        for endpoint in substitutes where !found.contains(endpoint) { found.append(endpoint) }
         if let stranger, found.isEmpty { throw stranger }
         return found
     }
@@ -165,9 +174,9 @@ extension ClusterClient {
     func leaderStatus() throws(ToolFailure) -> NodeStatus {
         let status = try status()
         guard let leader = status.leaderID, leader != status.nodeID, !nodes.access.hasOperatorToken,
-            let endpoint = status.memberEndpoints.first(where: { $0.id == leader })?.endpoint,
+            let address = status.memberEndpoints.first(where: { $0.id == leader }),
             case .success(let answer) = nodes.firstStatus(
-                from: try verified([endpoint], in: status), where: { $0.role == "Leader" })
+                from: try verified([address], in: status), where: { $0.role == "Leader" })
         else { return status }
         return answer
     }

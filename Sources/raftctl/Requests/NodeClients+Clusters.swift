@@ -6,8 +6,8 @@ import Transport
 extension NodeClients {
     /// The node that answers at an address which another one has told.
     enum Neighbour {
-        /// A node of the cluster.
-        case member
+        /// A node of the cluster. Releases before 0.8 do not report their ID.
+        case member(id: String?)
         /// A node of another one.
         case stranger(ToolFailure)
         case silent(ToolFailure)
@@ -46,7 +46,9 @@ extension NodeClients {
                         """))
             case .success(let response):
                 let cluster = response.headers.first(Self.clusterHeader) ?? NodeStatus(answer)?.cluster
-                guard let cluster, let own = status.cluster, cluster != own else { return .member }
+                guard let cluster, let own = status.cluster, cluster != own else {
+                    return .member(id: response.headers.first("Raftd-Node"))
+                }
                 return .stranger(
                     ToolFailure(
                         """

@@ -54,11 +54,24 @@ extension NodeClients {
         // The other members would reject an operator token, and audit that.
         answers += ask(status: others, timeoutMilliseconds, sendsToken: !access.hasOperatorToken)
         var seen: Set<String> = []
-        return answers.filter { member in member.status.map { seen.insert($0.nodeID).inserted } ?? true }.map {
+        var members = answers.filter { member in member.status.map { seen.insert($0.nodeID).inserted } ?? true }.map {
             member in
             let id = member.status?.nodeID ?? told.first { $0.endpoint == member.endpoint }?.id
             return FoundMember(endpoint: member.endpoint, id: id, answer: member.answer)
         }
+        for address in told where !members.contains(where: { $0.id == address.id }) {
+            let responder = answers.first { $0.endpoint == address.endpoint }?.status?.nodeID
+            guard let failure = address.mismatch(with: responder) else { continue }
+            members.append(FoundMember(endpoint: address.endpoint, id: address.id, answer: .failure(failure)))
+        }
+        return members
+    }
+
+    /// The status of the member that advertises an address. It fails if another node answers there.
+    func status(at address: AdvertisedAddress) -> Result<NodeStatus, ToolFailure> {
+        ask(status: [address.endpoint], 3_000)[0].answer.flatMap { status in
+            address.mismatch(with: status.nodeID).map(Result.failure) ?? .success(status)
+        }.mapError(address.explaining)
     }
 
     private func ask(status endpoints: [Endpoint], _ timeoutMilliseconds: UInt64, sendsToken: Bool = true)

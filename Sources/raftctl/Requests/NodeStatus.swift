@@ -20,8 +20,10 @@ struct NodeStatus {
     }
 
     /// The cluster ports of the members whose ids are known.
-    var memberEndpoints: [(id: String, endpoint: Endpoint)] {
-        memberAddresses.compactMap { id, address in Endpoint(address, usesTLS: usesTLS).map { (id, $0) } }
+    var memberEndpoints: [AdvertisedAddress] {
+        memberAddresses.compactMap { id, address in
+            Endpoint(address, usesTLS: usesTLS).map { AdvertisedAddress(id: id, endpoint: $0) }
+        }
     }
 
     /// The cluster addresses of the other members.
@@ -37,12 +39,16 @@ struct NodeStatus {
     var clusterID: String { cluster ?? "not formed yet" }
 
     /// This node's address for clients.
-    var clientAddress: Endpoint? { clientAddresses.first { $0.id == nodeID }?.address }
+    var clientAddress: AdvertisedAddress? { clientAddresses.first { $0.id == nodeID } }
 
     /// The members' addresses for clients, as far as this node knows them.
-    var clientAddresses: [(id: String, address: Endpoint)] {
-        document["client_addrs"]?.object?.members.compactMap { member in
-            member.value.string.flatMap { Endpoint($0) }.map { (member.key, $0) }
+    var clientAddresses: [AdvertisedAddress] {
+        let networked = memberEndpoints.filter { !$0.endpoint.isLoopback }.map(\.id)
+        return document["client_addrs"]?.object?.members.compactMap { member in
+            member.value.string.flatMap { Endpoint($0) }.map {
+                AdvertisedAddress(
+                    id: member.key, endpoint: $0, isHostOnly: $0.isLoopback && networked.contains(member.key))
+            }
         } ?? []
     }
 

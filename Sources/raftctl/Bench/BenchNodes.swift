@@ -1,0 +1,47 @@
+import ArgumentParser
+
+/// The members of a cluster, each with a client address at which that very node has answered.
+struct BenchNodes {
+    struct Node {
+        let address: AdvertisedAddress
+        let role: String
+    }
+
+    private(set) var reachable: [Node] = []
+    /// The reason for each other member.
+    private(set) var unreachable: [String] = []
+
+    /// - Throws: if an address leads to another cluster.
+    init(_ members: [FoundMember], _ nodes: NodeClients) throws(ToolFailure) {
+        for member in members {
+            // An endpoint that does not respond, and that no member advertises.
+            guard let id = member.id else { continue }
+            let result: Result<Node, ToolFailure> =
+                switch member.answer {
+                case .success(let status): try Self.find(status, foundAt: member.endpoint, nodes)
+                case .failure(let failure): .failure(failure)
+                }
+            switch result {
+            case .success(let node): reachable.append(node)
+            case .failure(let failure):
+                unreachable.append("\(id) (\(failure.message))")
+            }
+        }
+    }
+
+    private static func find(
+        _ status: NodeStatus, foundAt endpoint: Endpoint, _ nodes: NodeClients
+    ) throws(ToolFailure) -> Result<Node, ToolFailure> {
+        guard let address = status.clientAddress else { return .failure(ToolFailure("it has no client port")) }
+        for case .stranger(let failure) in nodes.neighbours(at: [address.endpoint], in: status) {
+            throw address.explaining(failure)
+        }
+        guard case .failure(let failure) = nodes.status(at: address) else {
+            return .success(Node(address: address, role: status.role))
+        }
+        if failure.status == ToolExit.accessDenied { try nodes.access.check(address.endpoint) }
+        // The endpoint itself may be a tunnel to the client port.
+        guard !nodes.clientPorts(among: [endpoint], in: status).isEmpty else { return .failure(failure) }
+        return .success(Node(address: AdvertisedAddress(id: address.id, endpoint: endpoint), role: status.role))
+    }
+}
