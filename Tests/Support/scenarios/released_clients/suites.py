@@ -43,6 +43,8 @@ class PythonSuite:
         command += ["-p", "no:asyncio", "--continue-on-collection-errors", f"--junit-xml={report}"]
         command += [f"--basetemp={log.with_suffix('.data')}", "-o", "tmp_path_retention_policy=failed"]
         command += ["-n", "2", "--dist=loadfile"] if len(files) > 1 else []
+        # Naming a file would also select its nightly tests, which repeat others at sizes beyond this check's limits.
+        command += ["-m", "not nightly"]
         command += [f"tests/{file}" for file in files]
         _run(command, client, os.environ | {"PYTHONPATH": str(client / "src")}, log, HANG_SECONDS["pytest"])
         # The nodes' preallocated segments take up to 7 GB per suite. Their log files stay.
