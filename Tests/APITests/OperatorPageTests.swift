@@ -4,7 +4,7 @@ import Testing
 
 @testable import API
 
-/// The policy of the page at `/ui`. `Tests/Page` has a browser obey it.
+/// The policy of the page at `/ui`. `Tests/System/page` has a browser obey it.
 @Suite struct OperatorPageTests {
     /// Stands in for SHA-256, so that a hash shows what was hashed.
     private static func policy(_ html: String) -> String { OperatorPage.policy(of: Array(html.utf8)) { $0 } }

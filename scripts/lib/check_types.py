@@ -7,14 +7,11 @@ Runs mypy.
 """
 
 import subprocess
-import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests" / "Support"))
-
 from testbed import manual
-from testbed.packages import install
+from testbed.packages import require
 from testbed.programs import REPOSITORY
 from testbed.running import Arguments, run
 
@@ -38,7 +35,7 @@ def check_client() -> int:
 
 
 def check_adapters() -> int:
-    python = install("agent-sdks", CLIENT / "tests" / "agent_sdks" / "requirements.txt")
+    python = require("dev")
     options = [f"--python-executable={python}", f"--cache-dir={REPOSITORY / '.build' / 'mypy-agent-sdks-cache'}"]
     # pyproject.toml excludes their folders, but not files that are named.
     files = [file for name in ADAPTERS for file in sorted((CLIENT / "src" / "raftd" / name).rglob("*.py"))]
@@ -51,9 +48,9 @@ def check_adapters() -> int:
 
 
 def check_scripts() -> int:
-    python = install("mcp-sdk", REPOSITORY / "Tests" / "SDK" / "requirements.txt")
+    python = require("dev")
     options = [f"--python-executable={python}", f"--config-file={LIBRARY / 'mypy.ini'}"]
-    folders = ["deploy", "scripts/lib", "scripts/measure/benchmarks", *(f"Tests/Support/{name}" for name in SHARED)]
+    folders = ["deploy", "scripts/lib", "Benchmarks/benchmarks", *(f"Tests/Support/{name}" for name in SHARED)]
     # One run needs a distinct module name for each command. Their own names would hide packages such as langgraph.
     with TemporaryDirectory() as folder:
         for command in commands():
@@ -62,7 +59,7 @@ def check_scripts() -> int:
 
 
 def mypy(directory: Path, *arguments: str | Path) -> int:
-    python = install("python-client", CLIENT / "requirements.txt")
+    python = require("dev")
     return subprocess.run([python, "-m", "mypy", "--no-error-summary", *arguments], cwd=directory).returncode
 
 

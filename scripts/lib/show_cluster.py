@@ -2,11 +2,8 @@
 
 import argparse
 import signal
-import sys
 import time
 from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests" / "Support"))
 
 from testbed.client import Answer, Client, NoAnswer, NotSent
 from testbed.cluster import Cluster

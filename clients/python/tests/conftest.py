@@ -1,10 +1,9 @@
-"""What tests share: three nodes, and a seed for all that is random."""
+"""The nodes that the tests of one file share."""
 
 import os
 from collections.abc import Iterator
 from math import inf
 from pathlib import Path
-from random import Random, SystemRandom
 
 import pytest
 from raftd import AsyncClient, Client
@@ -15,37 +14,19 @@ from testbed.node import Node
 from testbed.operator import Operator
 from testbed.programs import Programs
 
-SEED = int(os.environ.get("RAFTD_TEST_SEED") or SystemRandom().randrange(1_000_000))
-# The workers of xdist inherit it.
-os.environ["RAFTD_TEST_SEED"] = str(SEED)
-
 PATIENCE = ["--election-timeout-min=1000", "--election-timeout-max=1500"]
 """With the default timeouts, a busy machine may keep no leader for long enough to complete a call."""
 
 
-def pytest_report_header() -> str:
-    return f"seed {SEED}; RAFTD_TEST_SEED={SEED} repeats it"
-
-
 @pytest.fixture(autouse=True)
 def patient_clients(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """In the default tier, only a timeout that a test passes may fire."""
+    """Unless a test is extended, only a timeout that it passes may fire."""
     if request.path.parent == Path(__file__).parent and not request.node.get_closest_marker("extended"):
         monkeypatch.setattr("raftd._attempts.LOOKUP_SECONDS", LONGEST_TIMEOUT)
         monkeypatch.setattr("raftd._survey.FIRST_DELAY_SECONDS", inf)
         for defaults in (Client.__init__.__kwdefaults__, AsyncClient.__init__.__kwdefaults__):
             assert defaults
             monkeypatch.setitem(defaults, "timeout", LONGEST_TIMEOUT)
-
-
-@pytest.fixture
-def random() -> Random:
-    return Random(SEED)
-
-
-@pytest.fixture(scope="session")
-def programs() -> Programs:
-    return Programs.find()
 
 
 @pytest.fixture(scope="module")

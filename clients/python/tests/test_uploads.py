@@ -21,7 +21,6 @@ from threading import Event
 from typing import IO, Any
 
 import pytest
-from conftest import SEED
 from faulty_link import FAULTS, FaultyLink
 from raftd import AsyncClient, Client, Conflict, Heap, RaftdError, SourceChanged, Unavailable
 from servers import Request, Response, forward, serving
@@ -130,7 +129,6 @@ KINDS = [name for name in vars(Sources) if not name.startswith("_")]
 
 
 def test_every_kind_of_source_survives_a_faulty_link(node: Node, tmp_path: Path, random: Random) -> None:
-    print(f"RAFTD_TEST_SEED={SEED}")
     cases = [(kind, is_async) for kind in KINDS for is_async in (False, True) if is_async or "async" not in kind]
     links = [FaultyLink(node.client_port, Random(random.random())) for _ in cases]
 

@@ -1,1 +1,7 @@
-"""The adapters for agent frameworks. scripts/prove/agent-sdks installs the frameworks and runs these."""
+"""The adapters for the Claude, OpenAI and ADK frameworks."""
+
+import pytest
+from testbed.packages import require
+
+require("dev")
+pytestmark = pytest.mark.extended

@@ -1,1 +1,7 @@
-"""The checkpointer and the store for LangGraph."""
+"""The LangGraph checkpointer and store."""
+
+import pytest
+from testbed.packages import require
+
+require("dev")
+pytestmark = pytest.mark.extended

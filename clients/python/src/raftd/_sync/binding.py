@@ -1,4 +1,4 @@
-# Made of ../_async/binding.py by scripts/lib/unasync: edit that.
+# Made of ../_async/binding.py by scripts/lib/sync_client.py: edit that.
 
 """The requests of a log's bound writer, one at a time.
 

@@ -1,4 +1,4 @@
-# Made of ../_async/connections.py by scripts/lib/unasync: edit that.
+# Made of ../_async/connections.py by scripts/lib/sync_client.py: edit that.
 
 """An HTTP/1.1 connection, which carries one request at a time."""
 

@@ -1,4 +1,4 @@
-# Made of ../_async/follower.py by scripts/lib/unasync: edit that.
+# Made of ../_async/follower.py by scripts/lib/sync_client.py: edit that.
 
 """The entries of one session log as they are appended."""
 

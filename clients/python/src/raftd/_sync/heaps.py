@@ -1,4 +1,4 @@
-# Made of ../_async/heaps.py by scripts/lib/unasync: edit that.
+# Made of ../_async/heaps.py by scripts/lib/sync_client.py: edit that.
 
 """What can be asked of heaps."""
 

@@ -1,4 +1,4 @@
-# Made of ../_async/logs.py by scripts/lib/unasync: edit that.
+# Made of ../_async/logs.py by scripts/lib/sync_client.py: edit that.
 
 """Operations on a session log that take several requests."""
 

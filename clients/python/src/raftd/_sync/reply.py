@@ -1,4 +1,4 @@
-# Made of ../_async/reply.py by scripts/lib/unasync: edit that.
+# Made of ../_async/reply.py by scripts/lib/sync_client.py: edit that.
 
 """One reply of a conversation: its start, its job, its readers and its end."""
 

@@ -1,4 +1,4 @@
-# Made of ../_async/reply_events.py by scripts/lib/unasync: edit that.
+# Made of ../_async/reply_events.py by scripts/lib/sync_client.py: edit that.
 
 """A reply as server-sent events for a browser."""
 

@@ -1,4 +1,4 @@
-# Made of ../_async/reply_log.py by scripts/lib/unasync: edit that.
+# Made of ../_async/reply_log.py by scripts/lib/sync_client.py: edit that.
 
 """The steps of a reply that any process may take, and repeat after a crash.
 

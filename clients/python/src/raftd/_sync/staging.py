@@ -1,4 +1,4 @@
-# Made of ../_async/staging.py by scripts/lib/unasync: edit that.
+# Made of ../_async/staging.py by scripts/lib/sync_client.py: edit that.
 
 """An atomic write with any number of entries. Those that exceed one request are staged first."""
 

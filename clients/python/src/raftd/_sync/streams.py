@@ -1,4 +1,4 @@
-# Made of ../_async/streams.py by scripts/lib/unasync: edit that.
+# Made of ../_async/streams.py by scripts/lib/sync_client.py: edit that.
 
 """The connection of a watch or a follower, which is outside the limits on calls."""
 

@@ -1,4 +1,4 @@
-# Made of ../_async/tls.py by scripts/lib/unasync: edit that.
+# Made of ../_async/tls.py by scripts/lib/sync_client.py: edit that.
 
 """TLS over a socket, through memory buffers.
 

@@ -1,4 +1,4 @@
-# Made of ../_async/transport.py by scripts/lib/unasync: edit that.
+# Made of ../_async/transport.py by scripts/lib/sync_client.py: edit that.
 
 """Sends requests and waits. What and how long is decided by `attempts`."""
 

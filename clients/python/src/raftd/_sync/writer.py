@@ -1,4 +1,4 @@
-# Made of ../_async/writer.py by scripts/lib/unasync: edit that.
+# Made of ../_async/writer.py by scripts/lib/sync_client.py: edit that.
 
 """Streams entries into one session log, in batches."""
 

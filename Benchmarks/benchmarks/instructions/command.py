@@ -1,0 +1,185 @@
+"""Usage: scripts/measure/instructions [--requests N] [--build NAME] [--record]
+
+The instructions and heap allocations that a request takes outside the kernel, counted by callgrind on three nodes: on
+the leader, and on a follower. Requests come from one REST client, and over gRPC with 1,000 in flight. They are counted
+in batches, and the lowest count is taken: the others have more of the node's own work in them, which depends on how
+busy the machine is. Exit status 1 if a count is missing from docs/benchmarks/instructions.json, or more than a tenth
+above it. That file has the figures of two builds: `release`, and `tests`, which has checks that cost instructions.
+--record never raises a figure: to accept a higher one, delete it from the file first. Needs valgrind and a C compiler.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+
+from testbed.client import Answer, Client
+from testbed.cluster import Cluster
+from testbed.files import replace
+from testbed.node import Node, Site
+from testbed.programs import REPOSITORY, Programs
+from testbed.running import Arguments, fresh_folder, run
+
+from benchmarks.instructions import callgrind, record
+from benchmarks.instructions.record import ALLOCATIONS, Figures
+from benchmarks.instructions.slow_clock import SlowClock
+from benchmarks.loadgen.driver import Generator, Load, build
+
+RECORD = REPOSITORY / "docs" / "benchmarks" / "instructions.json"
+BATCH = 250
+"""The requests between two counts."""
+HEARTBEATS = 5_000
+"""A node that has fewer a request has no part in it."""
+VALUE = bytes(256)
+LOG = "/v1/sessions/instructions-log"
+APPEND = json.dumps({"append": [{"data": "x" * len(VALUE)}]}).encode()
+REQUESTS = {
+    "put": lambda client: client.put("/v1/kv/instructions-key", VALUE),
+    "linearizable read": lambda client: client.get("/v1/kv/instructions-key"),
+    "stale read": lambda client: client.get("/v1/kv/instructions-key?consistency=stale"),
+    "append": lambda client: client.request("POST", LOG, APPEND, {"Content-Type": "application/json"}),
+    "tail read": lambda client: client.get(f"{LOG}/entries?fields=index,id,data,timestamp&order=desc&limit=2"),
+    "load": lambda client: client.get(f"{LOG}/entries?fields=index,id,data,timestamp&limit=50"),
+}
+CONCURRENT_REQUESTS = {
+    "batched put": (Load("grpc", "put", 20, 50, keys=1_000_000), ["leader", "follower"]),
+    # It reads keys that the row above wrote.
+    "batched linearizable read": (Load("grpc", "get", 20, 50, keys=1000), ["leader"]),
+}
+"""The load of each row, and the nodes that are counted."""
+CONCURRENT_BATCHES = 2
+"""Each has as many requests as are in flight."""
+
+
+def main() -> int:
+    parser = Arguments(__doc__)
+    parser.add_argument(
+        "--requests",
+        type=int,
+        default=1000,
+        metavar="N",
+        help=f"of each kind from the single client, in steps of {BATCH} (default: 1000)",
+    )
+    parser.add_argument(
+        "--build", choices=["release", "tests"], default="release", help="of the programs (default: release)"
+    )
+    parser.add_argument("--record", action="store_true", help="record the counts that are missing or lower")
+    options = parser.parse_args()
+    if shutil.which("valgrind") is None:
+        raise SystemExit("scripts/measure/instructions: apt-get install valgrind")
+    folder = fresh_folder("instructions")
+    counted = count_all(folder, options.requests)
+    shutil.rmtree(folder)
+    records = json.loads(RECORD.read_text()) if RECORD.exists() else {}
+    recorded = records.get(options.build, {})
+    print(record.comparison(counted, recorded))
+    if options.record:
+        recorded = record.lowest(counted, recorded)
+        replace(RECORD, json.dumps(records | {options.build: recorded}, indent=1) + "\n")
+    grown = record.grown(counted, recorded)
+    print(f"more than a tenth above the record: {'; '.join(grown) or 'none'}")
+    if missing := record.missing(counted, recorded):
+        print(f"{len(missing)} counts are not in the record: add them with --build {options.build} --record")
+    return 1 if grown or missing else 0
+
+
+def count_all(folder: Path, requests: int) -> Figures:
+    """The counts per request of each kind, on the leader and on a follower."""
+    found = Programs.find()
+    programs = Programs(folder / "raftd", found.raftctl)
+    # valgrind cannot read the debug information of Swift.
+    subprocess.run(["strip", "--strip-debug", "-o", programs.raftd, found.raftd], check=True)
+    generator = build(folder)
+    clock = SlowClock(folder)
+    sites = [Site(launcher=clock.launcher + callgrind.launcher(folder))] * 3
+    patient = ["--heartbeat-interval=1000", "--election-timeout-min=3000", "--election-timeout-max=5000"]
+    with Cluster.on_free_ports(programs, folder, patient, sites=sites) as cluster:
+        cluster.start(timeout=120.0)
+        cluster.wait_upgraded()
+        leader = cluster.wait_leader()
+        nodes = {"leader": leader, "follower": next(node for node in cluster.nodes if node is not leader)}
+        clock.engage()
+        try:
+            with on_one_core(cluster.nodes):
+                counted = count_single_client(nodes, folder, requests)
+            return counted | count_concurrent(nodes, folder, generator)
+        finally:
+            for node in cluster.running:
+                node.kill()
+
+
+@contextmanager
+def on_one_core(nodes: list[Node]) -> Iterator[None]:
+    """Fixes the number of the leader's turns per request.
+
+    On several cores, it handles the followers' responses in one turn or in two, depending on the machine's load. That
+    changes its counts by up to a tenth.
+    """
+    cores = os.sched_getaffinity(0)
+
+    def allow(allowed: set[int]) -> None:
+        for node in nodes:
+            for thread in Path(f"/proc/{node.process.pid}/task").iterdir():
+                os.sched_setaffinity(int(thread.name), allowed)
+
+    allow({max(cores)})
+    yield
+    allow(cores)
+
+
+def count_single_client(nodes: dict[str, Node], folder: Path, requests: int) -> Figures:
+    counted: Figures = {}
+    with Client(nodes["leader"].client_port, timeout=30.0) as client:
+
+        def send(request: Callable[[Client], Answer], count: int) -> None:
+            for _ in range(count):
+                response = request(client)
+                assert response.status < 300, response
+
+        for name, request in REQUESTS.items():
+            # The first ones find empty caches.
+            send(request, 50)
+            counted |= count_batches(name, partial(send, request), BATCH, max(1, requests // BATCH), nodes, folder)
+    return {name: count for name, count in counted.items() if counted[name.removesuffix(ALLOCATIONS)] > HEARTBEATS}
+
+
+def count_concurrent(nodes: dict[str, Node], folder: Path, binary: Path) -> Figures:
+    def send(generator: Generator, count: int) -> None:
+        generator.send(count).check()
+        # A linearizable read makes the follower apply the last entries within this batch.
+        nodes["follower"].get("/v1/kv/instructions-key", timeout=60.0)
+
+    counted: Figures = {}
+    for name, (load, roles) in CONCURRENT_REQUESTS.items():
+        with Generator(binary, load, [nodes["leader"].client_port]) as generator:
+            # Keeps the handshakes and empty caches out of the counts.
+            send(generator, 100)
+            chosen = {role: nodes[role] for role in roles}
+            counted |= count_batches(name, partial(send, generator), load.in_flight, CONCURRENT_BATCHES, chosen, folder)
+    return counted
+
+
+def count_batches(
+    name: str, send: Callable[[int], None], size: int, batches: int, nodes: dict[str, Node], folder: Path
+) -> Figures:
+    """The lowest counts per request of each node, over `batches` calls of `send` with `size` requests."""
+    pids = [node.process.pid for node in nodes.values()]
+    callgrind.take_counts(pids, folder)
+    counted: Figures = {}
+    for _ in range(batches):
+        send(size)
+        for role, counts in zip(nodes, callgrind.take_counts(pids, folder), strict=True):
+            batch = {
+                f"{name}, {role}": counts.instructions // size,
+                f"{name}, {role}{ALLOCATIONS}": round(counts.allocations / size, 1),
+            }
+            counted = record.lowest(batch, counted)
+    return counted
+
+
+if __name__ == "__main__":
+    run(main)

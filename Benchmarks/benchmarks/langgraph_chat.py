@@ -1,0 +1,201 @@
+"""Usage: scripts/measure/langgraph-chat [--threads N] [--long TURNS]
+
+A LangGraph chat with MessagesState and 1 KB of text per turn, on three raftd nodes and on one PostgreSQL server. They
+alternate, so other load on the machine affects both. Each step waits for its checkpoint. The nodes archive every entry
+before the loads, each of which is the first call of a new process on an open connection. Times are medians.
+"""
+
+import time
+from collections.abc import Iterator
+from concurrent.futures import ProcessPoolExecutor
+from contextlib import contextmanager
+from itertools import pairwise
+from multiprocessing import get_context
+from pathlib import Path
+from random import Random
+from statistics import median
+from tempfile import TemporaryDirectory
+from typing import Any
+
+from testbed.archive import wait_archived
+from testbed.cluster import Cluster
+from testbed.databases import postgres
+from testbed.packages import require, require_debian
+from testbed.programs import Programs
+from testbed.running import Arguments, run
+from testbed.timings import STEADY_FLAGS
+
+TURNS = 100
+WINDOW = 5
+"""The turns at each end of a chat that are timed."""
+STEPS = 10
+"""Of an agent's loop, which adds a reply at each."""
+SYSTEMS = ("raftd", "PostgreSQL")
+RANDOM = Random(0)
+TABLES = "SELECT sum(pg_total_relation_size(relid))::bigint FROM pg_stat_user_tables"
+
+
+def main() -> int:
+    parser = Arguments(__doc__)
+    parser.add_argument("--threads", type=int, default=10, help=f"chats of {TURNS} turns")
+    parser.add_argument("--long", type=int, default=1100, metavar="TURNS", help="of one more chat, only on raftd")
+    options = parser.parse_args()
+    require("benchmarks")
+    require_debian("postgresql")
+    with (
+        TemporaryDirectory() as folder,
+        Cluster.on_free_ports(Programs.find(), Path(folder), STEADY_FLAGS) as cluster,
+        postgres() as database,
+    ):
+        cluster.start()
+        cluster.wait_upgraded()
+        urls = {"raftd": cluster.wait_leader().url, "PostgreSQL": database}
+        print(f"| | {' | '.join(SYSTEMS)} | ratio |\n| --- | ---: | ---: | ---: |")
+        compare_chats(urls, options.threads)
+        compare_steps(urls, 3 * options.threads)
+        growth = measure_growth(urls["raftd"], options.long)
+        cluster.stop()
+        for node in cluster.nodes:
+            node.arguments.append("--archive-after=0")
+        cluster.start()
+        wait_archived(leader := cluster.wait_leader())
+        compare_loads(urls | {"raftd": leader.url}, options.threads)
+    print(*growth, sep="\n")
+    return 0
+
+
+def compare_chats(urls: dict[str, str], threads: int) -> None:
+    from psycopg import connect
+
+    with saver_of("raftd", urls) as ours, saver_of("PostgreSQL", urls) as theirs:
+        theirs.setup()
+        graphs = dict(zip(SYSTEMS, (chat(ours), chat(theirs)), strict=True))
+        turns: dict[str, list[list[float]]] = {system: [[] for _ in range(TURNS)] for system in SYSTEMS}
+        for thread in range(threads):
+            for turn in range(TURNS):
+                for system in SYSTEMS[:: 1 if (thread + turn) % 2 else -1]:
+                    turns[system][turn].append(say(graphs[system], str(thread)))
+    for first in (0, TURNS - WINDOW):
+        samples = [[each for turn in turns[system][first : first + WINDOW] for each in turn] for system in SYSTEMS]
+        name = f"A turn (a load and three checkpoints), turns {first + 1} to {first + WINDOW}"
+        report(name, [1000 * median(each) for each in samples], "ms")
+    with connect(urls["PostgreSQL"]) as connection:
+        [[tables]] = connection.execute(TABLES)
+    logs = sum(size_of(urls["raftd"], str(thread)) for thread in range(threads))
+    report(f"Size of a chat of {TURNS} turns", [logs / threads / 1e6, tables / threads / 1e6], "MB")
+
+
+def compare_steps(urls: dict[str, str], threads: int) -> None:
+    with saver_of("raftd", urls) as ours, saver_of("PostgreSQL", urls) as theirs:
+        for turn in (1, TURNS):
+            times: list[list[float]] = [[], []]
+            for thread in range(threads):
+                for saver, samples in zip((ours, theirs), times, strict=True):
+                    samples += time_steps(saver, f"steps-{turn}-{thread}", turn)
+            report(f"A step at turn {turn}", [1000 * median(each) for each in times], "ms")
+
+
+def time_steps(saver: Any, thread: str, turn: int) -> list[float]:
+    """The seconds from each step to the next, in a thread that has the messages of so many turns."""
+    from langgraph.graph import END, START, MessagesState, StateGraph
+
+    moments = []
+
+    def reply(_: Any) -> dict[str, Any]:
+        moments.append(time.perf_counter())
+        return {"messages": [("ai", text(800))]}
+
+    builder = StateGraph(MessagesState).add_node("reply", reply).add_edge(START, "reply")
+    builder.add_conditional_edges("reply", lambda _: "reply" if len(moments) <= STEPS else END)
+    messages = [each for _ in range(turn) for each in [("ai", text(800)), ("user", text(200))]]
+    graph = builder.compile(checkpointer=saver)
+    graph.invoke({"messages": messages}, {"configurable": {"thread_id": thread}}, durability="sync")
+    return [later - earlier for earlier, later in pairwise(moments)]
+
+
+def measure_growth(url: str, turns: int) -> list[str]:
+    """The bytes per turn from 90 % to 110 % of each milestone."""
+    sizes = [0]
+    with saver_of("raftd", {"raftd": url}) as saver:
+        graph = chat(saver)
+        for _ in range(turns):
+            say(graph, "long")
+            sizes.append(size_of(url, "long"))
+    return [
+        f"A turn around turn {turn} adds {(sizes[turn * 11 // 10] - sizes[turn * 9 // 10]) / turn / 200:.1f} KB; "
+        f"all turns until then, {sizes[turn] / turn / 1000:.1f} KB on average."
+        for turn in (100, 1000)
+        if turn * 11 // 10 <= turns
+    ]
+
+
+def compare_loads(urls: dict[str, str], threads: int) -> None:
+    times: dict[str, list[float]] = {system: [] for system in SYSTEMS}
+    with ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=1) as processes:
+        for thread in range(threads):
+            for system in SYSTEMS:
+                times[system].append(processes.submit(time_load, system, urls, str(thread)).result())
+    report("Loading its latest state in a new process", [1000 * median(times[each]) for each in SYSTEMS], "ms")
+
+
+def time_load(system: str, urls: dict[str, str], thread: str) -> float:
+    with saver_of(system, urls) as saver:
+        graph = chat(saver)
+        start = time.perf_counter()
+        state = graph.get_state({"configurable": {"thread_id": thread}})
+        seconds = time.perf_counter() - start
+    if len(state.values["messages"]) != 2 * TURNS:
+        raise SystemExit(f"{system} has lost messages")
+    return seconds
+
+
+@contextmanager
+def saver_of(system: str, urls: dict[str, str]) -> Iterator[Any]:
+    from langgraph.checkpoint.postgres import PostgresSaver
+    from raftd import Client
+    from raftd.langgraph import RaftdSaver
+
+    if system == "raftd":
+        with Client(urls[system], timeout=50) as client:
+            client.get("connect")
+            yield RaftdSaver(client)
+    else:
+        with PostgresSaver.from_conn_string(urls[system]) as saver:
+            yield saver
+
+
+def chat(saver: Any) -> Any:
+    from langgraph.graph import START, MessagesState, StateGraph
+
+    builder = StateGraph(MessagesState).add_node("reply", lambda state: {"messages": [("ai", text(800))]})
+    return builder.add_edge(START, "reply").compile(checkpointer=saver)
+
+
+def say(graph: Any, thread: str) -> float:
+    """The seconds of a turn, which include loading the state."""
+    start = time.perf_counter()
+    graph.invoke({"messages": [("user", text(200))]}, {"configurable": {"thread_id": thread}}, durability="sync")
+    return time.perf_counter() - start
+
+
+def text(size: int) -> str:
+    return RANDOM.randbytes(size // 2).hex()
+
+
+def size_of(url: str, thread: str) -> int:
+    from raftd import Client
+
+    with Client(url) as client:
+        info = client.session(f"langgraph/{thread}").info()
+    if info is None or info.size is None:
+        raise SystemExit(f"thread {thread} is not a session log")
+    return info.size
+
+
+def report(name: str, figures: list[float], unit: str) -> None:
+    ours, theirs = figures
+    print(f"| {name} | {ours:.2f} {unit} | {theirs:.2f} {unit} | {ours / theirs:.2f} |", flush=True)
+
+
+if __name__ == "__main__":
+    run(main)

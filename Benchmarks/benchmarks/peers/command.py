@@ -1,0 +1,122 @@
+"""Usage: scripts/measure/peers [--rows ROW...] [--want ROW:RATIO...] [--binaries FOLDER] [--record [FILE]] [OPTION...]
+
+Three nodes of raftd, of etcd and of NATS JetStream, by turns on this machine, under the same load. Prints a Markdown
+table of rates, latencies and CPU time per request; docs/benchmarks/README.md describes the rows and the method. The
+data is stored in TMPDIR, which must be on a disk. Without --binaries, the first run downloads etcd and NATS of Debian
+unstable into .build/peers, from the machine's Debian mirror. Exit status 1 if a request failed, a leader changed, the
+long row crossed no snapshot, or a ratio of --want was missed.
+"""
+
+import argparse
+import json
+import math
+import tempfile
+from pathlib import Path
+
+from testbed.files import replace
+from testbed.node import NodeFailure
+from testbed.programs import REPOSITORY, Programs
+from testbed.running import Arguments, run
+
+from benchmarks.loadgen.driver import build
+from benchmarks.peers import binaries, report
+from benchmarks.peers.results import Runs, missed_goals, peer_wins, problems
+from benchmarks.peers.rows import ALL_SYSTEMS, ROWS
+from benchmarks.peers.trial import Trial
+
+RECORD = REPOSITORY / "docs" / "benchmarks" / "peers.json"
+
+
+def main() -> int:
+    options = parse()
+    found = binaries.find(options.systems, options.binaries)
+    if "raftd" in options.systems:
+        found = {"raftd": Programs.find().raftd} | found
+    record = report.environment(found) | {"problems": [], "rows": {}}
+    print(", ".join(map(" ".join, record["versions"].items())), report.TABLE_HEAD, sep="\n\n", flush=True)
+    results: dict[str, Runs] = {}
+    with tempfile.TemporaryDirectory(prefix="raftd-loadgen-") as folder:
+        generator = build(Path(folder))
+        for name in options.rows:
+            row = ROWS[name]
+            seconds = options.long_seconds if row.crosses_snapshots else options.seconds
+            results[name], failures = measure_row(Trial(found, generator, row, seconds), options.rounds)
+            for line in report.table_lines(name, results[name]):
+                print(line, flush=True)
+            record["rows"][name] = report.row_record(row, seconds, results[name])
+            record["problems"] += [f"{name}, {failure}" for failure in failures]
+    if options.record:
+        replace(options.record, json.dumps(record, indent=1) + "\n")
+    wins = [f"{name}: {win}" for name, runs in results.items() for win in peer_wins(runs)]
+    missed = missed_goals(results, dict(options.want))
+    for title, lines in {"A peer is ahead": wins, "Problems": record["problems"], "Missed goals": missed}.items():
+        if lines:
+            print(f"\n{title}:", *lines, sep="\n- ")
+    return 1 if record["problems"] or missed else 0
+
+
+def measure_row(trial: Trial, rounds: int) -> tuple[Runs, list[str]]:
+    """The runs that yielded figures, and all problems."""
+    systems = [system for system in trial.row.systems if system in trial.binaries]
+    runs: Runs = {system: [] for system in systems}
+    failures = []
+    for number in range(rounds):
+        # Each round starts with the next system, so that none always follows the same one.
+        first = number % max(1, len(systems))
+        for system in systems[first:] + systems[:first]:
+            try:
+                runs[system].append(trial.run(system))
+                reasons = problems(trial.row, runs[system][-1])
+            except NodeFailure as failure:
+                reasons = [str(failure)]
+            failures += [f"{system}, round {number + 1}: {reason}" for reason in reasons]
+    return {system: finished for system, finished in runs.items() if finished}, failures
+
+
+def parse() -> argparse.Namespace:
+    parser = Arguments(__doc__)
+    add = parser.add_argument
+    add("--rows", nargs="+", choices=ROWS, metavar="ROW", help=f"of {', '.join(ROWS)} (default: all, but see --want)")
+    add("--systems", nargs="+", choices=ALL_SYSTEMS, default=ALL_SYSTEMS, help="(default: all)")
+    add("--rounds", type=count, default=3, metavar="N", help="of each row (default: 3)")
+    add("--seconds", type=positive, default=3, metavar="S", help="of each run (default: 3)")
+    add("--long-seconds", type=positive, default=20, metavar="S", help="of each run of the long row (default: 20)")
+    add(
+        "--want",
+        nargs="+",
+        type=goal,
+        default=[],
+        metavar="ROW:RATIO",
+        help="the least rate of raftd over the fastest peer's; without --rows or --record, only these rows run",
+    )
+    add("--binaries", type=Path, metavar="FOLDER", help="that has etcd and nats-server")
+    add("--record", type=Path, nargs="?", const=RECORD, metavar="FILE", help="(default: docs/benchmarks/peers.json)")
+    options = parser.parse_args()
+    if options.record and not options.record.parent.is_dir():
+        parser.error(f"--record: the folder {options.record.parent} does not exist")
+    wanted = [name for name, _ in options.want]
+    others = options.rows or ([] if wanted and not options.record else ROWS)
+    options.rows = [name for name in ROWS if name in wanted or name in others]
+    return options
+
+
+def count(text: str) -> int:
+    positive(text)
+    return int(text)
+
+
+def positive(text: str) -> float:
+    if not 0 < float(text) < math.inf:
+        raise argparse.ArgumentTypeError(f"{text} is not a positive number")
+    return float(text)
+
+
+def goal(text: str) -> tuple[str, float]:
+    name, _, ratio = text.partition(":")
+    if name not in ROWS:
+        raise argparse.ArgumentTypeError(f"there is no row {name}; use one of {', '.join(ROWS)}")
+    return name, positive(ratio)
+
+
+if __name__ == "__main__":
+    run(main)

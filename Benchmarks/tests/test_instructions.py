@@ -1,0 +1,47 @@
+"""The cost of a request. It runs alone: on a busy machine more heartbeats fall between two counts."""
+
+import pytest
+from benchmarks.instructions import callgrind, record
+from benchmarks.loadgen.compiler import compile_c
+from testbed.programs import REPOSITORY
+from testbed.support.commands import output_of
+
+pytestmark = pytest.mark.debian("valgrind")
+ALLOCATING = """
+#include <stdlib.h>
+
+int main(int count, char **arguments) {
+    for (int left = atoi(arguments[count - 1]); left > 0; left--) {
+        void *memory;
+        if (posix_memalign(&memory, 16, 64) || posix_memalign(&memory, 64, 64)) return 1;
+        if (!aligned_alloc(16, 64) || !aligned_alloc(64, 64) || !calloc(1, 8)) return 1;
+        if (!realloc(malloc(8), 4096) || !realloc(NULL, 8)) return 1;
+    }
+}
+"""
+
+
+@pytest.mark.nightly(job="instructions")
+def test_no_request_takes_a_tenth_more_than_recorded():
+    output_of(REPOSITORY / "scripts/measure/instructions", "--build", "tests", "--requests", 500, seconds=900)
+
+
+def test_each_call_of_an_allocator_counts_once(tmp_path):
+    (tmp_path / "allocating.c").write_text(ALLOCATING)
+    compile_c(tmp_path / "allocating", [tmp_path / "allocating.c"], "-fno-builtin")
+    output_of(*callgrind.launcher(tmp_path), tmp_path / "allocating", 100)
+    (dump,) = tmp_path.glob("[0-9]*")
+    assert callgrind.parse(dump.read_text().splitlines()).allocations == 800
+
+
+def test_recording_adds_and_lowers_figures_but_raises_none():
+    recorded = {"lower": 10, "higher": 10, "not counted": 10}
+    counted = {"lower": 9, "higher": 11, "new": 12}
+    assert record.missing(counted, recorded) == ["new"]
+    assert record.lowest(counted, recorded) == {"lower": 9, "higher": 10, "not counted": 10, "new": 12}
+
+
+def test_the_bound_is_a_tenth_or_half_an_allocation():
+    recorded = {"put": 1000, "put, allocations": 40.0, "read, allocations": 2.0}
+    assert record.grown({"put": 1100, "put, allocations": 44.0, "read, allocations": 2.5}, recorded) == []
+    assert record.grown({"put": 1101, "put, allocations": 44.1, "read, allocations": 2.6}, recorded) == list(recorded)

@@ -1,1 +1,0 @@
-"""What the process tests need beside Tests/Support/testbed."""

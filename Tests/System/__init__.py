@@ -1,0 +1,1 @@
+"""Tests of real nodes, in a folder for each feature."""

@@ -1,0 +1,1 @@
+"""The health status and alerts."""

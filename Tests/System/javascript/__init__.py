@@ -1,0 +1,7 @@
+"""The JavaScript client."""
+
+import pytest
+from testbed.packages import require
+
+require("dev")
+pytestmark = pytest.mark.extended

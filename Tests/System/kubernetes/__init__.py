@@ -1,0 +1,1 @@
+"""raftd under and on Kubernetes."""

@@ -1,0 +1,1 @@
+"""Formation, joins and leaves."""

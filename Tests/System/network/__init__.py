@@ -1,0 +1,1 @@
+"""Slow links and leader placement."""

@@ -1,0 +1,38 @@
+"""raftctl among hosts whose nodes all advertise the same loopback address to clients."""
+
+import pytest
+from testbed.support.callers import peer
+from testbed.support.commands import output_of, run
+from testbed.support.nodes import STEADY, start
+from testbed.support.waiting import eventually
+
+pytestmark = [pytest.mark.root, pytest.mark.debian("iproute2")]
+
+
+def test_no_node_is_taken_for_another_and_the_remedy_is_named(programs, linked_cluster):
+    nodes = linked_cluster(*STEADY).nodes
+    for node in nodes:
+        node.arguments.remove(f"--http-host={node.site.host}")
+    start(*nodes)
+
+    def status(node):
+        return peer(node).ask("GET", "/raft/status").json()
+
+    eventually("all client addresses", lambda: all(len(status(node)["client_addrs"]) == 3 for node in nodes))
+    leader, here, other = sorted(nodes, key=lambda node: status(node)["role"] != "Leader")
+    at = ["--endpoints", leader.cluster_address]
+    on_member = [*here.site.launcher, programs.raftctl]
+
+    output_of(*on_member, "put", "key", "value", *at)
+    code, output = run(*on_member, "bench", "--count=20", "--to=leader", *at)
+    assert code == 69 and "--http-host" in output and f"reaches {here.node_id}" in output
+    code, output = run(*on_member, "bench", "--count=20", *at)
+    assert code == 1 and f"load sent to  {here.node_id}\n" in output and f"  checked: {here.node_id}\n" in output
+    assert all(f"not checked: {node.node_id}" in output for node in (leader, other))
+    token = ["--token-file", leader.operator_token, "--insecure"]
+    code, output = run(*on_member, "get", "key", *token, "--timeout=3", *at)
+    assert code == 69 and "--http-host" in output
+
+    for command in ["bench", "get key", "put key value", "list", "sessions", "watch key", "heap get heap", "export"]:
+        code, output = run(programs.raftctl, *command.split(), "--timeout=2", *at)
+        assert code == 69 and "--http-host" in output, command

@@ -1,0 +1,7 @@
+"""Pages in Chromium."""
+
+import pytest
+from testbed.packages import require
+
+require("dev")
+pytestmark = pytest.mark.debian("chromium")

@@ -1,0 +1,203 @@
+"""scripts/loadtest reports what it has measured, and leaves nothing behind."""
+
+import json
+import os
+import re
+from contextlib import suppress
+from pathlib import Path
+from signal import SIGHUP, SIGINT, SIGTERM
+
+import pytest
+from testbed import manual
+from testbed.ports import free_ports
+from testbed.programs import REPOSITORY
+from testbed.support.callers import api
+from testbed.support.commands import output_of, run
+from testbed.support.nodes import STEADY, roles
+from testbed.support.secure import secure_cluster
+from testbed.support.waiting import eventually
+
+SCRIPT = REPOSITORY / "scripts/loadtest"
+SHORT = ["--from=100", "--steps=1", "--duration=1", "--connections=6"]
+NODES = ["node1", "node2", "node3"]
+
+
+@pytest.fixture(autouse=True)
+def folder(programs, tmp_path, monkeypatch):
+    """The script's working directory."""
+    folder = tmp_path / "run"
+    folder.mkdir()
+    monkeypatch.chdir(folder)
+    monkeypatch.setenv("RAFTD_BIN_DIR", str(programs.raftd.parent))
+    monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MIN", "3000")
+    monkeypatch.setenv("RAFTD_ELECTION_TIMEOUT_MAX", "3500")
+    return folder
+
+
+def load(*flags):
+    return run(SCRIPT, *SHORT, *flags, seconds=300)
+
+
+def written():
+    """The results and the report."""
+    (file,) = Path().glob("loadtest-*.json")
+    return json.loads(file.read_text()), file.with_suffix(".html").read_text()
+
+
+def charts(report):
+    return re.findall(r'<svg [^>]*aria-label="(\w+)"', report)
+
+
+def keys(node, token=None):
+    return [entry["key"] for entry in api(node, token).ask("GET", "/v1/kv").json()["entries"]]
+
+
+def data_folder(output):
+    return Path(re.search(r"three nodes in (\S+)\. ", output)[1])
+
+
+def assert_own_nodes_are_gone(output):
+    assert not data_folder(output).exists()
+    for command in Path("/proc").glob("[0-9]*/cmdline"):
+        with suppress(OSError):
+            assert bytes(data_folder(output)) not in command.read_bytes()
+
+
+def test_a_running_cluster_is_verified_and_keeps_only_its_own_keys(member):
+    api(member).put("bench/00000001", "mine")
+    status, output = load("--endpoints", member.cluster_address, "--steps=2")
+    assert status == 0, output
+    results, report = written()
+    assert [step["rate"] for step in results["steps"]] == [100, 200]
+    assert 0 < results["verified_writes"] <= sum(step["keys_deleted"] for step in results["steps"])
+    assert f"Verified all {results['verified_writes']} acknowledged writes on node1" in output
+    assert charts(report) == ["Throughput", "Latency"]
+    assert not re.search(r"<script|src=|href=|url\(", report)
+    assert keys(member) == ["bench/00000001"] and api(member).get("bench/00000001").text == "mine"
+
+
+@pytest.mark.extended
+def test_own_nodes_saturate_and_ignore_the_cluster_of_the_shell(member, monkeypatch):
+    monkeypatch.setenv("RAFTD_JOIN", member.cluster_address)
+    monkeypatch.setenv("RAFTCTL_ENDPOINTS", member.cluster_address)
+    monkeypatch.setenv("RAFTCTL_CA", "absent.pem")
+    status, output = load("--from=500000", "--steps=4", "--connections=3")
+    assert status == 0, output
+    results, _ = written()
+    assert [(sorted(step["loaded"]), sorted(step["checked"])) for step in results["steps"]] == 2 * [(NODES, NODES)]
+    assert results["saturation_per_second"] == max(step["puts_per_second"] for step in results["steps"])
+    assert results["sustained_per_second"] is None and "Saturates at" in output
+    assert member.status()["peers"] == []
+    assert_own_nodes_are_gone(output)
+
+
+@pytest.mark.extended
+def test_a_killed_leader_shows_as_a_gap():
+    status, output = load("--kill-leader", "--duration=5")
+    assert status == 0, output
+    results, report = written()
+    failover = results["failover"]
+    assert sorted([failover["killed"], *failover["loaded"]]) == sorted(failover["checked"]) == NODES
+    assert failover["leader_changes"] >= 1 and failover["missing"] == 0
+    assert charts(report)[-1] == "Failover" and f"longest gap: {failover['longest_gap_ms']:,.0f} ms" in report
+    assert_own_nodes_are_gone(output)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("signal", [SIGINT, SIGTERM, SIGHUP])
+def test_a_signal_leaves_no_keys(member, spawn, signal):
+    flags = [*SHORT, "--duration=600", "--endpoints", member.cluster_address]
+    script = spawn("env", "--default-signal", SCRIPT, *flags)
+    eventually("the load to begin", lambda: keys(member))
+    os.killpg(script.process.pid, signal)
+    assert script.wait() == 128 + signal, script.output
+    assert keys(member) == []
+    assert written()[0]["problems"] == ["Interrupted at 100 puts/s."] and "Verified" not in script.output
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("moment", ["pass --endpoints", "Killing the leader"])
+def test_control_c_leaves_no_process_and_no_data(spawn, moment):
+    script = spawn(SCRIPT, *SHORT, "--kill-leader", "--duration=5")
+    script.wait_for(moment)
+    os.killpg(script.process.pid, SIGINT)
+    assert script.wait() == 130, script.output
+    assert_own_nodes_are_gone(script.output)
+
+
+@pytest.mark.extended
+def test_a_full_cluster_fails_the_test_and_accepts_writes_again(started_cluster):
+    (node,) = started_cluster("--max-state-size=16MiB", *STEADY, count=1).nodes
+    status, output = load("--endpoints", node.cluster_address, "--value-size=500000", "--duration=200")
+    assert status == 1 and "became full" in output and "Saturates" not in output, output
+    assert "became full" in written()[1]
+    assert keys(node) == []
+    eventually("free space", lambda: api(node).put("document", "x" * 600_000).status == 201)
+
+
+@pytest.mark.extended
+def test_an_unverified_node_fails_the_test(steady_cluster):
+    leader, (down, _) = roles(steady_cluster)
+    down.kill()
+    status, output = load("--endpoints", leader.cluster_address)
+    assert status == 1 and "Verified" not in output, output
+    results, report = written()
+    assert re.search(f"Not verified: [^<]*{down.node_id}", report)
+    assert results["verified_writes"] == 0 and keys(leader) == []
+
+
+@pytest.mark.extended
+def test_a_secured_cluster_needs_the_variables_of_raftctl(programs, tmp_path, monkeypatch):
+    with secure_cluster(programs, tmp_path) as secure:
+        monkeypatch.setenv("RAFTCTL_CA", str(secure.authority.file))
+        status, output = load("--endpoints", secure.cluster.endpoints)
+        assert status != 0 and "token" in output, output
+        monkeypatch.setenv("RAFTCTL_TOKEN", secure.token)
+        status, output = load("--endpoints", secure.cluster.endpoints)
+        assert status == 0 and "on node1, node2, node3" in output, output
+        assert secure.token not in f"{output}{written()}"
+        assert keys(secure.cluster.wait_leader(), secure.token) == []
+
+
+@pytest.mark.extended
+def test_an_unreachable_cluster_gets_no_report(folder):
+    address = f"127.0.0.1:{free_ports(1)[0]}"
+    status, output = load("--endpoints", address)
+    assert status == 69 and list(folder.iterdir()) == [], output
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    "flags",
+    [
+        "--from=0",
+        "--from=6000000 --duration=2",
+        "--steps=0",
+        "--duration=0",
+        "--duration=soon",
+        "--connections=-1",
+        "--value-size=23",
+        "--endpoints=",
+        "--kill-leader --endpoints=127.0.0.1:0",
+        "--output-dir=/dev/null/results",
+    ],
+)
+def test_bad_arguments_are_named(folder, flags):
+    status, output = load(*flags.split())
+    assert status == 64 and re.match(r"[\w-]+", flags)[0] in output.splitlines()[-1], output
+    assert list(folder.iterdir()) == []
+
+
+@pytest.mark.extended
+def test_the_measuring_script_prints_its_table_and_the_guide_deletes_its_keys(programs, member, monkeypatch):
+    output = output_of(REPOSITORY / "scripts/measure/loadtest", *SHORT, "--endpoints", member.cluster_address)
+    head, row, conclusion = output.splitlines()[-3:]
+    assert head == "   offered/s    achieved/s     p50 ms     p99 ms   errors" and row.split()[0] == "100"
+    assert re.match("(not )?saturated at 100 puts a second", conclusion)
+
+    monkeypatch.setenv("PATH", str(programs.raftctl.parent), prepend=os.pathsep)
+    monkeypatch.setenv("RAFTCTL_ENDPOINTS", member.cluster_address)
+    *_, workload, cleanup = manual.blocks("docs/operations/load-testing.md")
+    for command in (cleanup, workload):
+        output_of("bash", "-c", command)
+        assert keys(member) == []

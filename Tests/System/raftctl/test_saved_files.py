@@ -1,0 +1,90 @@
+"""Configuration, token, PEM and transaction files as editors and Windows save them, and `raftd --check-config`."""
+
+import json
+import os
+
+import pytest
+from testbed.ports import free_ports
+from testbed.support.callers import api
+from testbed.support.commands import output_of, run
+from testbed.support.nodes import start
+from testbed.support.tokens import operator_token, require_tokens
+
+SAVED = {
+    "byte order mark": lambda text: text.encode("utf-8-sig"),
+    "UTF-16 with CRLF": lambda text: text.replace("\n", "\r\n").encode("utf-16"),
+    "UTF-16 without a mark": lambda text: text.encode("utf-16-be"),
+    "CR": lambda text: text.replace("\n", "\r").encode(),
+    "indented": lambda text: "".join(f"  {line} \n" for line in text.splitlines()).encode(),
+}
+
+
+@pytest.fixture
+def check(programs, tmp_path):
+    def run_check(*flags, **variables):
+        environment = os.environ | {"HOME": str(tmp_path)} | variables
+        return run(programs.raftd, "--check-config", *flags, cwd=tmp_path, env=environment)
+
+    return run_check
+
+
+@pytest.mark.parametrize("save", SAVED.values(), ids=SAVED)
+def test_configuration_and_pem_files(programs, check, tmp_path, save):
+    pem = tmp_path / "cluster.pem"
+    output_of(programs.raftctl, "cert", "new", pem)
+    pem.write_bytes(save(pem.read_text()))
+    settings = {"http-port": 1, "cluster-ca": "~/cluster.pem", "http-cert": "auto", "session-db-path": "~/dä"}
+    (tmp_path / "raftd.json").write_bytes(save(json.dumps(settings, indent=2, ensure_ascii=False)))
+    assert check("--config", "raftd.json") == (
+        0,
+        f"The configuration is valid. node1 would start empty in {tmp_path}/dä/sessions.\n",
+    )
+    assert not (tmp_path / "dä").exists()
+    output_of(programs.raftctl, "cert", "show", pem)
+
+
+def test_token_and_transaction_files(programs, member, tmp_path):
+    admin = require_tokens(member)
+    variables = {"RAFTCTL_TOKEN_FILE": "~/token\r", "RAFTCTL_ENDPOINTS": f'"{member.cluster_address}"\r'}
+    (tmp_path / "token").touch(0o600)
+    for name, save in SAVED.items():
+        text = json.dumps({"then": [{"put": {"key": "k", "value": f"{name} ä"}}]}, indent=2, ensure_ascii=False)
+        (tmp_path / "txn").write_bytes(save(text))
+        (tmp_path / "token").write_bytes(save(operator_token(member) + "\n"))
+        output_of(programs.raftctl, "txn", tmp_path / "txn", env=os.environ | variables | {"HOME": str(tmp_path)})
+        assert admin.get("k").text == f"{name} ä"
+        assert admin.ask("POST", "/v1/txn", save(text), {"Content-Type": "application/json"}).status == 200
+
+
+def test_the_check_rejects_what_a_start_would(check, tmp_path):
+    (tmp_path / "der").write_bytes(b"\x30\x82\x01\x00")
+    (tmp_path / "raftd.json").write_text('{"http-prot": 1}')
+    assert check("--config", "raftd.json").status == 78
+    status, output = check("--http-port", 1, "--cluster-ca", "der")
+    assert status == 1 and "DER" in output
+    ports = ["--http-port=7001", "--cluster-port=7001", "--cluster-host=127.0.0.1"]
+    for host in "127.0.0.1", "0.0.0.0":
+        status, output = check(*ports, f"--http-host={host}", "--insecure")
+        assert status == 64 and "both 7001" in output
+    assert check(*ports, "--http-host=127.0.0.2").status == 0
+
+
+def test_the_check_runs_beside_the_node(check, node):
+    status, output = check(*node.arguments[1:])
+    assert status == 0 and f"has its data in {node.directory}" in output
+    assert api(node).put("key", "value").status == 201
+
+
+def test_a_misspelled_variable_creates_no_store(programs, check, tmp_path):
+    flags = ["--http-port", *free_ports(1), "--session-db-path", tmp_path / "data"]
+    status, output = run(programs.raftd, *flags, env=os.environ | {"RAFTD_HTTP_CRET": "auto"})
+    assert status == 64 and "did you mean RAFTD_HTTP_CERT?" in output
+    assert not (tmp_path / "data").exists()
+    assert check(*flags, RAFTD_LOG_LEVL="info").status == 64
+
+
+def test_a_node_with_data_only_warns_of_a_misspelled_variable(node, monkeypatch):
+    node.stop()
+    monkeypatch.setenv("RAFTD_HTTP_CRET", "secret")
+    start(node)
+    assert "did you mean RAFTD_HTTP_CERT?" in node.logged and "secret" not in node.logged

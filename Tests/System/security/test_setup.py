@@ -1,0 +1,242 @@
+"""`raftctl setup` turns packaged nodes into a secured cluster, and `raftctl health --production` judges it."""
+
+import json
+import os
+import shutil
+import stat
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+from testbed.node import Node
+from testbed.ports import free_ports
+from testbed.programs import REPOSITORY, Programs
+from testbed.support.commands import output_of, run
+from testbed.support.nodes import PATIENCE
+from testbed.support.waiting import eventually, wait_logged
+
+
+@dataclass
+class Machine:
+    """The files of the Debian package, in a folder."""
+
+    programs: Programs
+    config: Path
+    node: Node
+
+    def raftctl(self, *words, function=output_of, **options):
+        variables = os.environ | {"RAFTCTL_NODE_CONFIG": str(self.config), "HOME": str(self.config.parent)}
+        return function(self.programs.raftctl, *words, env=variables, **options)
+
+    def files(self):
+        return {path: path.read_bytes() for path in self.config.parents[1].rglob("*") if path.is_file()}
+
+    def run_alone(self, *command):
+        """As after the installation."""
+        self.node.start()
+        eventually("a one-node cluster", lambda: self.node.is_ready)
+        if command:
+            self.raftctl(*command, f"--endpoints={self.node.cluster_address}")
+        assert self.node.stop() == 0
+
+
+@pytest.fixture
+def machines(programs, tmp_path, cleanup):
+    made = []
+    for name in "db1", "db2", "db3":
+        cluster_port, client_port = free_ports(2)
+        config, data = tmp_path / name / "etc/raftd.json", tmp_path / name / "data"
+        config.parent.mkdir(parents=True)
+        data.mkdir()
+        settings = json.loads((REPOSITORY / "deploy/debian/raftd.json").read_text())
+        settings |= {"node-id": name, "session-db-path": str(data), "cluster-port": cluster_port}
+        settings |= {"http-port": client_port, "advertise-addr": f"127.0.0.1:{cluster_port}", "replace-after": "1s"}
+        config.write_text(json.dumps(settings))
+        # These override the file, so nothing listens beyond loopback.
+        hosts = ["--cluster-host=127.0.0.1", "--http-host=127.0.0.1"]
+        command = [str(programs.raftd), f"--config={config}", *hosts, *PATIENCE]
+        node = Node(name, cluster_port, client_port, command, data, tmp_path / f"{name}.log")
+        cleanup.callback(lambda node=node: node.is_running and node.kill())
+        made.append(Machine(programs, config, node))
+    return made
+
+
+@pytest.fixture
+def setup(programs, tmp_path, machines):
+    """The arguments, which are the same on every machine."""
+    output_of(programs.raftctl, "cert", "new", tmp_path / "cluster.pem")
+    peers = ",".join(f"{each.node.node_id}@{each.node.cluster_address}" for each in machines)
+    return ["setup", f"--peers={peers}", f"--ca={tmp_path / 'cluster.pem'}"]
+
+
+def failed_checks(machine, *options):
+    status, output = machine.raftctl("health", "--production", "-o", "json", *options, function=run)
+    report = json.loads(output.splitlines()[-1])
+    assert (status == 0) == report["ready"]
+    assert all(check["ok"] or check["remedy"] for check in report["checks"])
+    # These depend on the machine's load.
+    return {check["check"] for check in report["checks"] if not check["ok"]} - {"health", "fsync", "round-trips"}
+
+
+@pytest.mark.extended
+def test_packaged_nodes_become_a_secured_cluster_that_heals(machines, setup, tmp_path, spawn):
+    first, second, third = machines
+    first.run_alone()
+    # A mistyped address is corrected by running the command again.
+    (unused,) = free_ports(1)
+    second.raftctl(*(word.replace(first.node.cluster_address, f"127.0.0.1:{unused}") for word in setup))
+    second.node.start()
+    wait_logged(second.node, " ready ")
+    second.node.stop()
+    for machine in machines:
+        assert ("before-setup" in machine.raftctl(*setup)) == (machine is first)
+        machine.node.start()
+    assert (first.node.data / "before-setup/FORMAT").exists()
+    assert stat.S_IMODE((first.config.parent / "cluster.pem").stat().st_mode) == 0o600
+    assert "KEY" not in (first.config.parent / "ca.pem").read_text()
+    first.raftctl("health", "--wait=2m", seconds=150)
+    gaps = {"backups", "continuous-backup", "verification"}
+    temporary = {"data-directory"} if "set --data-dir" in first.node.logged else set()
+    assert failed_checks(first) == {"tokens"} | gaps | temporary
+
+    second.raftctl("token", "create", "alice", "--admin")
+    third.raftctl("put", "greeting", "hello")
+    assert third.raftctl("get", "greeting", "--token-file=/dev/null", function=run).status == 77
+    repository = f"--repo={tmp_path / 'repository'}"
+    first.raftctl("backup", "--follow", "--every=1h", "--interval=1s", repository, function=spawn)
+    eventually("a backup", lambda: failed_checks(second, repository) == {"verification"} | temporary)
+    second.raftctl("verify", repository)
+    assert failed_checks(third, repository) == temporary
+    assert failed_checks(third) == {"verification"} | temporary
+
+    omitted = shutil.ignore_patterns("raftctl-*", "log")
+    copy = shutil.copytree(tmp_path / "repository", tmp_path / "copy", ignore=omitted)
+    third.raftctl("put", "later", "than the copy")
+    eventually("a missing log", lambda: failed_checks(third, f"--repo={copy}") == {"continuous-backup"} | temporary)
+    (copy / "log").symlink_to(tmp_path / "repository/log")
+    for snapshot in (copy / "snapshots").iterdir():
+        snapshot.write_bytes(snapshot.read_bytes()[:-1])
+    assert second.raftctl("verify", f"--repo={copy}", function=run).status == 1
+    assert failed_checks(third, f"--repo={copy}") == {"verification"} | temporary
+    shutil.rmtree(copy / "backups")
+    assert failed_checks(third, f"--repo={copy}") == gaps | temporary
+
+    # Each node accepts only its own operator token, and audits the others.
+    for machine in machines:
+        for command in ["members"], ["status", "-o", "json"], ["events"], ["transfer", machine.node.node_id]:
+            assert machine.raftctl(*command, function=run).status in (0, 1)
+    assert [each.node.node_id for each in machines if "token is unknown" in each.node.logged] == []
+
+    third.node.kill()
+    third.node.wipe()
+    # It starts before the node has an operator token.
+    waiting = third.raftctl("health", "--wait=2m", function=spawn)
+    third.node.start()
+    wait_logged(third.node, "joined cluster")
+    assert waiting.wait(150) == 0
+    first.raftctl("health", "--wait=2m", seconds=150)
+    assert third.raftctl("get", "greeting", "--stale").strip() == "hello"
+    third.node.stop()
+    assert "has data" in third.raftctl(*setup, function=run).output
+
+
+def test_a_rejected_setup_changes_nothing(programs, machines, setup, tmp_path):
+    used, running, other = machines
+    used.run_alone("put", "key", "value")
+    running.node.start()
+    eventually("a one-node cluster", lambda: running.node.is_ready)
+    status, output = running.raftctl(*setup, function=run)
+    assert status == 1 and "systemctl stop raftd" in output
+    running.node.stop()
+    output_of(programs.raftctl, "cert", "new", running.config.parent / "cluster.pem")
+    (other.config.parent / "backup.env").write_bytes(b"\xff\xfeR")
+    for machine, options, reason in [
+        (used, [], "has data"),
+        (running, [], "holds another CA"),
+        (other, ["--repo=s3:bucket"], "backup.env"),
+        (other, ["--repo=s3:a'b"], "cannot contain"),
+        (other, ["--peers=db1@a,db2@b"], "does not list this node"),
+        (other, ["--peers=db3@a,db2@A"], "twice"),
+        (other, ["--peers=db3@a,b"], "is not id@host"),
+        (other, [f"--peers=db3@a:{other.node.client_port},db2@b"], "client port"),
+        (other, [f"--ca={tmp_path / 'absent'}"], "cannot open"),
+    ]:
+        before = machine.files()
+        status, output = machine.raftctl(*setup, *options, function=run)
+        assert status in (1, 64) and reason in output
+        assert machine.files() == before
+
+
+def test_setup_is_repeatable_and_keeps_other_settings(programs, machines, setup):
+    machine = machines[0]
+    machine.node.directory.mkdir()
+    settings = json.loads(machine.config.read_text()) | {"log-format": "json", "http-host": "127.0.0.2"}
+    machine.config.write_text(json.dumps(settings, indent=1), encoding="utf-8-sig", newline="\r\n")
+    environment = machine.config.parent / "backup.env"
+    environment.write_text("#RAFTCTL_REPO=example\nexport RAFTCTL_REPO=old\nBACKUP_EVERY=2h", "utf-16", newline="\r\n")
+    environment.chmod(0o640)
+    options = ["--peers= db1@10.0.0.1, db2@[fd00::2]:7002,db3@db3.example,", "--repo=s3:bucket/a b#c"]
+    machine.raftctl(*setup, *options)
+    files = machine.files()
+    machine.raftctl(*setup, *options)
+    assert machine.files() == files
+
+    port = machine.node.cluster_port
+    expected = {"log-format": "json", "http-host": "127.0.0.2", "cluster-host": "0.0.0.0", "replace-after": "1s"}
+    expected["peers"] = [f"db1@10.0.0.1:{port}", "db2@[fd00::2]:7002", f"db3@db3.example:{port}"]
+    assert json.loads(machine.config.read_text()).items() >= expected.items()
+    assert "is valid" in output_of(programs.raftd, "--config", machine.config, "--check-config")
+    assert environment.read_text() == "#RAFTCTL_REPO=example\nBACKUP_EVERY=2h\nRAFTCTL_REPO='s3:bucket/a b#c'\n"
+    assert stat.S_IMODE(environment.stat().st_mode) == 0o640
+
+
+def test_a_linked_configuration_stays_a_link(machines, setup, tmp_path):
+    config, target = machines[0].config, tmp_path / "managed.json"
+    config.rename(target)
+    config.symlink_to(target)
+    machines[0].raftctl(*setup)
+    assert config.is_symlink() and json.loads(target.read_text())["auto-join"]
+
+
+@pytest.mark.root
+def test_a_mounted_configuration_is_rejected_before_any_change(programs, machines, setup):
+    config, before = machines[0].config, machines[0].files()
+    command = [programs.raftctl, *setup, f"--config={config}"]
+    status, output = run("unshare", "--mount", "sh", "-ec", 'mount --bind "$0" "$0"; exec "$@"', config, *command)
+    assert status == 1 and "is a mount point" in output
+    assert machines[0].files() == before
+
+
+@pytest.mark.root
+def test_a_node_listens_on_ipv6_if_the_members_have_no_other_addresses(programs, machines, setup, tmp_path):
+    hosts, config = tmp_path / "hosts", machines[0].config
+    hosts.write_text("127.0.1.1 db1\nfd00::2 db2\n")
+    (tmp_path / "nsswitch.conf").write_text("hosts: files\n")
+    mounts = 'for file in hosts nsswitch.conf; do mount --bind "$0/$file" /etc/$file; done; exec "$@"'
+    command = [programs.raftctl, *setup, "--peers=db1@db1,db2@db2", f"--config={config}"]
+    output_of("unshare", "--mount", "--net", "sh", "-ec", mounts, tmp_path, *command)
+    assert json.loads(config.read_text()).items() >= {"cluster-host": "::", "http-host": "::"}.items()
+
+
+@pytest.mark.root
+def test_the_record_of_a_verification_belongs_to_the_owner_of_the_repository(programs, member, tmp_path):
+    repository = tmp_path / "repository"
+    output_of(programs.raftctl, "backup", f"--repo={repository}", f"--endpoints={member.cluster_address}")
+    os.chown(repository, 65534, 65534)
+    output_of(programs.raftctl, "verify", f"--repo={repository}")
+    (record,) = (repository / "verifications").iterdir()
+    assert record.stat().st_uid == record.parent.stat().st_uid == 65534
+
+
+def test_a_named_configuration_must_be_valid(machines):
+    machines[0].config.write_text("{")
+    status, output = machines[0].raftctl("get", "key", function=run)
+    assert status == 1 and f"{machines[0].config} is not JSON" in output
+
+
+def test_a_default_node_is_not_ready_for_production(programs, member):
+    status, output = run(programs.raftctl, "health", "--production", f"--endpoints={member.cluster_address}")
+    assert status == 1 and output.startswith("NOT READY for production")
+    failed = {line.split()[1] for line in output.splitlines() if line.startswith("FAIL")}
+    assert failed >= {"voters", "cluster-tls", "client-tls", "tokens", "rejoining", "replacement", "backups"}
+    assert not failed & {"versions", "limits", "clocks", "round-trips"}

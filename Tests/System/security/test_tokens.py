@@ -1,0 +1,70 @@
+"""Which texts are tokens, and which only look like one."""
+
+from testbed.support.callers import api, refusal
+from testbed.support.tokens import Token, new_caller, operator_token
+from testbed.support.waiting import eventually
+
+
+def list_keys(client, headers=None):
+    return client.ask("GET", "/v1/kv", headers=headers)
+
+
+def test_only_the_whole_token_counts(admin, stranger):
+    """Consul CVE-2019-8336, rqlite #1488. Neither a word nor what the cluster keeps is a token."""
+    token = Token()
+    assert token.create("reader", admin, read=["kv/*"]).status == 201
+    for scheme in ["Bearer", "bearer"]:
+        assert list_keys(stranger, {"Authorization": f"{scheme} {token.text}"}).status == 200
+    wrong = ["", "null", "<hidden>", "anonymous", "operator"]
+    wrong += [token.id, f"raftd_{token.id}", token.digest, f"raftd_{token.id}_{token.digest[:32]}"]
+    wrong += [token.text.upper(), f"{token.text}0", f"{token.text}, x"]
+    for line in ["", "Bearer", f"Basic {token.text}", token.text, *(f"Bearer {text}" for text in wrong)]:
+        answer = list_keys(stranger, {"Authorization": line})
+        assert refusal(answer) == (401, "unauthorized"), line
+        assert answer.headers["www-authenticate"] == 'Bearer realm="raftd", error="invalid_token"', line
+
+
+def test_a_token_stands_once_and_in_its_header(admin, stranger):
+    """Consul CVE-2024-10005 and CVE-2024-10006."""
+    token = admin.access.token
+    twice = {"Authorization": f"Bearer {token}", "authorization": f"Bearer {token}"}
+    assert list_keys(stranger, twice).status in (400, 401)
+    assert stranger.ask("GET", f"/v1/kv?access_token={token}").status == 401
+    assert list_keys(stranger, {"Cookie": f"token={token}"}).status == 401
+
+
+def test_no_header_says_who_somebody_is(stranger):
+    """Nats CVE-2026-33246 and CVE-2026-33223."""
+    for name in ["X-Forwarded-User", "X-Remote-User", "X-Raftd-Token", "X-Raftd-Caller", "X-Consul-Token", "From"]:
+        assert list_keys(stranger, {name: "administrator"}).status == 401, name
+    local = {"X-Forwarded-For": "127.0.0.1", "X-Real-IP": "127.0.0.1", "Forwarded": "for=127.0.0.1"}
+    assert list_keys(stranger, local).status == 401
+
+
+def test_a_token_expires_without_a_write(admin):
+    """Nats CVE-2020-26892. Nothing is written meanwhile, so no entry tells the time."""
+    # On a busy machine a token may expire before its first use.
+    guests = (new_caller(admin, f"guest{ttl}", read=["kv/*"], expires_in=ttl) for ttl in (3, 30))
+    guest = next(guest for guest in guests if list_keys(guest).status == 200)
+    eventually("the token to expire", lambda: list_keys(guest).status == 401)
+
+
+def test_the_first_token_takes_the_one_in_the_data_directory(node):
+    """Consul lets whoever is first make the first token."""
+    first = Token()
+    assert first.create("mine", api(node), admin=True).status == 403
+    assert api(node).put("key", "value").status == 201
+    assert first.create("mine", api(node, operator_token(node)), admin=True).status == 201
+    assert api(node).put("key", "value").status == 401
+    assert api(node, first.text).get("key").text == "value"
+
+
+def test_a_cluster_without_tokens_stays_closed_until_it_is_opened(node, admin, stranger):
+    assert admin.ask("DELETE", "/v1/tokens/administrator").json()["deleted"] is True
+    assert list_keys(stranger).status == 401
+    assert list_keys(admin).status == 401
+    operator = api(node, operator_token(node))
+    listed = operator.ask("GET", "/v1/tokens").json()
+    assert listed["closed"] is True and listed["tokens"] == []
+    assert operator.ask("DELETE", "/v1/tokens?confirm=open").status == 200
+    assert list_keys(stranger).status == 200

@@ -1,0 +1,1 @@
+"""Snapshots, and damaged, slow and full disks."""

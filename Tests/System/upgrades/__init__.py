@@ -1,0 +1,1 @@
+"""Upgrades, rollbacks and released data."""

@@ -1,0 +1,34 @@
+"""A fixed part of the simulation and of the crash points."""
+
+import pytest
+from testbed.programs import find_simulator
+from testbed.support.commands import output_of, run
+
+extended = pytest.mark.extended
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [
+        # The seeds that catch the mutants.
+        ("run --faults --nodes 3-5 --seed 1 --runs 15", 0),
+        pytest.param("run --faults --nodes 5 --seed 1 --runs 30", 0, marks=extended),
+        ("crash-points --short --workload contents", 0),
+        pytest.param("crash-points --short", 0, marks=extended),
+        # A simulation that passes without fsync proves nothing.
+        pytest.param("run --faults --only crash --seed 1 --runs 10 --without-sync", 1, marks=extended),
+        pytest.param("crash-loop --crashes 200 --seed 1 --without-sync", 1, marks=extended),
+    ],
+)
+def test_raftsim(command, status):
+    outcome = run(find_simulator(), *command.split(), seconds=1800)
+    assert outcome.status == status, outcome.output
+
+
+@extended
+def test_one_seed_goes_the_same_way_in_two_processes():
+    """Hashed collections are seeded anew in each process: an order that leaks from one shows here."""
+    command = [find_simulator(), "run", "--faults", "--nodes", 5, "--seed", 4242, "--runs", 1, "--log"]
+    first, second = (output_of(*command, seconds=900) for _ in range(2))
+    assert "trace " in first
+    assert first.split("\n") == second.split("\n")

@@ -1,0 +1,96 @@
+"""Usage: scripts/lib/sync_client.py [--check]
+
+Makes the Python client for programs without asyncio of the one with it: clients/python/src/raftd/_sync of _async. With
+--check it only tells whether that was forgotten; exit status 1 then. The first run installs unasync under .build.
+"""
+
+import re
+import subprocess
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from testbed.programs import REPOSITORY
+from testbed.running import Arguments, run
+
+CLIENT = REPOSITORY / "clients" / "python" / "src" / "raftd"
+FILES = [
+    "binding.py",
+    "client.py",
+    "connections.py",
+    "follower.py",
+    "heaps.py",
+    "logs.py",
+    "replies.py",
+    "reply.py",
+    "reply_events.py",
+    "reply_log.py",
+    "session.py",
+    "staging.py",
+    "streams.py",
+    "tls.py",
+    "transport.py",
+    "watch.py",
+    "writer.py",
+]
+"""The others differ by nature, and are written twice."""
+
+NAMES = {
+    "AbstractAsyncContextManager": "AbstractContextManager",
+    "AsyncClient": "Client",
+    "AsyncFollower": "Follower",
+    "AsyncHeap": "Heap",
+    "AsyncHeaps": "Heaps",
+    "AsyncReplies": "Replies",
+    "AsyncReply": "Reply",
+    "AsyncSession": "Session",
+    "AsyncTransport": "Transport",
+    "AsyncWatch": "Watch",
+    "AsyncWriter": "Writer",
+    "LoopDeadline": "Deadline",
+    "aclose": "close",
+    "anext": "next",
+    "asyncio": "time",
+}
+HEAD = "# Made of ../_async/{name} by scripts/lib/sync_client.py: edit that.\n\n"
+
+
+def main() -> int:
+    parser = Arguments(__doc__)
+    parser.add_argument("--check", action="store_true", help="change nothing")
+    options = parser.parse_args()
+    is_old = False
+    for name in FILES:
+        made, present = converted(CLIENT / "_async" / name), CLIENT / "_sync" / name
+        if present.exists() and present.read_text() == made:
+            continue
+        is_old = True
+        if options.check:
+            print(f"{present.relative_to(REPOSITORY)} is out of date: run scripts/fix")
+        else:
+            present.write_text(made)
+    return 1 if options.check and is_old else 0
+
+
+def converted(file: Path) -> str:
+    from unasync import Rule, unasync_files
+
+    with TemporaryDirectory() as folder:
+        source = Path(folder, "_async", file.name)
+        source.parent.mkdir()
+        # The one type that has no counterpart.
+        source.write_text(re.sub(r"Awaitable\[(\w+)]", r"\1", file.read_text()).replace("Awaitable, ", ""))
+        unasync_files([str(source)], [Rule("/_async/", "/_sync/", NAMES)])
+        target = Path(folder, "_sync", file.name)
+        target.write_text(HEAD.format(name=file.name) + target.read_text())
+        ruff = REPOSITORY / "scripts" / "lib" / "ruff"
+        configuration = ["--config", str(REPOSITORY / "ruff.toml")]
+        subprocess.run(
+            [ruff, "check", "--quiet", "--select", "I,UP", "--fix", "--unsafe-fixes", *configuration, target],
+            check=True,
+        )
+        subprocess.run([ruff, "format", "--quiet", *configuration, target], check=True)
+        return target.read_text()
+
+
+if __name__ == "__main__":
+    run(main)
