@@ -1,11 +1,9 @@
 """Three nodes store ten times their state limit under faults. Run with -s to see the progress."""
 
-import os
 import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from random import randrange
 
 import pytest
 from testbed.archive import ARCHIVED, RESIDENT, gauge, longest_turn, packs
@@ -139,13 +137,11 @@ class Trial:
     ("shape", "count", "flags"),
     [
         pytest.param(Shape(100, 2000, connections=4), 420, SMALL, id="small", marks=pytest.mark.extended),
-        pytest.param(TRANSCRIPT, 2500, FULL, id="transcripts", marks=pytest.mark.nightly),
-        pytest.param(CHAT, 250_000, FULL, id="chats", marks=pytest.mark.nightly),
+        pytest.param(TRANSCRIPT, 2500, FULL, id="transcripts", marks=pytest.mark.nightly(job="archive")),
+        pytest.param(CHAT, 250_000, FULL, id="chats", marks=pytest.mark.nightly(job="archive")),
     ],
 )
-def test_every_conversation_reads_back_equal(programs, raftctl, tmp_path, cleanup, shape, count, flags):
-    seed = int(os.environ.get("RAFTD_TEST_SEED") or randrange(1_000_000))
-    print(f"RAFTD_TEST_SEED={seed}")
+def test_every_conversation_reads_back_equal(programs, raftctl, tmp_path, cleanup, seed, shape, count, flags):
     # Only the debug level logs slow turns.
     cluster = Cluster.on_free_ports(programs, tmp_path, [*flags, "--log-level=debug"])
     trial = Trial(cluster, BulkConversations("log", shape, seed), raftctl)

@@ -1,14 +1,12 @@
-"""raftctl in the test's folder, and backups that are made once for all tests."""
+"""Backups that are made once for all tests."""
 
 import shutil
-from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 from testbed.cluster import Cluster
 from testbed.support.backups import Raftctl, write
-from testbed.support.bucket import Bucket
 from testbed.support.heaps import noise
 from testbed.support.nodes import PATIENCE
 
@@ -23,21 +21,10 @@ class Saved:
 
 
 @pytest.fixture
-def raftctl(programs, tmp_path):
-    return Raftctl(programs, tmp_path)
-
-
-@pytest.fixture
 def source(raftctl, member):
     """A cluster of one, which `raftctl` is connected to."""
     raftctl.connect(member)
     return member
-
-
-@pytest.fixture
-def spare(new_cluster):
-    """A node without data that is not started."""
-    return new_cluster("--peers", "", count=1).nodes[0]
 
 
 @pytest.fixture(scope="session")
@@ -68,11 +55,3 @@ def saved(originals, tmp_path):
 def location(request, tmp_path):
     """The folder `repo`, directly and through rclone."""
     return f"{':local:' if request.param == 'rclone' else ''}{tmp_path}/repo"
-
-
-@pytest.fixture
-def bucket(raftctl, cleanup, tmp_path):
-    """Serves the folder `repo` through S3, as the default repository of `raftctl`."""
-    bucket = cleanup.enter_context(closing(Bucket(tmp_path)))
-    raftctl.environment |= bucket.environment | {"RAFTCTL_REPO": "s3:bucket/repo", "RCLONE_LOW_LEVEL_RETRIES": "1"}
-    return bucket

@@ -1,9 +1,8 @@
 """Backup, prune, verify and restore through a bucket with random faults.
 
-BACKUP_SEED repeats the commands and faults of a run. The order of concurrent requests may still differ.
+RAFTD_TEST_SEED repeats the commands and faults of a nightly run. The order of concurrent requests may still differ.
 """
 
-import os
 import random
 import shutil
 
@@ -99,12 +98,10 @@ class Trial:
 
 
 @pytest.mark.parametrize(
-    "rounds", [pytest.param(3, marks=pytest.mark.extended), pytest.param(100, marks=pytest.mark.nightly)]
+    "rounds", [pytest.param(3, marks=pytest.mark.extended), pytest.param(100, marks=pytest.mark.nightly(job="backups"))]
 )
-def test_commands_end_and_damage_nothing_and_succeed_only_with_complete_results(raftctl, source, bucket, rounds):
-    seed = int(os.environ.get("BACKUP_SEED", 1 if rounds < 10 else random.randrange(2**32)))
-    print(f"BACKUP_SEED={seed}")
-    trial = Trial(raftctl, source, bucket, seed)
+def test_commands_end_and_damage_nothing_and_succeed_only_with_complete_results(raftctl, source, bucket, seed, rounds):
+    trial = Trial(raftctl, source, bucket, 1 if rounds < 10 else seed)
     trial.back_up_directly()
     for _ in range(rounds):
         # So that the prune has work even if the backup fails.

@@ -1,13 +1,12 @@
 """`raftctl heap put` stores exactly the bytes of its source, or fails."""
 
 import os
-import random
-from contextlib import closing
+import time
 
 import pytest
+from testbed.proxy import Fault, Proxy
 from testbed.support.commands import run
 from testbed.support.heaps import MIB, expect, get, noise, store
-from testbed.support.proxy import Proxy
 
 SOURCES = {
     "file": '"$0" "$@" in',
@@ -16,12 +15,18 @@ SOURCES = {
     "pipe": 'cat in | "$0" "$@"',
     "pipe by name": 'cat in | "$0" "$@" /dev/stdin',
 }
+FAULTS = {
+    "refuse": lambda _: Fault("refuse"),
+    "cut": lambda offset: Fault("cut", offset),
+    "stall": lambda offset: Fault(lambda: time.sleep(0.1), offset),
+    "lose the response": lambda _: Fault("cut", 0, "response"),
+}
 
 
 @pytest.fixture
 def upload(programs, member, tmp_path, cleanup):
     def through_proxy(on_upload):
-        proxy = cleanup.enter_context(closing(Proxy(member, on_upload)))
+        proxy = cleanup.enter_context(Proxy(member.client_port, on_upload=on_upload, hides_target=True))
         return lambda source, heap: run(
             "sh",
             "-c",
@@ -39,17 +44,14 @@ def upload(programs, member, tmp_path, cleanup):
 
 
 @pytest.mark.extended
-def test_every_source_through_a_faulty_proxy(upload, member, tmp_path):
-    seed = int(os.environ.get("RAFTD_TEST_SEED", random.randrange(1 << 32)))
-    print(f"seed {seed}")
-    chance, faults = random.Random(seed), []
-    put = upload(lambda: faults.pop() if faults else (None, None))
+def test_every_source_through_a_faulty_proxy(upload, member, tmp_path, random):
+    faults = []
+    put = upload(lambda: faults.pop() if faults else None)
     for source in SOURCES:
-        for number, fault in enumerate(["refuse", "cut", "stall", "lose the response"]):
-            data, heap = noise(chance.random(), chance.randrange(2000, 3 * MIB)), f"{source}{number}".replace(" ", "-")
+        for number, fault in enumerate(FAULTS):
+            data, heap = noise(random.random(), random.randrange(2000, 3 * MIB)), f"{source}{number}".replace(" ", "-")
             (tmp_path / "in").write_bytes(data)
-            offsets = [0 if fault == "refuse" else chance.randrange(len(data) - 1000) for _ in range(2)]
-            faults[:] = [(offset, "cut" if fault == "refuse" else fault) for offset in offsets]
+            faults[:] = [FAULTS[fault](chance.randrange(len(data) - 1000)) for _ in range(2)]
             status, output = put(source, heap)
             assert len(faults) < 2, "the upload bypassed the proxy"
             assert status == 0 or (source.startswith("pipe") and fault != "stall"), output
@@ -87,19 +89,19 @@ def test_a_file_that_changes_is_not_stored(upload, member, tmp_path, change):
     before, path = store(member, "h", b"before"), tmp_path / "in"
     path.write_bytes(bytes(24 * MIB))
     os.utime(path, (0, 0))
-    status, output = upload(lambda: (MIB, lambda: change(path)))("file", "h")
+    status, output = upload(lambda: Fault(lambda: change(path), MIB))("file", "h")
     assert status == 1 and "changed during the upload" in output, output
     expect(member, "h", before)
 
 
 def test_a_file_that_only_grows_is_stored_as_it_was(upload, member, tmp_path):
     (tmp_path / "in").write_bytes(bytes(24 * MIB))
-    assert upload(lambda: (MIB, lambda: grow(tmp_path / "in")))("file", "h").status == 0
+    assert upload(lambda: Fault(lambda: grow(tmp_path / "in"), MIB))("file", "h").status == 0
     expect(member, "h", bytes(24 * MIB))
 
 
 def test_a_file_that_is_replaced_by_a_rename_is_stored_as_it_was(upload, member, tmp_path):
     (tmp_path / "in").write_bytes(bytes(24 * MIB))
     (tmp_path / "next").write_bytes(b"next")
-    assert upload(lambda: (MIB, lambda: (tmp_path / "next").rename(tmp_path / "in")))("file", "h").status == 0
+    assert upload(lambda: Fault(lambda: (tmp_path / "next").rename(tmp_path / "in"), MIB))("file", "h").status == 0
     expect(member, "h", bytes(24 * MIB))

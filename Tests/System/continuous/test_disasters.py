@@ -15,7 +15,7 @@ from testbed.s3 import S3Server
 from testbed.support.backups import files
 from testbed.support.commands import output_of
 from testbed.support.conda import require_conda
-from testbed.support.continuous import Data, seeded_random, wait_restorable
+from testbed.support.continuous import Data, wait_restorable
 from testbed.support.exports import encoded, log
 from testbed.support.tokens import new_caller, require_tokens
 from testbed.support.waiting import eventually
@@ -43,9 +43,8 @@ class NumberedLoad(PacedLoad):
         return response
 
 
-@pytest.mark.nightly
-def test_the_loss_of_all_machines_loses_only_seconds(raftctl, cluster, cleanup, tmp_path):
-    chance = seeded_random()
+@pytest.mark.nightly(job="continuous")
+def test_the_loss_of_all_machines_loses_only_seconds(raftctl, cluster, cleanup, tmp_path, random):
     require_conda("minio", [os.environ.get("MINIO_BINARY") or "minio"], ["minio-server"])
     server = cleanup.enter_context(S3Server(tmp_path / "s3", "minio"))
     raftctl.environment |= server.remote | {
@@ -63,7 +62,7 @@ def test_the_loss_of_all_machines_loses_only_seconds(raftctl, cluster, cleanup, 
     load.start()
     with ExitStack() as stack:
         stack.callback(load.stop)
-        count = chance.randint(40 * RATE, 50 * RATE)
+        count = random.randint(40 * RATE, 50 * RATE)
         eventually(f"{count} writes", lambda: len(load.acknowledged) >= count, 600)
         shipper.close()
         for node in cluster.nodes:
@@ -92,25 +91,25 @@ def runbook_step(command):
 class Users:
     """They continue random chats. `messages` has what each chat was given."""
 
-    def __init__(self, connection, messages, names, chance):
+    def __init__(self, connection, messages, names, random):
         self.connection = connection
         self.messages = messages
         self.names = names
-        self.chance = chance
+        self.random = random
         self.count = 0
 
     def step(self):
-        name = self.chance.choice(self.names)
+        name = self.random.choice(self.names)
         self.count += 1
         self.connection.send("POST", f"/v1/sessions/{name.replace('/', '%2F')}", {"append": [{"data": self.count}]})
         self.messages[name].append(self.count)
 
 
 @pytest.mark.parametrize(
-    "count", [pytest.param(200, marks=pytest.mark.extended), pytest.param(5000, marks=pytest.mark.nightly)]
+    "count",
+    [pytest.param(200, marks=pytest.mark.extended), pytest.param(5000, marks=pytest.mark.nightly(job="continuous"))],
 )
-def test_the_runbook_brings_back_deleted_chats(raftctl, started_cluster, tmp_path, count):
-    chance = seeded_random()
+def test_the_runbook_brings_back_deleted_chats(raftctl, started_cluster, tmp_path, count, random):
     cluster = started_cluster("--archive-after=0", count=3 if count > 1000 else 1)
     leader = cluster.wait_leader()
     admin = require_tokens(leader)
@@ -133,7 +132,7 @@ def test_the_runbook_brings_back_deleted_chats(raftctl, started_cluster, tmp_pat
     # The runbook's examples name these.
     rewritten, deleted_before, deleted_after = "chats/acme/3", "chats/acme/17", "chats/acme/42"
     others = [f"chats/acme/{number}" for number in range(100, 100 + count + count // 20)]
-    chance.shuffle(others)
+    random.shuffle(others)
     unwanted = count // 20
     before, after, active = (
         [deleted_before, *others[:unwanted]],
@@ -142,7 +141,7 @@ def test_the_runbook_brings_back_deleted_chats(raftctl, started_cluster, tmp_pat
     )
     bystanders = [f"chats/other/{number}" for number in range(20)]
     names = [rewritten, deleted_before, deleted_after, *others, *bystanders]
-    messages = {name: [f"{name} {chance.randbytes(200).hex()}" for _ in range(chance.randint(3, 9))] for name in names}
+    messages = {name: [f"{name} {random.randbytes(200).hex()}" for _ in range(random.randint(3, 9))] for name in names}
 
     # Half of the chats are in the backup, and half only in the log.
     for half in (names[::2], names[1::2]):
@@ -153,7 +152,7 @@ def test_the_runbook_brings_back_deleted_chats(raftctl, started_cluster, tmp_pat
             wait_restorable(leader)
     assert archived > 0.9 * sum(len(message) for chat in messages.values() for message in chat)
 
-    users = Users(Connection(cluster.nodes, admin.access), messages, active + bystanders, chance)
+    users = Users(Connection(cluster.nodes, admin.access), messages, active + bystanders, random)
     with repeating(users.step):
         for name in before:
             delete(name)

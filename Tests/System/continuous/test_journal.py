@@ -17,7 +17,6 @@ from testbed.support.continuous import (
     contents,
     last_restorable,
     rfc3339,
-    seeded_random,
     segments,
     wait_restorable,
 )
@@ -32,12 +31,12 @@ WRITERS = 3
 
 
 class Trial:
-    def __init__(self, raftctl, cluster, bucket):
+    def __init__(self, raftctl, cluster, bucket, random):
         self.raftctl = raftctl
         self.cluster = cluster
         self.bucket = bucket
         """None for a healthy store."""
-        self.chance = seeded_random()
+        self.random = random
         self.journal = Journal()
         self.outcomes = Counter()
         raftctl.connect(*cluster.nodes)
@@ -51,12 +50,12 @@ class Trial:
     def write(self, rounds):
         """Each round has every fault once."""
         nodes = self.cluster.nodes
-        writers = [Writer(nodes, f"w{number}", self.journal, self.chance.random()) for number in range(WRITERS)]
+        writers = [Writer(nodes, f"w{number}", self.journal, self.random.random()) for number in range(WRITERS)]
         faults = [self.kill_leader, self.kill_shipper, self.purge] + ([self.disturb_store] if self.bucket else [])
         with repeating(*(writer.step for writer in writers), pause=0.05):
             for number in range(rounds):
-                for fault in self.chance.sample(faults, len(faults)):
-                    self.wait_for_writes(self.chance.randint(20, 80))
+                for fault in self.random.sample(faults, len(faults)):
+                    self.wait_for_writes(self.random.randint(20, 80))
                     fault()
                 if self.bucket and number % 4 == 3:
                     # Past the bucket, so that it succeeds.
@@ -84,8 +83,8 @@ class Trial:
 
     def kill_shipper(self):
         """The one that is left takes over, unless the new one is faster."""
-        self.shippers.pop(self.chance.randrange(2)).close()
-        self.wait_for_writes(self.chance.choice([1, 20, 150]))
+        self.shippers.pop(self.random.randrange(2)).close()
+        self.wait_for_writes(self.random.choice([1, 20, 150]))
         self.shippers.append(self.follow())
 
     def purge(self):
@@ -94,8 +93,8 @@ class Trial:
             client.request("POST", "/v1/purge")
 
     def disturb_store(self):
-        rate = self.chance.choice([0.02, 0.1, 0.3])
-        plan = iter([self.chance.choice(FAULTS) if self.chance.random() < rate else None for _ in range(200)])
+        rate = self.random.choice([0.02, 0.1, 0.3])
+        plan = iter([self.random.choice(FAULTS) if self.random.random() < rate else None for _ in range(200)])
 
         def fault(request):
             found = next(plan, None)
@@ -116,10 +115,10 @@ class Trial:
 
     def random_moment(self):
         """The option, and the revisions that it may select."""
-        if self.chance.random() < 0.5:
-            revision = self.chance.randint(self.first, self.journal.last_revision)
+        if self.random.random() < 0.5:
+            revision = self.random.randint(self.first, self.journal.last_revision)
             return ["--revision", revision], [revision]
-        moment = round(self.chance.uniform(self.journal.writes[0].acknowledged, self.journal.writes[-1].sent), 3)
+        moment = round(self.random.uniform(self.journal.writes[0].acknowledged, self.journal.writes[-1].sent), 3)
         return ["--at", rfc3339(moment)], self.journal.revisions_at(moment)
 
     def check_export(self, words, revisions):
@@ -131,7 +130,7 @@ class Trial:
             result = self.raftctl("export", "--from=repo", *words)
         logs_and_keys, heaps = self.expected(result, revisions)
         assert contents(result) == logs_and_keys, words
-        for name in self.chance.sample(sorted(heaps), min(1, len(heaps))):
+        for name in self.random.sample(sorted(heaps), min(1, len(heaps))):
             result = self.raftctl("export", "--from=repo", "--heap", name, *words, status=None)
             assert self.is_gap(result, words) or result.data == heaps[name], (name, words)
 
@@ -169,13 +168,13 @@ class Trial:
     "store, rounds, moments",
     [
         pytest.param("healthy", 1, 10, marks=pytest.mark.extended),
-        pytest.param("healthy", 10, 100, marks=pytest.mark.nightly),
-        pytest.param("failing", 10, 100, marks=[pytest.mark.nightly, pytest.mark.debian("rclone")]),
+        pytest.param("healthy", 10, 100, marks=pytest.mark.nightly(job="continuous")),
+        pytest.param("failing", 10, 100, marks=[pytest.mark.nightly(job="continuous"), pytest.mark.debian("rclone")]),
     ],
 )
-def test_restores_equal_the_journal(raftctl, started_cluster, request, store, rounds, moments):
+def test_restores_equal_the_journal(raftctl, started_cluster, request, store, rounds, moments, random):
     cluster = started_cluster("--archive-after=0", "--sweep-interval=2000")
-    trial = Trial(raftctl, cluster, request.getfixturevalue("bucket") if store == "failing" else None)
+    trial = Trial(raftctl, cluster, request.getfixturevalue("bucket") if store == "failing" else None, random)
     trial.write(rounds)
 
     node = cluster.nodes[0]

@@ -190,7 +190,7 @@ def test_a_backup_file_continues_with_the_log_of_the_cluster(raftctl, data, node
     last_restorable(raftctl("export", "--from=file", "--live", "--revision", revision + 1000, status=1).errors)
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(job="continuous")
 def test_a_file_from_curl_is_never_replayed_to_a_wrong_state(raftctl, data, node):
     # The file omits the record of continuous backup, which older releases cannot read.
     raftctl.follow()

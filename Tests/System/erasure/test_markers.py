@@ -58,7 +58,8 @@ def check_each_report(nodes):
 
 
 @pytest.mark.parametrize(
-    "moment", [pytest.param("early", marks=pytest.mark.extended), pytest.param("late", marks=pytest.mark.nightly)]
+    "moment",
+    [pytest.param("early", marks=pytest.mark.extended), pytest.param("late", marks=pytest.mark.nightly(job="erasure"))],
 )
 def test_a_purge_erases_every_marker(started_cluster, raftctl, cleanup, connect, moment):
     """Early: the leader dies before it logs the purge. Late: after that, and the follower returns last."""

@@ -1,6 +1,5 @@
 """Repeated and overlapping Lock and Campaign calls with one lease never cost the holder its lock."""
 
-import random
 import signal
 import time
 from base64 import b64decode
@@ -18,13 +17,6 @@ NO_SPACE = (8, "etcdserver: mvcc: database space exceeded")
 DEADLINE_EXCEEDED = (4, "context deadline exceeded")
 
 both_methods = pytest.mark.parametrize("method", [LOCK, CAMPAIGN], ids=["lock", "campaign"])
-
-
-@pytest.fixture
-def rng():
-    seed = random.randrange(1 << 32)
-    print(f"seed {seed}")
-    return random.Random(seed)
 
 
 def grant_leases(node):
@@ -101,7 +93,7 @@ def test_a_campaign_with_a_new_value_updates_it_once_and_keeps_its_place(node):
 
 @pytest.mark.parametrize("outcome", ["cancelled", "rejected"])
 @pytest.mark.extended
-def test_failed_repeats_on_all_nodes_never_pass_the_lock_on(cluster, connect, rng, outcome):
+def test_failed_repeats_on_all_nodes_never_pass_the_lock_on(cluster, connect, random, outcome):
     nodes = cluster.nodes
     channels, rival = [connect(node) for node in nodes], connect(nodes[0])
     grant_leases(nodes[0])
@@ -112,13 +104,13 @@ def test_failed_repeats_on_all_nodes_never_pass_the_lock_on(cluster, connect, rn
         set_no_space(nodes[0], "ACTIVATE")
     for batch in range(10):
         for _ in range(50):
-            channel = rng.choice(channels)
-            repeat = channel.start(rng.choice([LOCK, CAMPAIGN]), request(b"door", 1))
+            channel = random.choice(channels)
+            repeat = channel.start(random.choice([LOCK, CAMPAIGN]), request(b"door", 1))
             if outcome == "rejected":
                 assert channel.status(repeat) == NO_SPACE
             else:
                 # Short delays are favoured: they end the call between its steps.
-                time.sleep(0.005 * rng.random() ** 2)
+                time.sleep(0.005 * random.random() ** 2)
                 channel.cancel(repeat)
         for channel in [*channels, rival]:
             flush(channel)
@@ -130,7 +122,7 @@ def test_failed_repeats_on_all_nodes_never_pass_the_lock_on(cluster, connect, rn
 
 
 @pytest.mark.parametrize("first", ["original", "retry"])
-def test_a_cancelled_call_leaves_the_key_that_its_retry_has_won(cluster, connect, rng, first):
+def test_a_cancelled_call_leaves_the_key_that_its_retry_has_won(cluster, connect, random, first):
     """`first` is the call that reaches the log first. Even rounds delay the cancellation until the retry has won, by
     pausing the original's node; in odd rounds it races with the unlock."""
     leader, (node_a, node_b) = roles(cluster)
@@ -138,7 +130,7 @@ def test_a_cancelled_call_leaves_the_key_that_its_retry_has_won(cluster, connect
     grant_leases(leader)
     won = {}
     for number in range(12):
-        name, method = b"door%d" % number, rng.choice([LOCK, CAMPAIGN])
+        name, method = b"door%d" % number, random.choice([LOCK, CAMPAIGN])
         assert holder.ask(method, request(name, 1)) == OK
         if first == "original":
             original = start_waiting(node_a, a, method, name, 2)
@@ -155,7 +147,7 @@ def test_a_cancelled_call_leaves_the_key_that_its_retry_has_won(cluster, connect
         if is_delayed:
             a.socket.sendall(a.http2.data_to_send())
         unlock = holder.start(UNLOCK, request(name + b"/1"))
-        time.sleep(0.002 * rng.random())
+        time.sleep(0.002 * random.random())
         a.socket.sendall(a.http2.data_to_send())
         assert holder.status(unlock) == OK
         status = b.status(retry)

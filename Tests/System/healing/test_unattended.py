@@ -12,7 +12,7 @@ from testbed.support.nodes import PATIENCE
 from testbed.support.secure import Authority
 from testbed.support.tokens import new_caller, require_tokens
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.nightly(job="healing")
 
 HANG_SECONDS = 300
 

@@ -87,6 +87,7 @@ def test_shown_output_must_match_apart_from_figures(tmp_path, printed, matches):
     assert (run("bash", "-c", f"export TMPDIR={tmp_path}; {manual.PRELUDE}\n{commands}").status == 0) == matches
 
 
+@pytest.mark.default_segments
 def test_the_readme_starts_administers_and_loads_a_cluster(patient, programs, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(programs.raftd.parent), prepend=os.pathsep)
     type_in(tmp_path, on_ports(free_base(PORTS), manual.blocks("README.md")[-1]))

@@ -1,7 +1,7 @@
 """LangGraph threads, as the Python client stores them."""
 
-import os
 import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -9,14 +9,12 @@ import pytest
 from playwright.sync_api import expect
 from testbed.cluster import Cluster
 from testbed.node import Node
-from testbed.packages import require
-from testbed.programs import REPOSITORY, Programs
+from testbed.programs import Programs
 from testbed.timings import STEADY_FLAGS
 
 from .transcripts import QUESTION
 from .world import Filler, World
 
-CLIENT = REPOSITORY / "clients" / "python"
 LAYOUTS = ["keys", "logs", "migrated"]
 
 
@@ -30,12 +28,13 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
 
 
 def write_threads(node: Node, layout: str) -> None:
-    python = require("dev")
-    command = [python, "-B", Path(__file__).with_name("langgraph_threads.py"), node.url, layout]
-    subprocess.run(command, env=os.environ | {"PYTHONPATH": str(CLIENT / "src")}, check=True)
+    command = [sys.executable, "-B", Path(__file__).with_name("langgraph_threads.py"), node.url, layout]
+    subprocess.run(command, check=True)
 
 
-@pytest.mark.parametrize("layout", ["mixed", *(pytest.param(each, marks=pytest.mark.nightly) for each in LAYOUTS)])
+@pytest.mark.parametrize(
+    "layout", ["mixed", *(pytest.param(each, marks=pytest.mark.nightly(job="langgraph-logs")) for each in LAYOUTS)]
+)
 def test_threads_are_listed_read_and_searched(world: World, layout: str) -> None:
     filler = Filler(world.cluster.nodes[0])
     write_threads(world.cluster.nodes[0], layout)

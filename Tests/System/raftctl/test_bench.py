@@ -1,8 +1,6 @@
 """raftctl bench: where its load goes, and which keys it leaves."""
 
 import json
-import os
-import random
 import signal
 import subprocess
 
@@ -23,23 +21,20 @@ def stored(node):
     return {entry["key"]: entry["value"] for entry in api(node).ask("GET", "/v1/kv?limit=1000").json()["entries"]}
 
 
-def test_a_run_reports_its_keys_and_cleanup_deletes_only_those(bench, started_node):
+def test_a_run_reports_its_keys_and_cleanup_deletes_only_those(bench, started_node, random):
     node = started_node("--max-value-size=1KiB")
-    seed = int(os.environ.get("RAFTD_TEST_SEED", random.randrange(1 << 32)))
-    print(f"RAFTD_TEST_SEED={seed}")
-    dice = random.Random(seed)
-    others = {f"bench/{dice.randrange(300):08}": dice.choice(["mine", "", "0" * 24]) for _ in range(10)}
+    others = {f"bench/{random.randrange(300):08}": random.choice(["mine", "", "0" * 24]) for _ in range(10)}
     others |= dict.fromkeys(["bench/results", "bench/7", "bench/+0000007", "bench/00000007/x"], "0" * 20 + "....")
     for key, value in others.items():
         assert api(node).put(key, value).status == 201
 
     for _ in range(3):
-        report = output_of(*bench(node, "--count", dice.randint(2, 300), "--keys", dice.randint(2, 300)))
+        report = output_of(*bench(node, "--count", random.randint(2, 300), "--keys", random.randint(2, 300)))
         now = stored(node)
         left = sorted(now.keys() - others.keys())
         assert others.items() <= now.items()
         assert f"{len(left)} left, {left[0]} to {left[-1]}" in report
-        if dice.random() < 0.5:
+        if random.random() < 0.5:
             assert output_of(*bench(node, "--cleanup", "--count=0")) == f"{len(left)} keys deleted\n"
             assert stored(node) == others
     report = json.loads(output_of(*bench(node, "--cleanup", "--count=300", "--output=json", "--timeline")))

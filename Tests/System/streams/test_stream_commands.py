@@ -46,7 +46,8 @@ def test_follow_succeeds_only_if_the_log_is_complete(node, raftctl, follow):
 
 
 @pytest.mark.parametrize(
-    "fault", [pytest.param("kill", marks=pytest.mark.extended), pytest.param("pause", marks=pytest.mark.nightly)]
+    "fault",
+    [pytest.param("kill", marks=pytest.mark.extended), pytest.param("pause", marks=pytest.mark.nightly(job="streams"))],
 )
 def test_follow_fails_over(cluster, raftctl, follow, fault):
     """Each node fails in turn."""

@@ -21,7 +21,10 @@ ENTRIES = "/v1/sessions/large/entries"
 
 
 def sizes(small):
-    forms = [pytest.param(small, marks=pytest.mark.extended), pytest.param(FULL_SIZE, marks=pytest.mark.nightly)]
+    forms = [
+        pytest.param(small, marks=pytest.mark.extended),
+        pytest.param(FULL_SIZE, marks=pytest.mark.nightly(job="streams")),
+    ]
     return pytest.mark.parametrize("count", forms)
 
 

@@ -272,7 +272,7 @@ async def test_a_source_stays_open_until_its_job_ends(_: AsyncClient, chat: Asyn
     assert (await reply.read()).text == "open" and await anext(source, None) is None
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(job="replies")
 def test_the_timeout_spans_many_responses(node: Node) -> None:
     async def main() -> None:
         async with AsyncClient(node.url) as client:
@@ -282,7 +282,7 @@ def test_the_timeout_spans_many_responses(node: Node) -> None:
     asyncio.run(main())
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(job="replies")
 def test_a_reader_needs_no_write_access(closed: Closed) -> None:
     def client_with(name: str, rule: str) -> AsyncClient:
         return AsyncClient(*closed.urls, token=closed.token("create", name, rule), authority=closed.authority)

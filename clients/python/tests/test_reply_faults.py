@@ -119,7 +119,7 @@ def workers(command: list[str]) -> Iterator[list[subprocess.Popen[Any]]]:
 
 
 @pytest.mark.parametrize(
-    "rounds", [pytest.param(1, marks=pytest.mark.extended), pytest.param(20, marks=pytest.mark.nightly)]
+    "rounds", [pytest.param(1, marks=pytest.mark.extended), pytest.param(20, marks=pytest.mark.nightly(job="replies"))]
 )
 def test_each_question_has_at_most_one_answer(cluster: Cluster, urls: list[str], random: Random, rounds: int) -> None:
     async def main() -> None:

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -12,7 +13,6 @@ from urllib.request import urlopen
 
 from playwright.sync_api import Page, expect
 from testbed import children
-from testbed.packages import require
 from testbed.programs import REPOSITORY
 
 EXAMPLE = REPOSITORY / "examples/chat"
@@ -77,9 +77,7 @@ def running(folder: Path, settings: dict[str, str], command: list[str] | None = 
     """Without `command`, it runs the sources of the example and the client."""
     variables = {name: value for name, value in os.environ.items() if not name.startswith("CHAT_")} | settings
     if command is None:
-        python = require("dev")
-        command = [str(python), "-B", str(EXAMPLE / "run.py"), "--data-dir=data"]
-        variables["PYTHONPATH"] = str(REPOSITORY / "clients/python/src")
+        command = [sys.executable, "-B", str(EXAMPLE / "run.py"), "--data-dir=data"]
     process = children.start([*command, *OPTIONS], folder / "output", env=variables, cwd=folder)
     try:
         yield Example(process, folder)

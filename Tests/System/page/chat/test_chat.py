@@ -154,7 +154,7 @@ def test_a_newer_question_ends_the_reply(visit, model):
     until(lambda: not reply.connections)
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(job="replies")
 def test_a_chat_continues_beyond_the_context(visit, model):
     tab, shown = visit("talkative"), []
     for letter in "abc":

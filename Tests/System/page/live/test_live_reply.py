@@ -12,7 +12,7 @@ import pytest
 from testbed import children
 from testbed.cluster import Cluster
 from testbed.packages import require
-from testbed.programs import REPOSITORY, Programs
+from testbed.programs import Programs
 
 from .application import Application
 
@@ -32,7 +32,7 @@ class Actor:
 
     def __init__(self, command: list, output: Path, token: str):
         self.output = output
-        variables = {"TOKEN": token, "SUFFIX": SUFFIX, "PYTHONPATH": str(REPOSITORY / "clients/python/src")}
+        variables = {"TOKEN": token, "SUFFIX": SUFFIX}
         self.process = children.start(command, output, stdin=subprocess.PIPE, stderr=None, env=os.environ | variables)
 
     def reported(self, field: str) -> list[str]:
@@ -98,7 +98,7 @@ def stage(tmp_path):
 
 @pytest.mark.parametrize(
     "first, second, batch",
-    [("python", "javascript", 1000), pytest.param("javascript", "python", 1, marks=pytest.mark.nightly)],
+    [("python", "javascript", 1000), pytest.param("javascript", "python", 1, marks=pytest.mark.nightly(job="streams"))],
 )
 def test_every_reader_gets_every_token_once(stage, browser, first, second, batch):
     cluster, application = stage.cluster, stage.application

@@ -1,7 +1,5 @@
 """Shippers of the log, the writes that they ship, and what a replay returns."""
 
-import os
-import random
 import re
 import time
 from contextlib import closing
@@ -158,9 +156,3 @@ def moment_between_writes():
     moment = rfc3339(time.time())
     time.sleep(0.002)
     return moment
-
-
-def seeded_random():
-    seed = int(os.environ.get("RAFTD_TEST_SEED") or random.randrange(1_000_000))
-    print(f"RAFTD_TEST_SEED={seed}")
-    return random.Random(seed)

@@ -77,7 +77,7 @@ async def permissive(*_):
 
 
 @pytest.mark.parametrize(
-    "guardrails", [[], pytest.param([permissive], marks=pytest.mark.nightly)], ids=["plain", "guarded"]
+    "guardrails", [[], pytest.param([permissive], marks=pytest.mark.nightly(job="replies"))], ids=["plain", "guarded"]
 )
 def test_an_approval_survives_a_crash_at_any_place(node, guardrails):
     async def test(client):
@@ -179,7 +179,7 @@ def test_a_run_that_paused_without_being_saved_asks_again(node):
     with_node(node, test)
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(job="replies")
 def test_a_large_run_is_stored_and_erased_with_its_user(node):
     async def test(client):
         shop, neighbour = Shop(client), Shop(client)
@@ -218,7 +218,7 @@ def test_the_run_of_an_encrypted_session_is_encrypted(node):
     with_node(node, test)
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(job="replies")
 def test_the_example_refunds_once(node):
     command = [sys.executable, REPOSITORY / "examples/refund.py", node.url]
     assert subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, timeout=300).stdout.splitlines() == [

@@ -250,7 +250,7 @@ def test_the_manual(node, scripted_cli, tmp_path):
     with_node(node, test)
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(job="replies")
 @pytest.mark.parametrize("kind", [OpenAI, ADK, Claude])
 def test_replies_fit_the_token_and_are_deleted_with_the_conversation(closed, kind, scripted_cli, tmp_path):
     def client_with(rules):

@@ -18,7 +18,10 @@ from .releases import released
 from .threads import DeltaLog, Log, ask, chain, config, ids, latest, on, put
 
 LAYOUT = "auto"
-RELEASES = ["0.6", *(pytest.param(release, marks=pytest.mark.nightly) for release in ("0.5", "0.4"))]
+RELEASES = [
+    "0.6",
+    *(pytest.param(release, marks=pytest.mark.nightly(job="langgraph-logs")) for release in ("0.5", "0.4")),
+]
 WARNING = "call saver.migrate()"
 
 
@@ -95,7 +98,7 @@ def test_a_turn_of_an_old_worker_beside_a_log_is_reported_and_merged(how, client
     assert ["old"] in states and ["new"] in states
 
 
-@pytest.mark.nightly
+@pytest.mark.nightly(job="langgraph-logs")
 @pytest.mark.parametrize("old_saver", RELEASES, indirect=True)
 def test_old_and_new_workers_lose_no_acknowledged_turn_during_a_migration(client, old_saver, random):
     def work(saver, name, thread):

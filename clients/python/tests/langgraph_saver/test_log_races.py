@@ -24,7 +24,7 @@ test_a_reader_and_a_pruner = test_races.test_a_reader_finds_a_checkpoint_though_
 test_a_delta_channel_and_a_pruner = test_races.test_a_delta_channel_never_loses_its_past_in_silence
 
 
-@pytest.mark.parametrize("rounds", [25, pytest.param(1000, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("rounds", [25, pytest.param(1000, marks=pytest.mark.nightly(job="langgraph-logs"))])
 def test_whatever_overtakes_whatever_all_checkpoints_are_whole(rounds, random):
     test_races.race_at_random(rounds, random)
 

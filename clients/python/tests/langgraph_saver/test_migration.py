@@ -109,7 +109,10 @@ ACTIONS = {
     ("action", "migration_is_slow"),
     [
         *((action, False) for action in ACTIONS),
-        *(pytest.param(action, True, marks=[] if action == "write" else pytest.mark.nightly) for action in ACTIONS),
+        *(
+            pytest.param(action, True, marks=[] if action == "write" else pytest.mark.nightly(job="langgraph-logs"))
+            for action in ACTIONS
+        ),
     ],
 )
 def test_a_migration_and_another_call_at_each_moment(action, migration_is_slow, entries):
