@@ -4,11 +4,11 @@ import socket
 from dataclasses import replace
 
 import pytest
+from testbed.nginx import Nginx
 from testbed.ports import LOOPBACK, free_ports
 from testbed.support.callers import refusal
 from testbed.support.heaps import MIB, Transfer, chunk_files, expect, get, noise, put
 from testbed.support.waiting import eventually
-from tools.proxy.nginx import Nginx
 
 pytestmark = pytest.mark.debian("nginx")
 

@@ -8,13 +8,13 @@ from dataclasses import replace
 from http.client import HTTPConnection
 
 import pytest
+from testbed.nginx import Nginx
 from testbed.ports import LOOPBACK, free_ports
 from testbed.support.callers import Caller, api
 from testbed.support.commands import output_of
 from testbed.support.etcd import call, etcdctl
 from testbed.support.grpc import KEEP_ALIVE, LOCK, OK, PUT, RANGE, WATCH, message, request
 from testbed.support.waiting import eventually
-from tools.proxy.nginx import Nginx
 
 pytestmark = pytest.mark.debian("etcd-client", "nginx")
 CAMPAIGN, OBSERVE = "/v3electionpb.Election/Campaign", "/v3electionpb.Election/Observe"

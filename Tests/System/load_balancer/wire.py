@@ -1,20 +1,13 @@
-"""One SDK client on a connection of its own to nginx, and what HTTP said beneath it."""
+"""Observes the HTTP requests of an SDK client."""
 
 import asyncio
 import math
 import time
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from mcp import Client
-from mcp.client.session import MessageHandlerFnT
-from mcp.client.streamable_http import streamable_http_client
 from mcp.shared._httpx_utils import create_mcp_http_client
 from mcp.shared.exceptions import MCPError
-
-ANSWER_SECONDS = 20
 
 
 @dataclass
@@ -43,8 +36,6 @@ class Wire:
         self.has_given_up = False
         """The SDK requests no further stream."""
         self.is_closing = False
-        self.passed_over = 0
-        """The number of times that a node was passed over since it did not listen."""
         self.not_found: list[str] = []
         """Answers 404: a session that is gone."""
 
@@ -67,42 +58,21 @@ class Wire:
             self.stream_requests[-1].ended = time.monotonic()
 
     async def _seen(self, response: Any) -> None:
-        nodes = response.headers.get("x-raftd-node", "").split(", ")
-        self.passed_over += len(nodes) - 1
+        node = response.headers.get("x-raftd-node", "").split(", ")[-1]
         if response.status_code == 404:
-            self.not_found.append(f"{response.request.method} {response.request.url} was answered 404 by {nodes[-1]}")
+            self.not_found.append(f"{response.request.method} {response.request.url} was answered 404 by {node}")
         if response.headers.get("content-type", "").startswith("text/event-stream"):
-            self.stream_node = nodes[-1]
+            self.stream_node = node
             self.has_stream.set()
         if response.request.method == "GET":
-            self.stream_requests[-1].node = nodes[-1]
+            self.stream_requests[-1].node = node
         # The streams of GET come and go beside the calls.
         if response.request.method == "POST":
-            self.status, self.node = response.status_code, nodes[-1]
-
-
-@asynccontextmanager
-async def connect(
-    url: str, mode: str, wire: Wire, message_handler: MessageHandlerFnT | None = None
-) -> AsyncIterator[Client]:
-    async with wire.http:
-        transport = streamable_http_client(url, http_client=wire.http)
-        # Without a cache: every question is asked.
-        async with Client(
-            transport, mode=mode, cache=None, read_timeout_seconds=ANSWER_SECONDS, message_handler=message_handler
-        ) as client:
-            try:
-                yield client
-            finally:
-                wire.is_closing = True
-
-
-def is_modern(client: Client) -> bool:
-    return client.session.protocol_version == "2026-07-28"
+            self.status, self.node = response.status_code, node
 
 
 def kind_of(error: Exception, wire: Wire) -> str:
-    """The failure in a few words, as a table has it. Only for a call that may be repeated."""
+    """The failure in a few words. Only for a call that may be repeated."""
     data = error.error.data if isinstance(error, MCPError) else None
     code = data.get("code") if isinstance(data, dict) else None
     if code is not None or wire.status is not None and wire.status >= 400:
@@ -110,10 +80,3 @@ def kind_of(error: Exception, wire: Wire) -> str:
     if isinstance(error, TimeoutError) or isinstance(error, MCPError) and error.error.code == -32001:
         return "timed out"
     return "connection broken"
-
-
-def leaves(error: BaseException) -> str:
-    """The exceptions inside of groups."""
-    if isinstance(error, BaseExceptionGroup):
-        return "; ".join(leaves(inner) for inner in error.exceptions)
-    return repr(error)
