@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from typing import NamedTuple
 
 from testbed.client import Access
-from tools.backup_drill.workload import Connection
+from testbed.workload import Connection
 
 NAMES = 6
 """Of each kind, for each client."""

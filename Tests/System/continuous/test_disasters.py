@@ -19,7 +19,7 @@ from testbed.support.continuous import Data, wait_restorable
 from testbed.support.exports import encoded, log
 from testbed.support.tokens import new_caller, require_tokens
 from testbed.support.waiting import eventually
-from tools.backup_drill.workload import Connection
+from testbed.workload import Connection
 
 from .journal import repeating
 

@@ -10,8 +10,8 @@ import uuid
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from testbed.client import Access, Answer, Client, NoAnswer, NotSent
-from testbed.node import Node, NodeFailure
+from .client import Access, Answer, Client, NoAnswer, NotSent
+from .node import Node, NodeFailure
 
 RETRY_SECONDS = 120.0
 LEASE_SECONDS = 3600
