@@ -70,6 +70,7 @@ def views(node, name, revisions):
     return found | over_mcp(node, name) | {"watch": replayed(node, name, revisions)}
 
 
+@pytest.mark.ci
 def test_archiving_changes_no_response(started_cluster):
     """Keys cause the memory pressure, so that all logs are archived without a restart."""
     (node,) = started_cluster("--peers", "", "--max-state-size=8MiB", count=1).nodes

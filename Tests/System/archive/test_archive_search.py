@@ -11,6 +11,7 @@ SHAPE = Shape(messages=150, message_bytes=4000, connections=1)
 """Five of them take several pages."""
 
 
+@pytest.mark.ci
 def test_a_search_finds_archived_entries_and_fails_if_they_are_lost(started_cluster, raftctl):
     cluster = started_cluster("--peers", "", "--archive-after=0", count=1)
     (node,) = cluster.nodes

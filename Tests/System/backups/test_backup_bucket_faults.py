@@ -11,6 +11,7 @@ from testbed.support.heaps import noise, sha256, store
 pytestmark = [pytest.mark.extended, pytest.mark.debian("rclone")]
 
 
+@pytest.mark.ci
 def test_a_backup_needs_no_permission_to_delete_or_to_create_buckets(raftctl, source, bucket):
     write(source, {"h": b"contents"})
     assert raftctl.json("backup", "--every", "1h")["complete"]
@@ -53,6 +54,7 @@ def test_unreadable_chunks_are_named_and_the_rest_restores(raftctl, source, buck
     check(source, intact)
 
 
+@pytest.mark.ci
 def test_a_chunk_that_is_corrupted_in_transit_is_read_again(raftctl, saved, bucket, spare, tmp_path):
     corrupted = []
 

@@ -86,6 +86,7 @@ def test_wrong_credentials_are_reported(raftctl, source, forbidding_port):
     check_commands_fail(raftctl, source, bucket(forbidding_port), "InvalidAccessKeyId")
 
 
+@pytest.mark.ci
 def test_an_encrypted_remote_restores_and_its_password_is_not_recorded(raftctl, source, tmp_path):
     password = output_of("rclone", "obscure", "passphrase", env=raftctl.environment).strip()
     location = f":crypt,remote={tmp_path}/encrypted,password={password}:raftd"

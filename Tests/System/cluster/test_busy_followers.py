@@ -6,11 +6,12 @@ import time
 from collections import Counter
 
 import pytest
+from testbed.recorder import Writers
 from testbed.support.callers import api
 from testbed.support.nodes import roles
-from testbed.writers import Writers
 
 
+@pytest.mark.default_segments
 @pytest.mark.extended
 def test_large_writes_are_not_rejected_for_congestion(steady_cluster):
     leader, followers = roles(steady_cluster)

@@ -1,13 +1,17 @@
 """Three nodes that elect, replicate and forward."""
 
+from contextlib import closing
 from signal import SIGCONT
 
+import pytest
 from testbed.support.callers import api, peer, refusal
 from testbed.support.commands import output_of, run
-from testbed.support.nodes import put_without_majority, roles, start
+from testbed.support.nodes import pause, put_without_majority, roles, start
+from testbed.support.streams import Reader
 from testbed.support.waiting import eventually, wait_logged, wait_status, wait_voters
 
 
+@pytest.mark.smoke
 def test_any_node_takes_any_request(cluster):
     for number, node in enumerate(cluster.nodes):
         assert api(node).put(f"key{number}", f"through {node.node_id}").status == 201
@@ -36,6 +40,7 @@ def test_nameless_peers_learn_each_other(started_cluster):
     assert api(cluster.running[0]).get("key").text == "value"
 
 
+@pytest.mark.smoke
 def test_a_killed_leader_loses_nothing(cluster):
     old = cluster.wait_leader()
     for number in range(100):
@@ -84,19 +89,21 @@ def test_a_wiped_node_is_told_the_cure(cluster):
     assert peer(leader).change("replace", node_id=wiped.node_id).status == 409
 
 
-def test_without_a_quorum_writes_say_so(cluster):
+@pytest.mark.smoke
+def test_without_a_quorum_writes_say_so(node_clock, cluster):
     api(cluster.nodes[0]).put("key", "old")
-    leader, others, answer = put_without_majority(cluster, "key", "unknown")
+    leader, others, answer = put_without_majority(cluster, node_clock, "key", "unknown")
     client = api(leader)
     # It still thinks that it leads: what it appends now may yet be committed.
     assert refusal(answer) == (504, "outcome_unknown")
 
-    wait_status(leader, "to step down", lambda s: s["role"] != "Leader")
-    refused = client.put("key", "refused")
-    assert refused.status == 503 and "retry-after" in refused.headers
-    for other in others:
-        assert other.node_id in refused.text
-    assert client.get("key").status == 503
+    with node_clock.at_speed(10):
+        wait_status(leader, "to step down", lambda s: s["role"] != "Leader")
+        refused = client.put("key", "refused")
+        assert refused.status == 503 and "retry-after" in refused.headers
+        for other in others:
+            assert other.node_id in refused.text
+        assert client.get("key").status == 503
     assert client.get("key", stale=True).text == "old"
     assert client.ask("GET", "/readyz").status == 503
     assert client.ask("GET", "/livez").status == 200
@@ -106,6 +113,22 @@ def test_without_a_quorum_writes_say_so(cluster):
     cluster.wait_ready()
     assert client.put("key", "new").status == 200
     assert api(others[0]).get("key").text == "new"
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_a_node_that_is_cut_off_serves_only_stale_reads(node_clock, cluster, cleanup, role):
+    leader, (follower, _) = roles(cluster)
+    node = leader if role == "leader" else follower
+    assert api(node).put("key", "old").status == 201
+    # No timer has told the node of its isolation when the read arrives.
+    with node_clock.slowed():
+        assert api(node).get("key").text == "old"
+        pause(*(other for other in cluster.nodes if other is not node))
+        fresh = cleanup.enter_context(closing(Reader(api(node), "/v1/kv/key")))
+        assert api(node).get("key", stale=True).text == "old"
+    with node_clock.at_speed(10):
+        assert fresh.response.status == 503
 
 
 def test_sigterm_ends_with_zero(cluster):

@@ -7,6 +7,7 @@ from testbed.support.heaps import MIB, compose, delete, expect, get, noise, put,
 both_ways = pytest.mark.parametrize("data", [b"small", noise(1)], ids=["whole", "in parts"])
 
 
+@pytest.mark.smoke
 def test_every_node_serves_what_one_has_taken(started_cluster):
     cluster = started_cluster("--max-value-size=1KiB")
     for number, size in enumerate([0, 1, 65536, 65537, MIB // 2, 2 * MIB + 1]):

@@ -117,17 +117,17 @@ def test_a_download_outlives_its_heap(started_node):
     wait_holding(0, node)
 
 
-def test_a_node_that_is_stopped_finishes_its_transfers(cluster):
-    """It allows them 5 s, so little is left to transfer."""
+def test_a_node_that_is_stopped_finishes_its_transfers(node_clock, cluster):
     leader, (other, _) = roles(cluster)
     long, data = store(leader, "long"), noise(1, MIB)
     with Transfer(leader, "GET", "long", is_narrow=True) as download, Transfer.upload(leader, "h", MIB) as upload:
         assert (download.first_status(), upload.first_status()) == (200, 100)
         upload.send(data[:-1])
-        leader.ask_to_stop()
-        eventually("the node to be stopping", lambda: not leader.is_ready)
-        upload.send(data[-1:])
-        assert sha256(download.answer().body) == sha256(long)
-        assert upload.answer().status == 201
+        with node_clock.slowed():
+            leader.ask_to_stop()
+            eventually("the node to be stopping", lambda: not leader.is_ready)
+            upload.send(data[-1:])
+            assert sha256(download.answer().body) == sha256(long)
+            assert upload.answer().status == 201
     assert leader.wait_stopped() == 0
     expect(other, "h", data)

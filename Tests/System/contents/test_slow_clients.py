@@ -10,6 +10,14 @@ from testbed.support.waiting import eventually
 PAUSED = 80
 
 
+@pytest.fixture
+def node(node_clock, started_node):
+    """Its limit of 30 s for a paused transfer lasts 150 s. A slower clock would delay each eviction too much."""
+    node = started_node()
+    with node_clock.at_speed(0.2):
+        yield node
+
+
 def spool_files(node):
     return list((node.directory / "contents").glob("new-spool-*"))
 

@@ -76,6 +76,7 @@ def bundle_with(raftctl, heap):
     return path
 
 
+@pytest.mark.smoke
 def test_export_returns_a_revision_a_time_and_the_latest_moment(raftctl, moments):
     for moment in moments[1:]:
         assert raftctl.replayed("--revision", moment.revision) == moment.contents

@@ -76,6 +76,7 @@ def test_a_stopping_shipper_uploads_once_more(raftctl, data, node):
     assert raftctl.replayed("--latest") == {"kv/last": "value"}
 
 
+@pytest.mark.ci
 @pytest.mark.extended
 def test_another_shipper_takes_over_with_the_chunks_that_were_replaced_meanwhile(raftctl, started_node):
     node = started_node(QUICK_SWEEPS)

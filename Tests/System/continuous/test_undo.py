@@ -65,6 +65,7 @@ def test_the_batches_of_a_prefix_delete_are_one_change(raftctl, data):
     assert raftctl.contents() == before
 
 
+@pytest.mark.smoke
 def test_unchanged_items_return_whole_and_undo_can_be_repeated(raftctl, data):
     load(raftctl, log("chat", "one", {"two": [2]}, state={"title": "Trip"}, ttl=86400))
     data.send("POST", "sessions/chat/fork", to="chat-fork", through=0)
@@ -147,6 +148,7 @@ def test_expired_and_leased_items_are_skipped(raftctl, data):
     assert record["key"] == "p-long" and 0 < record["ttl"] < 600
 
 
+@pytest.mark.ci
 @pytest.mark.extended
 def test_truncations_trims_and_overwrites_are_undone(raftctl, data):
     for name in ("truncated", "rewritten", "trimmed", "retitled"):

@@ -57,6 +57,7 @@ def check_each_report(nodes):
     eventually("the members to report", have_reported)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "moment",
     [pytest.param("early", marks=pytest.mark.extended), pytest.param("late", marks=pytest.mark.nightly(job="erasure"))],

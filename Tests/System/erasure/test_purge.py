@@ -25,6 +25,17 @@ def write_and_delete(node):
         assert api(node).ask("DELETE", f"/v1/{path}").json()["deleted"]
 
 
+@pytest.mark.smoke
+def test_a_purge_erases_only_deleted_data(raftctl, node):
+    assert api(node).put("kept", "value").status == 201
+    write_and_delete(node)
+    raftctl.connect(node)
+    raftctl("purge", "--wait=2m")
+    assert in_files(node) == {}
+    assert api(node).get("kept").text == "value"
+
+
+@pytest.mark.smoke
 def test_only_administrators_purge_and_see_the_usage(node):
     admin = require_tokens(node)
     writer = new_caller(admin, "writer", write=["kv/*", "sessions/*", "heaps/*"])

@@ -27,15 +27,16 @@ def test_events_a_lease_and_the_past_outlive_every_node(cluster, spawn):
     assert "node2" in output_of(*ctl, "get", "key", "--rev=3")
 
 
-def test_a_lease_is_renewed_at_once_anywhere_and_then_ends(cluster):
+def test_a_lease_is_renewed_at_once_anywhere_and_then_ends(node_clock, cluster):
     def renew_new(node, lease, ttl):
         assert call(api(cluster.nodes[0]), "lease/grant", ID=lease, TTL=ttl).status == 200
         return call(api(node), "lease/keepalive", ID=lease).json()["result"].get("TTL") == str(ttl)
 
     for number, node in enumerate(cluster.nodes * 5, 100):
         assert renew_new(node, number, 600)
-    # On a busy machine the first lease may expire before it has a key.
-    assert any(renew_new(node, n, n) and call(api(node), "kv/put", key=b"key", lease=n).status == 200 for n in (3, 30))
+    with node_clock.slowed():
+        assert renew_new(node, 3, 3)
+        assert call(api(node), "kv/put", key=b"key", lease=3).status == 200
     eventually("the key to end", lambda: api(node).get("key").status == 404)
 
 

@@ -96,6 +96,7 @@ def watch(port, since, through):
     pytest.fail("the watch ended")
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("source", ["snapshot", "db"])
 def test_ranges_events_and_leases_equal_etcds(etcd, serve, source):
     generator = random.Random(source)

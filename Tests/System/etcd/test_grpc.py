@@ -11,6 +11,7 @@ from testbed.support.grpc import LOCK, OK, PUT, RANGE, WATCH, message, request
 from testbed.support.waiting import eventually, wait_status
 
 
+@pytest.mark.smoke
 def test_a_contender_leaves_the_line_at_its_deadline_or_when_it_cancels(node, connect):
     channel = connect(node)
     for lease in (1, 2, 3):
@@ -23,6 +24,7 @@ def test_a_contender_leaves_the_line_at_its_deadline_or_when_it_cancels(node, co
     eventually("both keys to go", lambda: [api(node).get(f"door/{n}").status for n in (1, 2, 3)] == [200, 404, 404])
 
 
+@pytest.mark.smoke
 def test_watches_end_with_their_stream_and_their_connection(node, connect):
     def wait_watches(count):
         eventually(f"{count} watches", lambda: b"\nraftd_etcd_watches %d\n" % count in node.get("/metrics").body)
@@ -101,11 +103,12 @@ def test_a_request_is_the_same_at_every_split_point(node, connect):
         assert (channel.status(started), api(node).get("key").body) == (OK, b"%02d" % cut)
 
 
-def test_a_burst_of_large_writes_waits_for_room(node, connect):
+def test_a_burst_of_large_writes_waits_for_room(node_clock, node, connect):
     """They become whole at once, and are more than the 64 MiB that a node has under way."""
     channel, put = connect(node), request(b"key", bytes(1 << 20))
-    calls = [channel.start(PUT, put[:-1], ends=False) for _ in range(70)]
-    channel.settle()
+    with node_clock.slowed():
+        calls = [channel.start(PUT, put[:-1], ends=False) for _ in range(70)]
+        channel.settle()
     for started in calls:
         channel.http2.send_data(started, put[-1:], end_stream=True)
     # A slow disk may take too long for some.
@@ -139,18 +142,19 @@ def test_an_observer_misses_no_proclamation(node, connect):
     assert re.findall(rb"value\d\d", channel.bodies[observer]) == values
 
 
-def test_a_node_that_stops_ends_its_watches_and_answers_the_write_that_has_begun(cluster, connect):
+def test_a_node_that_stops_ends_its_watches_and_answers_the_write_that_has_begun(node_clock, cluster, connect):
     node = cluster.wait_leader()
     channel, put = connect(node), request(b"key", b"value")
     watch = channel.start(WATCH, request(message(b"other")), ends=False)
     channel.wait(lambda: channel.bodies[watch])
     write = channel.start(PUT, put[:-1], ends=False)
     channel.settle()
-    node.ask_to_stop()
-    channel.wait(lambda: channel.http2.is_told_to_go)
-    assert channel.status(watch) == (14, "etcdserver: server stopped")
-    channel.send(write, put[-1:])
-    assert channel.status(write) == OK
+    with node_clock.slowed():
+        node.ask_to_stop()
+        channel.wait(lambda: channel.http2.is_told_to_go)
+        assert channel.status(watch) == (14, "etcdserver: server stopped")
+        channel.send(write, put[-1:])
+        assert channel.status(write) == OK
     assert node.wait_stopped() == 0
     assert api(cluster.wait_leader()).get("key").body == b"value"
 

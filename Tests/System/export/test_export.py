@@ -57,6 +57,7 @@ def fill(caller):
         assert call(caller, "kv/put", key=name, value=b"v", lease=lease).status == 200
 
 
+@pytest.mark.smoke
 def test_all_sources_and_a_round_trip_give_the_same_bytes(raftctl, node, member, tmp_path):
     fill(api(node))
     exported = raftctl("export").data

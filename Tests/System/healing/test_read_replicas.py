@@ -133,6 +133,7 @@ def test_expired_read_replicas_are_named_by_purges_and_serve_no_purged_data(prog
     assert list(voter.status(timeout=60)["peer_addrs"]) == ["node1"]
 
 
+@pytest.mark.ci
 def test_a_standby_region_is_recovered_and_the_old_region_cannot_take_it_back(programs, new_cluster, tmp_path):
     ca = Authority(programs.raftctl, tmp_path).file
     flags = [f"--cluster-ca={ca}", "--http-cert=auto", "--archive-after=0", "--replace-after=1s"]

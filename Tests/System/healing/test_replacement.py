@@ -1,5 +1,6 @@
 """--replace-after and --auto-join."""
 
+import pytest
 from testbed.support.callers import api, peer
 from testbed.support.commands import run
 from testbed.support.healing import until_served, wait_event, wait_problem, wait_unready
@@ -13,6 +14,7 @@ def lead(cluster, node):
     cluster.wait_leader(cluster.nodes[:2])
 
 
+@pytest.mark.smoke
 def test_an_empty_disk_is_replaced_and_the_old_one_is_rejected(programs, new_cluster, tmp_path):
     """The leader's setting counts, so the countdown lasts until the test moves the leadership."""
     cluster = new_cluster()

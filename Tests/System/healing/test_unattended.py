@@ -12,8 +12,6 @@ from testbed.support.nodes import PATIENCE
 from testbed.support.secure import Authority
 from testbed.support.tokens import new_caller, require_tokens
 
-pytestmark = pytest.mark.nightly(job="healing")
-
 HANG_SECONDS = 300
 
 
@@ -58,17 +56,26 @@ def wipe_in_turn(cluster, workload, times, disks=1):
         print(f"\n{turn + 1}. {names}: healthy after {durations[-1]:.1f} s", end="")
     for node in nodes:
         workload.verify(node)
-    print(f"\nmedian {median(durations):.1f} s, max {max(durations):.1f} s; {workload.acknowledged} writes verified")
+    print(f"\nmedian {median(durations):.1f} s, max {max(durations):.1f} s; {len(workload.acknowledged)} writes")
 
 
+@pytest.mark.ci
+@pytest.mark.extended
+def test_the_disk_of_the_leader_is_wiped(secured_cluster):
+    wipe_in_turn(*secured_cluster("2s"), times=1)
+
+
+@pytest.mark.nightly(job="healing")
 def test_each_of_three_disks_is_wiped_ten_times(secured_cluster):
     wipe_in_turn(*secured_cluster("2s"), times=30)
 
 
+@pytest.mark.nightly(job="healing")
 def test_two_of_five_disks_are_wiped_at_once(secured_cluster):
     wipe_in_turn(*secured_cluster("2s", count=5), times=10, disks=2)
 
 
+@pytest.mark.nightly(job="healing")
 @pytest.mark.root
 @pytest.mark.debian("iproute2")
 def test_disks_are_wiped_on_slow_links(secured_cluster, cleanup):
@@ -79,5 +86,6 @@ def test_disks_are_wiped_on_slow_links(secured_cluster, cleanup):
     wipe_in_turn(*secured_cluster("2s", network=network), times=10)
 
 
+@pytest.mark.nightly(job="healing")
 def test_disks_are_wiped_with_the_delay_of_the_kubernetes_manifest(secured_cluster):
     wipe_in_turn(*secured_cluster("1m"), times=2)

@@ -5,6 +5,7 @@ import time
 from contextlib import closing
 from signal import SIGTERM
 
+import pytest
 from testbed.support.callers import api
 from testbed.support.commands import Command, run
 from testbed.support.nodes import roles, start
@@ -83,6 +84,7 @@ def test_wait_fails_with_the_reason(cluster):
     assert raftctl(cluster, "health --wait 0").status == 64
 
 
+@pytest.mark.smoke
 def test_wait_retries_until_the_node_has_started_and_written_its_token(new_cluster, tmp_path):
     cluster = new_cluster(count=1)
     (node,) = cluster.nodes

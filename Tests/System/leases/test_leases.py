@@ -2,10 +2,12 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from testbed.support.callers import api
 from testbed.support.waiting import eventually
 
 
+@pytest.mark.smoke
 def test_who_waits_gets_the_lease_when_it_ends(node):
     client = api(node)
 
@@ -28,6 +30,7 @@ def test_who_waits_gets_the_lease_when_it_ends(node):
     assert client.ask("GET", f"/v1/leases/a?after={token}&wait=60").json()["token"] == other
 
 
+@pytest.mark.smoke
 def test_keys_expire_and_the_feed_says_so(node, spawn):
     client = api(node)
     feed = spawn(*client.curl("/v1/watch?prefix=&sessions=&heaps=&from_revision=1"))
@@ -40,19 +43,16 @@ def test_keys_expire_and_the_feed_says_so(node, spawn):
     assert client.get("short").status == 404
 
 
-def test_keys_written_anew_leave_the_others_of_their_transaction_their_time(node, spawn):
+def test_keys_written_anew_leave_the_others_of_their_transaction_their_time(node_clock, node, spawn):
     """They have one countdown, which is not over with the first of them that is looked at."""
     client = api(node)
     feed = spawn(*client.curl("/v1/watch?prefix="))
     feed.wait_for("revision")
     puts = [{"put": {"key": key, "value": "1"}} for key in "abc"]
-    # On a busy machine the keys may expire before they are rewritten.
-    for ttl in (1, 5, 25):
-        assert client.ask("POST", f"/v1/txn?ttl={ttl}", json={"then": puts}).status == 200
-        if (statuses := [client.put(f"{key}?ttl=600", "2").status for key in "ac"]) == [200, 200]:
-            break
-    assert statuses == [200, 200]
-    assert client.put(f"later?ttl={ttl + 1}", "1").status == 201
+    with node_clock.slowed():
+        assert client.ask("POST", "/v1/txn?ttl=1", json={"then": puts}).status == 200
+        assert [client.put(f"{key}?ttl=600", "2").status for key in "ac"] == [200, 200]
+    assert client.put("later?ttl=2", "1").status == 201
     last = '{"key":"later","expired":true'
     feed.wait_for(last)
     assert '{"key":"b","expired":true' in feed.output.partition(last)[0]

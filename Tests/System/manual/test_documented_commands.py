@@ -1,4 +1,4 @@
-"""The commands that the manual tells a reader to type. scripts/prove/package types those for real machines."""
+"""The commands that the manual tells a reader to type. Tests/System/packaging types those for real machines."""
 
 import os
 import re
@@ -87,6 +87,7 @@ def test_shown_output_must_match_apart_from_figures(tmp_path, printed, matches):
     assert (run("bash", "-c", f"export TMPDIR={tmp_path}; {manual.PRELUDE}\n{commands}").status == 0) == matches
 
 
+@pytest.mark.smoke
 @pytest.mark.default_segments
 def test_the_readme_starts_administers_and_loads_a_cluster(patient, programs, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(programs.raftd.parent), prepend=os.pathsep)
@@ -107,6 +108,7 @@ def test_the_diagram_of_the_readme_names_real_folders():
     assert folders and [folder for folder in folders if not (REPOSITORY / folder).is_dir()] == []
 
 
+@pytest.mark.smoke
 def test_the_agent_of_the_readme_survives_its_leader(programs, tmp_path):
     (program,) = manual.blocks("README.md", "python")
     (expected,) = re.findall(r"print\(.*\)  # (.+)", program)
@@ -125,6 +127,7 @@ def test_every_command_of_the_guide_prints_what_it_says(patient, programs, tmp_p
     type_in(tmp_path, on_ports(free_base(PORTS), commands), PATIENT_REMOVALS)
 
 
+@pytest.mark.ci
 @pytest.mark.debian("etcd-client")
 def test_etcdctl_works(patient, spawn, tmp_path):
     base = start_cluster(spawn, "scripts/cluster", tmp_path / "new")

@@ -59,6 +59,7 @@ def test_what_is_asked_is_answered_and_the_end_of_input_ends_it(stdio, kind):
     assert "stopped" in node.logged
 
 
+@pytest.mark.smoke
 def test_one_socket_may_be_both(stdio):
     ours, theirs = sockets()
     node = stdio(stdin=(theirs, os.dup(ours)), stdout=(os.dup(ours), theirs))
@@ -69,11 +70,12 @@ def test_one_socket_may_be_both(stdio):
     assert node.wait() == 0
 
 
-def test_files_may_be_both(stdio, tmp_path):
+def test_files_may_be_both(node_clock, stdio, tmp_path):
     """Everything is there at once, the end too, in a directory that is new."""
     numbers = list(range(1, 2001))
     (tmp_path / "in").write_text("".join(map(ping, numbers)))
-    assert stdio(stdin=reading(tmp_path / "in"), stdout=writing(tmp_path / "out")).wait() == 0
+    with node_clock.at_speed(0.1):
+        assert stdio(stdin=reading(tmp_path / "in"), stdout=writing(tmp_path / "out")).wait() == 0
     assert ids((tmp_path / "out").read_text()) == numbers
 
 
@@ -138,7 +140,7 @@ def test_who_does_not_read_is_not_read_from(stdio):
     assert node.wait() == 0
 
 
-def test_the_directory_is_waited_for_and_its_holder_named(stdio, tmp_path):
+def test_the_directory_is_waited_for_and_its_holder_named(node_clock, stdio, tmp_path):
     first = stdio()
     expect_pong(first)
     second = stdio()
@@ -147,7 +149,8 @@ def test_the_directory_is_waited_for_and_its_holder_named(stdio, tmp_path):
         f"{tmp_path}/sessions is in use by process {first.process.pid}: stop it, or share one node over HTTP: start a "
         "single raftd --http-port PORT and point clients at http://HOST:PORT/mcp\n"
     )
-    third = stdio()
-    third.say(ping(3))
-    first.input.close()
+    with node_clock.slowed():
+        third = stdio()
+        third.say(ping(3))
+        first.input.close()
     assert ids(third.line()) == [3]

@@ -6,6 +6,7 @@ from contextlib import asynccontextmanager
 
 import fastmcp
 import httpx2
+import pytest
 from mcp import Client
 from mcp.client.streamable_http import streamable_http_client
 from mcp.shared.exceptions import MCPError
@@ -29,6 +30,7 @@ async def knocking(world: World, mode: str, token: str | None, node: int = 0) ->
             yield client
 
 
+@pytest.mark.ci
 async def test_a_token_opens_every_node_in_every_mode(world: World) -> None:
     for mode in MODES:
         session = fresh("session")

@@ -1,10 +1,12 @@
 """Every tool, through every door."""
 
 import jsonschema
+import pytest
 
 from .clients import DOORS, TOOLS, World, call, connect, error, failure, fresh
 
 
+@pytest.mark.ci
 async def test_every_tool_does_what_it_says(world: World) -> None:
     for door in DOORS:
         async with door.open(world, 0) as client:
@@ -97,6 +99,7 @@ async def test_a_write_on_one_node_is_read_on_every_other(world: World) -> None:
             assert [entry["code"] for entry in page["entries"]] == [str(number) for number in range(index + 1)]
 
 
+@pytest.mark.ci
 async def test_a_retry_on_another_node_happens_once(world: World) -> None:
     async with connect(world, 0) as one, connect(world, 1) as two:
         arguments = {"session": fresh("session"), "code": "1", "output_heap": "h", "idempotency_key": fresh("key")}

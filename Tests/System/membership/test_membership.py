@@ -1,10 +1,12 @@
 """Nodes that come, go and hand leadership over."""
 
+import pytest
 from testbed.support.callers import api, peer, refusal
 from testbed.support.nodes import grow, roles, start
 from testbed.support.waiting import eventually, wait_status
 
 
+@pytest.mark.smoke
 def test_one_node_grows_to_three_and_shrinks_again(new_cluster):
     first, second, third = grow(new_cluster(joins=True)).nodes
     wait_status(first, "to hear both others", lambda s: s.get("fault_tolerance") == 1)
@@ -44,6 +46,7 @@ def test_another_nodes_id_or_address_is_a_conflict(new_cluster):
     assert len(first.status(timeout=60)["peers"]) == 1
 
 
+@pytest.mark.smoke
 def test_leadership_moves_where_it_is_asked(steady_cluster):
     _, (target, _) = roles(steady_cluster)
     other = next(node for node in steady_cluster.nodes if node is not target)

@@ -13,13 +13,13 @@ from functools import partial
 import pytest
 from testbed.client import NoAnswer, NotSent
 from testbed.links import Link
+from testbed.recorder import Writers
 from testbed.support.nodes import PATIENCE, roles
 from testbed.support.waiting import eventually, wait_voters
-from testbed.writers import Writers
 
 from .stalls import StallMeter
 
-pytestmark = [pytest.mark.root, pytest.mark.debian("iproute2")]
+pytestmark = [pytest.mark.root, pytest.mark.debian("iproute2"), pytest.mark.default_segments]
 
 SLOW = Link(rtt_ms=30, mbit=10)
 DEFAULT_STALL_SECONDS = 0.2
@@ -95,6 +95,7 @@ def test_a_large_message_is_stored_once_and_crosses_each_link_once(network, form
     judge(cluster, attempt, PATIENT_STALL_SECONDS)
 
 
+@pytest.mark.ci
 def test_a_new_cluster_with_tls_admits_a_distant_member_and_stores_conversations(network, linked_cluster):
     # The handshakes take longer than the default election timeout.
     cluster = linked_cluster(has_tls=True)

@@ -9,6 +9,7 @@ from .world import HOSTILE, LONG_NUMBER, Filler, World
 MEBIBYTE = 1 << 20
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("name", "messages", "agent"),
     [("claude", CLAUDE, "assistant"), ("openai", OPENAI, "assistant"), ("adk", ADK, "planner")],
@@ -43,6 +44,7 @@ def test_other_data_is_json(world: World, filler: Filler) -> None:
     expect(page.locator("img")).to_have_js_property("naturalWidth", 1)
 
 
+@pytest.mark.ci
 def test_stored_text_is_never_markup(world: World, filler: Filler) -> None:
     parts = [
         {"type": "text", "text": HOSTILE},

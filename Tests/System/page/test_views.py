@@ -6,6 +6,7 @@ from playwright.sync_api import expect
 from .world import DESKTOP, LONG_NUMBER, PHONE, Filler, World
 
 
+@pytest.mark.ci
 def test_verdict_and_members(world: World) -> None:
     page = world.open()
     expect(page.locator("h1")).to_contain_text("Healthy.")
@@ -65,6 +66,7 @@ def test_members_fit_without_scrolling(world: World, viewport: dict[str, int]) -
     assert page.locator(".wide").evaluate("wide => wide.scrollWidth - wide.clientWidth") == 0
 
 
+@pytest.mark.ci
 def test_one_level_of_keys_at_a_time(world: World) -> None:
     page = world.open("keys")
     rows = page.locator("main tbody")
@@ -127,6 +129,7 @@ def test_changes_appear_and_leave_the_rest_alone(world: World) -> None:
     expect(page.locator("pre")).to_have_text("another")
 
 
+@pytest.mark.ci
 def test_session_logs(world: World) -> None:
     page = world.open("sessions")
     page.get_by_role("link", name="long", exact=True).click()

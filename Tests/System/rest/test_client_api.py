@@ -2,6 +2,7 @@
 
 import socket
 
+import pytest
 from testbed.support.callers import api, refusal
 from testbed.support.nodes import start
 
@@ -15,6 +16,7 @@ def bytes_after_head(node, target):
     return rest
 
 
+@pytest.mark.smoke
 def test_writes_and_reads(node):
     client = api(node)
     created = client.put("a/b", "one")
@@ -38,6 +40,7 @@ def test_writes_and_reads(node):
     assert client.get("a/b").status == 404
 
 
+@pytest.mark.smoke
 def test_conditions_compare_revisions(node):
     client = api(node)
     tag = client.put("key", "one").headers["etag"]
@@ -92,6 +95,7 @@ def test_refusals_are_json_with_a_code(started_node):
     assert len(client.get("key").body) == 1024
 
 
+@pytest.mark.smoke
 def test_what_was_written_survives_restarts(node):
     client = api(node)
     for number in range(50):

@@ -28,6 +28,7 @@ def wait_watches(node, count):
     eventually(f"{count} watches", lambda: b"\nraftd_watches %d\n" % count in node.get("/metrics").body)
 
 
+@pytest.mark.smoke
 def test_routes_answer_as_over_http1(node, multiplex):
     client = multiplex(node)
     assert client.fetch("PUT", "/v1/kv/key", [("content-type", "application/grpc")], b"value")[0] == 201
@@ -93,7 +94,7 @@ def test_a_malformed_request_ends_only_its_stream(node, multiplex):
     assert client.fetch("GET", "/v1/kv/a", [("a", "b" * 30_000)])[0] == 404
 
 
-def test_watches_end_with_their_stream_and_when_the_node_stops(node, multiplex):
+def test_watches_end_with_their_stream_and_when_the_node_stops(node_clock, node, multiplex):
     client = multiplex(node)
     cancelled, kept = (client.open("GET", "/v1/watch?prefix=a", EVENTS) for _ in range(2))
     client.settle()
@@ -104,11 +105,12 @@ def test_watches_end_with_their_stream_and_when_the_node_stops(node, multiplex):
     client.wait(lambda: client.heads[upload].get(":status") == "100")
     assert client.fetch("PUT", "/v1/kv/apple", body=b"1")[0] == 201
     client.wait(lambda: b"apple" in client.bodies[kept])
-    node.ask_to_stop()
-    client.wait(lambda: client.http2.is_told_to_go)
-    client.send(upload, b"contents")
-    assert (client.answer(kept)[0], client.answer(upload)[0]) == (200, 201)
-    client.close()
+    with node_clock.slowed():
+        node.ask_to_stop()
+        client.wait(lambda: client.http2.is_told_to_go)
+        client.send(upload, b"contents")
+        assert (client.answer(kept)[0], client.answer(upload)[0]) == (200, 201)
+        client.close()
     assert node.wait_stopped() == 0
 
 
@@ -126,6 +128,7 @@ def test_a_watch_delivers_events_and_resumes_after_its_last_event_id(node, multi
     assert b"fruit/apple" not in client.bodies[resumed]
 
 
+@pytest.mark.smoke
 def test_an_mcp_stream_and_its_calls_share_a_connection(node, multiplex):
     client, session = multiplex(node), []
 

@@ -1,9 +1,11 @@
 """What a token may reach, and what lies beside it."""
 
+import pytest
 from testbed.support.callers import refusal
 from testbed.support.tokens import Token, new_caller
 
 
+@pytest.mark.smoke
 def test_a_rule_is_exact(admin):
     """Consul CVE-2019-12291, CVE-2020-7955 and CVE-2024-10006."""
     assert admin.put("secret", "hidden").status == 201
@@ -22,6 +24,7 @@ def test_a_rule_is_exact(admin):
     assert admin.get("secret").text == "hidden"
 
 
+@pytest.mark.smoke
 def test_a_transaction_needs_a_rule_for_every_key_in_it(admin):
     """etcd CVE-2026-33343."""
     assert admin.put("secret", "hidden").status == 201

@@ -3,6 +3,7 @@
 import re
 from itertools import product
 
+import pytest
 from testbed.programs import REPOSITORY
 from testbed.support.callers import api, peer, refusal
 from testbed.support.nodes import roles
@@ -90,6 +91,7 @@ def test_the_name_in_a_certificate_is_nobodys_token(secure):
         assert client.change("leave", node_id="node3").status == 401
 
 
+@pytest.mark.smoke
 def test_who_may_write_all_keys_may_not_change_the_cluster(secure):
     """Nats CVE-2026-33222 and CVE-2025-30215."""
     leader = secure.cluster.wait_leader()
@@ -99,12 +101,14 @@ def test_who_may_write_all_keys_may_not_change_the_cluster(secure):
         assert client.change(kind, node_id="node3").status == 403, kind
 
 
+@pytest.mark.smoke
 def test_a_new_token_is_known_to_all_nodes_at_once(secure):
     leader, others = roles(secure.cluster)
     token = new_caller(api(leader, secure.token), "traveller", write=["kv/*"]).access.token
     assert [api(node, token).put(f"from-{node.node_id}", "x").status for node in others] == [201, 201]
 
 
+@pytest.mark.smoke
 def test_a_stream_ends_when_its_token_is_revoked(secure, spawn):
     admin = api(secure.cluster.wait_leader(), secure.token)
     client = new_caller(admin, "watcher", read=["kv/*"])

@@ -21,26 +21,28 @@ def refusals(channel):
     return Counter(channel.statuses.values())
 
 
-def test_streams_of_strangers_do_not_crowd_out_callers(node, admin, connect):
-    """A put without a body frees its slot after 30 s, so only the last connections have puts."""
+def test_streams_of_strangers_do_not_crowd_out_callers(node_clock, node, admin, connect):
+    """A put without a body frees its slot after 30 s, so the clock is slowed."""
     strangers, refused = [], Counter()
-    for paths in [[WATCH] * 500] * 19 + [[WATCH, PUT] * 250] * 2:
-        strangers.append(stranger := connect(node))
-        for path in paths:
-            stranger.start(path, ends=False)
-        refused += refusals(stranger)
-    assert refused == {TOO_MANY: 500}
-    assert_served(connect(node, admin.access.token))
+    with node_clock.slowed():
+        for paths in [[WATCH] * 500] * 19 + [[WATCH, PUT] * 250] * 2:
+            strangers.append(stranger := connect(node))
+            for path in paths:
+                stranger.start(path, ends=False)
+            refused += refusals(stranger)
+        assert refused == {TOO_MANY: 500}
+        assert_served(connect(node, admin.access.token))
     strangers[0].close()
     eventually("room", lambda: strangers[-1].ask(WATCH, request())[1] == "etcdserver: user name is empty")
 
 
-def test_halves_of_strangers_do_not_crowd_out_callers(node, admin, connect):
+def test_halves_of_strangers_do_not_crowd_out_callers(node_clock, node, admin, connect):
     stranger = connect(node)
-    for _ in range(300):
-        stranger.start(PUT, request(b"key", bytes(100_000))[:60_000], ends=False)
-    assert refusals(stranger) == {TOO_MANY: 300 - (16 << 20) // 60_000}
-    assert_served(connect(node, admin.access.token))
+    with node_clock.slowed():
+        for _ in range(300):
+            stranger.start(PUT, request(b"key", bytes(100_000))[:60_000], ends=False)
+        assert refusals(stranger) == {TOO_MANY: 300 - (16 << 20) // 60_000}
+        assert_served(connect(node, admin.access.token))
 
 
 @pytest.mark.extended

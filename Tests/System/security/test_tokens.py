@@ -41,11 +41,11 @@ def test_no_header_says_who_somebody_is(stranger):
     assert list_keys(stranger, local).status == 401
 
 
-def test_a_token_expires_without_a_write(admin):
+def test_a_token_expires_without_a_write(node_clock, admin):
     """Nats CVE-2020-26892. Nothing is written meanwhile, so no entry tells the time."""
-    # On a busy machine a token may expire before its first use.
-    guests = (new_caller(admin, f"guest{ttl}", read=["kv/*"], expires_in=ttl) for ttl in (3, 30))
-    guest = next(guest for guest in guests if list_keys(guest).status == 200)
+    with node_clock.slowed():
+        guest = new_caller(admin, "guest", read=["kv/*"], expires_in=3)
+        assert list_keys(guest).status == 200
     eventually("the token to expire", lambda: list_keys(guest).status == 401)
 
 

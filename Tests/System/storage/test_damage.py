@@ -22,6 +22,7 @@ def overwrite(path, offset, data):
         file.write(data)
 
 
+@pytest.mark.smoke
 def test_a_torn_last_batch_is_cut(node, segments):
     end = len(segments[-1].read_bytes().rstrip(b"\0"))
     overwrite(segments[-1], end - 51, bytes(51))
@@ -32,6 +33,7 @@ def test_a_torn_last_batch_is_cut(node, segments):
     assert api(node).put("key19", "again").status == 201
 
 
+@pytest.mark.smoke
 def test_a_flipped_byte_stops_the_start_with_file_and_offset(node, segments):
     # In the first value: many good batches follow, so that no crash explains it.
     overwrite(segments[0], segments[0].read_bytes().index(FILLING.encode()), bytes([ord("x") ^ 1]))

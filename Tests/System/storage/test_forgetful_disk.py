@@ -34,9 +34,9 @@ def test_a_follower_that_lost_its_last_write_is_told_of_and_fed(started_cluster)
     cluster.wait_caught_up()
 
 
-def test_what_no_majority_held_is_never_served(cluster, tmp_path):
+def test_what_no_majority_held_is_never_served(node_clock, cluster, tmp_path):
     """An older image holds an entry that only this node ever had."""
-    forgetful, others, answer = put_without_majority(cluster, "key", "never")
+    forgetful, others, answer = put_without_majority(cluster, node_clock, "key", "never")
     assert answer.status == 504
     for node in cluster.nodes:
         node.kill()

@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import pytest
 from testbed.support.callers import api
 from testbed.support.commands import output_of, run
 from testbed.support.nodes import start
@@ -38,6 +39,7 @@ def test_a_compacted_log_is_started_from_its_snapshot(started_cluster):
         expect_filled(node)
 
 
+@pytest.mark.smoke
 def test_who_comes_later_gets_the_snapshot(new_cluster):
     cluster = new_cluster(*SMALL, count=2, joins=True)
     first, second = cluster.nodes

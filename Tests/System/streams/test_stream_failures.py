@@ -41,20 +41,22 @@ def test_a_cut_off_node_ends_its_streams(cluster, read, role):
     assert read(caller, stream("reply", live="sse"), resume).event("data").data == ["two"]
 
 
-def test_a_stopping_node_ends_its_streams(node, read):
+def test_a_stopping_node_ends_its_streams(node_clock, node, read):
     write(api(node), "reply", "one")
-    poll = read(api(node), stream("reply", live="long-poll", offset="now"))
-    events = read(api(node), stream("reply", live="sse"))
-    events.event("data")
-    node.ask_to_stop()
-    rest, _ = events.rest()
-    assert b"retry:" in rest and b"streamClosed" not in rest
-    assert poll.response.status == 503
-    events.close()
-    poll.close()
+    with node_clock.slowed():
+        poll = read(api(node), stream("reply", live="long-poll", offset="now"))
+        events = read(api(node), stream("reply", live="sse"))
+        events.event("data")
+        node.ask_to_stop()
+        rest, _ = events.rest()
+        assert b"retry:" in rest and b"streamClosed" not in rest
+        assert poll.response.status == 503
+        events.close()
+        poll.close()
     assert node.wait_stopped() == 0
 
 
+@pytest.mark.smoke
 def test_an_offset_survives_a_restart_but_not_a_restore(started_cluster, raftctl):
     cluster = started_cluster("--peers", "", count=1)
     (node,) = cluster.nodes
@@ -75,6 +77,7 @@ def test_an_offset_survives_a_restart_but_not_a_restore(started_cluster, raftctl
     assert node.get(stream("reply")).json() == ["saved", "other", "text"]
 
 
+@pytest.mark.smoke
 def test_a_token_reads_only_its_log_until_it_is_revoked(node, read):
     admin = require_tokens(node)
     guest = new_caller(admin, "guest", read=["sessions/chat-1"])

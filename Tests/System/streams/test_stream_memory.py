@@ -13,6 +13,8 @@ from testbed.support.metrics import peak_memory
 from testbed.support.streams import stream, write
 from testbed.support.waiting import eventually
 
+pytestmark = pytest.mark.default_segments
+
 MIB = 1 << 20
 MESSAGE = "~" * 5_000_000
 """No other part of a response has this character."""

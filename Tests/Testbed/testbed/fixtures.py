@@ -8,6 +8,7 @@ import pytest
 
 from .cluster import Cluster
 from .node import Node
+from .node_clock import NodeClock
 from .programs import Programs
 from .support.commands import Command
 from .support.grpc import Channel
@@ -22,7 +23,7 @@ def programs():
 
 @pytest.fixture(scope="session")
 def seed():
-    """Of this run. A failure prints it."""
+    """Of this run. The header and the rerun command show it."""
     return int(os.environ["RAFTD_TEST_SEED"])
 
 
@@ -50,6 +51,16 @@ def spawn(cleanup):
 def connect(cleanup):
     """Opens a `Channel` of gRPC."""
     return lambda *arguments, **options: cleanup.enter_context(closing(Channel(*arguments, **options)))
+
+
+@pytest.fixture
+def node_clock(tmp_path, tmp_path_factory, monkeypatch):
+    """The `NodeClock` of the nodes that start after it."""
+    assert not any(tmp_path.glob("*.log")), "list node_clock before the fixtures that start nodes"
+    clock = NodeClock(tmp_path_factory.mktemp("clock"))
+    for name, value in clock.environment.items():
+        monkeypatch.setenv(name, value)
+    return clock
 
 
 def kill_running(*nodes):

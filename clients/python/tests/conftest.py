@@ -2,11 +2,12 @@
 
 import os
 from collections.abc import Iterator
+from inspect import unwrap
 from math import inf
 from pathlib import Path
 
 import pytest
-from raftd import AsyncClient, Client
+from raftd import AsyncClient, AsyncSession, Client, Session
 from raftd._attempts import LONGEST_TIMEOUT
 from secured import Closed
 from testbed.cluster import Cluster
@@ -16,17 +17,22 @@ from testbed.programs import Programs
 
 PATIENCE = ["--election-timeout-min=1000", "--election-timeout-max=1500"]
 """With the default timeouts, a busy machine may keep no leader for long enough to complete a call."""
+LONG_TTL = 600.0
 
 
 @pytest.fixture(autouse=True)
 def patient_clients(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Unless a test is extended, only a timeout that it passes may fire."""
+    """Unless a test is extended, only a timeout or lease TTL that it passes may expire."""
     if request.path.parent == Path(__file__).parent and not request.node.get_closest_marker("extended"):
         monkeypatch.setattr("raftd._attempts.LOOKUP_SECONDS", LONGEST_TIMEOUT)
         monkeypatch.setattr("raftd._survey.FIRST_DELAY_SECONDS", inf)
         for defaults in (Client.__init__.__kwdefaults__, AsyncClient.__init__.__kwdefaults__):
             assert defaults
             monkeypatch.setitem(defaults, "timeout", LONGEST_TIMEOUT)
+        for method in (Client.lease, AsyncClient.lease):
+            monkeypatch.setitem(unwrap(method).__kwdefaults__, "ttl", LONG_TTL)
+        for holder in (Session.reply, Session.writer, AsyncSession.reply, AsyncSession.writer):
+            monkeypatch.setitem(unwrap(holder).__kwdefaults__, "lease_ttl", LONG_TTL)
 
 
 @pytest.fixture(scope="module")

@@ -30,6 +30,7 @@ from raftd import (
 ODD_NAMES = [".", "..", "a/../b", "a//b", "/a", "a/", "a b", "a+b", "a?b#c", "a%2Fb", "ü", "a&b=c", "a;b"]
 
 
+@pytest.mark.smoke
 def test_keys(urls: list[str]) -> None:
     with Client(*urls) as client:
         revision = client.put("keys/a", "one", expected_revision=0)
@@ -88,6 +89,7 @@ def test_a_search_goes_on_after_a_page_without_a_match(urls: list[str]) -> None:
         assert [entry.index for entry in session.entries(0, contains="needle")] == [3]
 
 
+@pytest.mark.smoke
 def test_transactions(urls: list[str]) -> None:
     with Client(*urls) as client:
         old = client.put("txn/a", "old")
@@ -99,6 +101,7 @@ def test_transactions(urls: list[str]) -> None:
         assert (refused.succeeded, refused.results) == (False, [KeyValue("txn/a", b"\xff", done.revision)])
 
 
+@pytest.mark.smoke
 def test_session_logs(urls: list[str]) -> None:
     with Client(*urls) as client:
         session = client.session("logs/a")
@@ -160,6 +163,7 @@ def test_heap_tags(urls: list[str]) -> None:
         assert heap.delete(["step"]) == heap.tags() == {}
 
 
+@pytest.mark.smoke
 def test_a_watch_from_now_and_from_a_revision(urls: list[str]) -> None:
     with Client(*urls) as client:
         client.put("watch/a", "before")
@@ -195,6 +199,7 @@ def test_a_watch_goes_on_after_a_timeout_of_its_reader(urls: list[str]) -> None:
     asyncio.run(story())
 
 
+@pytest.mark.smoke
 def test_the_asynchronous_client(urls: list[str]) -> None:
     async def story() -> None:
         async with AsyncClient(*urls) as client:

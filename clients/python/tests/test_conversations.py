@@ -10,11 +10,11 @@ from typing import Any
 from uuid import uuid4
 
 import pytest
-from lossy import lossy
 from raftd import AsyncClient, Client, LeaseHeld, LeaseLost, SessionChanged, Unavailable
 from raftd._conversations import Conversations
 from servers import Request, Response, forward, serving
 from testbed.node import Node
+from testbed.proxy import HTTPProxy
 from virtual import hastened
 
 Scenario = Callable[[Conversations, str], Coroutine[Any, Any, None]]
@@ -30,7 +30,7 @@ def run(url: str, scenario: Scenario, ttl: float | None = None) -> None:
 
 
 def holding(conversations: Conversations, name: str, **options: Any) -> AbstractAsyncContextManager[Conversations]:
-    return conversations.exclusive(name, **{"wait": inf, "lease_ttl": 15, "owner": None, "on_lost": None} | options)
+    return conversations.exclusive(name, **{"wait": inf, "lease_ttl": 600, "owner": None, "on_lost": None} | options)
 
 
 async def data(conversations: Conversations, name: str) -> list[Any]:
@@ -166,5 +166,5 @@ def test_a_write_that_is_retried_after_an_unknown_outcome_happens_once(node: Nod
         await log.write(append=["hi"])
         assert await data(conversations, name) == ["hi", "hi"]
 
-    with lossy(node.url) as proxy:
+    with HTTPProxy(node.client_port) as proxy:
         run(proxy.url, scenario)

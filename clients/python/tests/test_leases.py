@@ -13,9 +13,12 @@ import pytest
 from raftd import AsyncClient, Client, Conflict, Holder, Lease, LeaseHeld, LeaseLost, Put, _leases
 from testbed.cluster import Cluster
 from testbed.programs import Programs
+from virtual import skipping
 
 SHORT = 1.0
 """The least that a lease lasts, in seconds."""
+LAST_SECONDS = 2.0
+"""Enough for a holder to notice that a renewal is due, and to attempt it."""
 
 
 def with_a_stopped_clock(lease: Lease) -> Lease:
@@ -59,8 +62,8 @@ def wait_for_renewal(cluster: Cluster, lease: Lease) -> None:
 
 def test_one_client_has_it_at_a_time(urls: list[str]) -> None:
     with Client(*urls) as first, Client(*urls) as second:
-        with first.lease("task/7", owner="w1", ttl=20, value="at home") as lease:
-            holder = Holder("task/7", "w1", "at home", lease.token, 20)
+        with first.lease("task/7", owner="w1", ttl=200, value="at home") as lease:
+            holder = Holder("task/7", "w1", "at home", lease.token, 200)
             assert second.holder("task/7") == holder
             assert list(second.holders("task/")) == [holder]
             with pytest.raises(LeaseHeld, match="acquire lease task/7: `w1` holds") as held, second.lease("task/7"):
@@ -95,12 +98,15 @@ def test_it_lasts_while_nodes_are_killed(cluster: Cluster, urls: list[str], rand
 
 def test_a_lost_lease_stops_the_work(cluster: Cluster, urls: list[str]) -> None:
     lost: SimpleQueue[Lease] = SimpleQueue()
+    client = Client(*urls)
+    clock = skipping(client)
     with (
-        Client(*urls) as client,
+        client,
         pytest.raises(LeaseLost, match="lease lost: it was not renewed"),
-        client.lease("lost", ttl=SHORT, on_lost=lost.put) as lease,
+        client.lease("lost", on_lost=lost.put) as lease,
         silent(cluster),
     ):
+        clock.now += lease.seconds_left - LAST_SECONDS
         assert lost.get(timeout=30.0) is lease
         assert lease.lost
         client.put("lost", "", lease=lease)
@@ -115,11 +121,11 @@ def test_a_lost_lease_cancels_the_task(cluster: Cluster, urls: list[str]) -> Non
     lost: list[str] = []
 
     async def hold() -> None:
-        async with (
-            AsyncClient(*urls) as client,
-            client.lease("cancelled", ttl=SHORT, on_lost=lambda lease: lost.append(lease.name)),
-        ):
+        client = AsyncClient(*urls)
+        clock = skipping(client)
+        async with client, client.lease("cancelled", on_lost=lambda lease: lost.append(lease.name)) as lease:
             with silent(cluster):
+                clock.now += lease.seconds_left - LAST_SECONDS
                 await asyncio.Event().wait()
 
     with pytest.raises(LeaseLost, match="lease cancelled: it was not renewed"):

@@ -26,6 +26,7 @@ def writes(client: Client) -> list[Callable[[], object]]:
     ]
 
 
+@pytest.mark.smoke
 def test_a_repeated_write_has_its_first_outcome(urls: list[str]) -> None:
     with Client(*urls) as first, Client(*urls) as second:
         first.put("twice/a", "")
@@ -35,6 +36,7 @@ def test_a_repeated_write_has_its_first_outcome(urls: list[str]) -> None:
         assert second.get("twice") is None
 
 
+@pytest.mark.smoke
 def test_the_next_worker_goes_on_where_the_last_has_lost_his_lease(urls: list[str]) -> None:
     with Client(*urls) as client:
         with client.lease("delivered") as lost:

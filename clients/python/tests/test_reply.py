@@ -65,6 +65,7 @@ async def texts(chat: AsyncSession) -> list[str]:
     return [entry.data["content"] async for entry in chat.entries()]
 
 
+@pytest.mark.smoke
 @in_a_chat
 async def test_the_question_and_the_answer_are_stored_once(client: AsyncClient, chat: AsyncSession) -> None:
     await asyncio.gather(*(ask(chat, "r1", set={"title": "T"}, keys=[Put(chat.name, "r1")]) for _ in range(3)))
@@ -133,9 +134,9 @@ async def test_readers_end_a_reply_without_a_job(_: AsyncClient, chat: AsyncSess
     unstarted = await ask(chat, "r1", timeout=0.2)
     assert await shown(unstarted) == ([], overdue)
     assert await status_of(answer(unstarted, "late")) == "failed"
-    async with await ask(chat, "r2", timeout=0.2, keep_partial=True) as slow:
-        keepalives = [each async for each in slow.events(duration=0.5)][1:]
-        assert set(keepalives) == {": keepalive\n\n"}
+    async with await ask(chat, "r2", timeout=0.2, keep_partial=True) as slow, aclosing(slow.events()) as body:
+        await anext(body)
+        assert [await anext(body) for _ in range(3)] == [": keepalive\n\n"] * 3
     dead = await ask(chat, "r3", timeout=0.2, keep_partial=True)
     with pytest.raises(asyncio.CancelledError):
         async with dead:
@@ -315,6 +316,7 @@ def test_a_finished_reply_fits_one_response_on_a_slow_link(node: Node, monkeypat
     in_a_chat(test)(node)
 
 
+@pytest.mark.smoke
 def test_the_blocking_client(node: Node) -> None:
     def tokens(reply_id: str) -> Iterator[str]:
         yield "late"

@@ -1,6 +1,5 @@
 """Contents on a way that is slow, breaks, or changes them."""
 
-import time
 from base64 import b64encode
 from collections.abc import Iterator
 from hashlib import sha256
@@ -8,18 +7,22 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from io import BytesIO
 from pathlib import Path
 from random import Random
-from threading import Thread
+from threading import Event, Thread
 
 import pytest
 from raftd import Client, RaftdError, Unavailable
 from raftd._attempts import MOST_BROKEN_TRANSFERS, Failure, Reply, Send, attempts
 from raftd._contents import Download
+from raftd._deadlines import Deadline
 from raftd._nodes import Nodes
 from servers import passes_probe
 from virtual import Clock, carry_out, use_clock
 
 CONTENT = b"twelve bytes"
-PAUSE_SECONDS = 0.4
+PAUSE_SECONDS = 5.0
+"""Of CLOCK, before each byte of a slow transfer."""
+CLOCK = Clock()
+HAS_MOVED = Event()
 
 
 class Way(BaseHTTPRequestHandler):
@@ -33,8 +36,11 @@ class Way(BaseHTTPRequestHandler):
         self.send_header("Repr-Digest", f"sha-256=:{b64encode(sha256(CONTENT).digest()).decode()}:")
         self.end_headers()
         for byte in CONTENT.upper() if "changed" in self.path else CONTENT:
-            time.sleep(PAUSE_SECONDS if "slow" in self.path else 0)
+            HAS_MOVED.clear()
+            CLOCK.now += PAUSE_SECONDS
             self.wfile.write(bytes([byte]))
+            if "slow" in self.path:
+                assert HAS_MOVED.wait(60)
 
     def do_PUT(self) -> None:
         size = len(self.rfile.read(int(self.headers["Content-Length"])))
@@ -44,10 +50,8 @@ class Way(BaseHTTPRequestHandler):
 
 
 class SlowFile(BytesIO):
-    clock = Clock()
-
     def seek(self, offset: int, whence: int = 0) -> int:
-        self.clock.now += PAUSE_SECONDS
+        CLOCK.now += PAUSE_SECONDS
         return super().seek(offset, whence)
 
 
@@ -61,9 +65,16 @@ def client() -> Iterator[Client]:
 
 
 def test_bytes_that_move_outlast_the_timeout(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    extend = Deadline.extend
+
+    def extend_and_notify(deadline: Deadline) -> None:
+        extend(deadline)
+        HAS_MOVED.set()
+
+    monkeypatch.setattr(Deadline, "extend", extend_and_notify)
     monkeypatch.setattr("raftd._files.PIECE_SIZE", 1)
+    use_clock(client, CLOCK, monkeypatch)
     assert client.heaps["slow"].read() == CONTENT
-    use_clock(client, SlowFile.clock, monkeypatch)
     assert client.heaps["slow"].write(SlowFile(CONTENT)).size == len(CONTENT)
 
 

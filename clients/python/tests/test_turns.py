@@ -337,8 +337,15 @@ def test_a_failed_last_renewal_is_only_logged(
     run(follower, scenario)
 
 
-def test_a_last_renewal_that_hangs_is_abandoned(follower: Follower, caplog: pytest.LogCaptureFixture) -> None:
+def test_a_last_renewal_that_hangs_is_abandoned(
+    follower: Follower, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+) -> None:
     is_over = threading.Event()
+    limits: list[float] = []
+
+    def timeout(seconds: float) -> asyncio.Timeout:
+        limits.append(seconds)
+        return asyncio.timeout(0.2)
 
     def hang(request: Request, response: Response) -> Response:
         if kind_of(request) == "renew":
@@ -349,11 +356,14 @@ def test_a_last_renewal_that_hangs_is_abandoned(follower: Follower, caplog: pyte
         await scene.foreign.write(ttl=DAY)
         follower.rewrite = hang
         with pytest.raises(KeyError):
-            async with scene.holding(lease_ttl=4):
+            async with scene.holding(lease_ttl=600):
                 raise KeyError
         assert follower.requests == ["acquire", "stale", "release"]
         assert "could not restart the TTL" in caplog.text
+        assert len(limits) == 1 and 0 < limits[0] <= 600 / 2
 
+    patched = SimpleNamespace(**vars(asyncio) | {"timeout": timeout})
+    monkeypatch.setattr("raftd._conversations.conversations.asyncio", patched)
     try:
         run(follower, scenario)
     finally:

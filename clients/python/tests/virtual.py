@@ -40,6 +40,16 @@ def hastened(client: C) -> C:
     return client
 
 
+def skipping(client: Client | AsyncClient) -> Clock:
+    """Returns a clock whose advances the client's calls and leases count in addition to real time."""
+    cluster = client._transport.cluster
+    real = cluster.clock
+    skipped = Clock()
+    skipped.now = 0.0
+    cluster.clock = lambda: real() + skipped.now
+    return skipped
+
+
 def use_clock(client: Client, clock: Clock, monkeypatch: pytest.MonkeyPatch) -> None:
     """Calls and their attempts also count the time by which this clock is advanced."""
 

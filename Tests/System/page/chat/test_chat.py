@@ -47,6 +47,7 @@ def begin(tab, model, question, token="one"):
     return reply
 
 
+@pytest.mark.ci
 def test_chats_are_listed_continued_and_exported(visit, model, request):
     tab = visit("ada")
     chats = {

@@ -96,6 +96,7 @@ def stage(tmp_path):
         yield Stage(tmp_path, cleanup)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "first, second, batch",
     [("python", "javascript", 1000), pytest.param("javascript", "python", 1, marks=pytest.mark.nightly(job="streams"))],

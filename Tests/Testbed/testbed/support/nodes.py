@@ -1,9 +1,11 @@
 """Nodes as the tests start and pick them."""
 
-from signal import SIGCONT, SIGSTOP
+import os
+from concurrent.futures import ThreadPoolExecutor
+from signal import SIGSTOP
 
 from .callers import api
-from .waiting import wait_logged, wait_voters
+from .waiting import eventually, wait_logged, wait_voters
 
 PATIENCE = ["--election-timeout-min=1500", "--election-timeout-max=2000"]
 """Of all nodes from fixtures, so that a busy machine causes no election. Requests time out after thrice the maximum."""
@@ -34,16 +36,26 @@ def roles(cluster):
     return leader, [node for node in cluster.running if node is not leader]
 
 
-def put_without_majority(cluster, key, value):
-    """Pauses the followers and writes at the leader. Returns the roles and the response. A write that arrives 750 ms
-    late is rejected before it is appended, because the leader cannot confirm its tokens; then this is retried."""
-    for is_last in (False, False, True):
-        leader, others = roles(cluster)
-        api(leader).get(key)
-        for other in others:
-            other.send_signal(SIGSTOP)
-        if (answer := api(leader).put(key, value)).status != 503 or is_last:
-            return leader, others, answer
-        assert not any(value.encode() in file.read_bytes() for file in leader.directory.glob("raft_log/*.segment"))
-        for other in others:
-            other.send_signal(SIGCONT)
+def pause(*nodes):
+    """SIGSTOP, until it has taken effect."""
+    for node in nodes:
+        node.send_signal(SIGSTOP)
+        os.waitid(os.P_PID, node.process.pid, os.WSTOPPED | os.WNOWAIT)
+
+
+def put_without_majority(cluster, node_clock, key, value):
+    """Pauses the followers and writes at the leader. Returns the roles and the response."""
+    leader, others = roles(cluster)
+
+    def is_appended():
+        return any(value.encode() in file.read_bytes() for file in leader.directory.glob("raft_log/*.segment"))
+
+    with ThreadPoolExecutor(1) as pool:
+        # After 750 ms the leader could not confirm its tokens, and would reject the write without appending it.
+        with node_clock.slowed():
+            api(leader).get(key)
+            pause(*others)
+            response = pool.submit(api(leader).put, key, value)
+            eventually("the write to be appended", lambda: response.done() or is_appended())
+        with node_clock.at_speed(10):
+            return leader, others, response.result()

@@ -14,6 +14,7 @@ from .adk import CHAT, USER, ask, event, in_loop, services, texts, turns
 from .harness import killing_leaders
 
 
+@pytest.mark.ci
 @in_loop
 async def test_another_worker_continues_the_conversation_with_its_state(node):
     async with services(node.url) as (first, second, _):
@@ -43,6 +44,7 @@ async def test_without_a_lease_an_overtaken_run_fails(node):
             await ask(first, "one", before_reply=lambda: ask(second, "two"))
 
 
+@pytest.mark.ci
 @in_loop
 async def test_exclusive_runs_take_turns(node):
     order = []

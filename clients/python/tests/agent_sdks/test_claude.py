@@ -8,9 +8,9 @@ from uuid import uuid4
 import claude_agent_sdk as sdk
 import pytest
 from claude_agent_sdk.testing import run_session_store_conformance
-from lossy import lossy
 from raftd import AsyncClient, InvalidRequest, LeaseHeld, LeaseLost, SessionChanged, Unavailable
 from raftd.claude_agent import RaftdSessionStore
+from testbed.proxy import HTTPProxy
 from transcripts import hard_values
 from virtual import hastened
 
@@ -34,6 +34,7 @@ async def summary(store, key):
     return next((each["data"] for each in await store.list_session_summaries(key["project_key"])), None)
 
 
+@pytest.mark.ci
 @with_client
 async def test_conformance(client):
     await run_session_store_conformance(lambda: RaftdSessionStore(client, prefix=f"{uuid4()}/"))
@@ -84,7 +85,7 @@ def test_a_retried_batch_is_stored_once_even_without_uuids(node, key, size, stag
             await store.append(key, batch)
             assert await store.load(key) == batch + batch[::2]
 
-    with lossy(node.url) as proxy:
+    with HTTPProxy(node.client_port) as proxy:
         asyncio.run(main())
 
 
@@ -214,6 +215,7 @@ async def ask(store, key, cli):
     return [message async for message in sdk.query(prompt="Plan a trip", options=options)]
 
 
+@pytest.mark.ci
 @with_client
 async def test_the_sdk_resumes_lists_and_forks(client, key, scripted_cli):
     key["project_key"], prefix = sdk.project_key_for_directory(), f"{uuid4()}/"

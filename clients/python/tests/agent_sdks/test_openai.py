@@ -69,6 +69,7 @@ async def test_they_agree_while_leaders_are_killed(client, cluster, random):
         await asyncio.gather(*map(work, [held, *sessions]))
 
 
+@pytest.mark.ci
 @with_client
 async def test_the_runner_stores_the_same_as_in_sqlite(client, chat):
     @function_tool
@@ -89,6 +90,7 @@ async def test_the_runner_stores_the_same_as_in_sqlite(client, chat):
     assert len(items) == 6 and (inputs, items) == await converse(SQLiteSession(chat))
 
 
+@pytest.mark.ci
 @with_client
 async def test_concurrent_runs_take_turns(client, chat):
     async def respond(call):

@@ -10,6 +10,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from urllib.request import urlopen
 
+import pytest
+
 WORKERS = 4
 HANG_SECONDS = 300
 
@@ -54,6 +56,7 @@ def program(words: list[str], folder: Path, urls: list[str], *inherited: int) ->
         process.wait()
 
 
+@pytest.mark.ci
 def test_gunicorn_may_load_the_program_first(urls: list[str], tmp_path: Path) -> None:
     (tmp_path / "server.py").write_text(SERVER)
     # Requests wait in its backlog until Gunicorn has started, and fail if Gunicorn exits.
@@ -72,6 +75,7 @@ def test_gunicorn_may_load_the_program_first(urls: list[str], tmp_path: Path) ->
     assert len({answer.split(" by ")[1] for answer in answers}) > 1
 
 
+@pytest.mark.ci
 def test_celery_forks_its_workers(urls: list[str], tmp_path: Path) -> None:
     (tmp_path / "jobs").mkdir()
     (tmp_path / "results").mkdir()

@@ -142,6 +142,7 @@ def test_a_run(node: Node, check: Callable[[LangGraph], Awaitable[None]]) -> Non
     asyncio.run(main())
 
 
+@pytest.mark.ci
 def test_deleting_a_thread_deletes_its_replies(node: Node) -> None:
     async def main() -> None:
         async with AsyncClient(node.url, timeout=50) as client:

@@ -80,6 +80,7 @@ async def browsing(guide: dict[str, Any], profile: Path) -> AsyncIterator[asynci
             await serving
 
 
+@pytest.mark.ci
 def test_the_programs_without_a_browser(guide: dict[str, Any], capsys: pytest.CaptureFixture[str]) -> None:
     async def main() -> None:
         async with guide["client"]:

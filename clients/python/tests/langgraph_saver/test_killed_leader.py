@@ -4,6 +4,7 @@ import asyncio
 from operator import add
 from typing import Annotated, TypedDict
 
+import pytest
 from langchain_core.runnables import RunnableConfig
 from langgraph.graph import END, START, StateGraph
 from raftd import AsyncClient
@@ -22,6 +23,7 @@ def following(state: Count) -> str:
     return "step" if len(state["steps"]) < STEPS else END
 
 
+@pytest.mark.ci
 def test_no_step_is_lost_or_done_twice(cluster: Cluster) -> None:
     asyncio.run(count_while_the_leader_is_killed(cluster))
 

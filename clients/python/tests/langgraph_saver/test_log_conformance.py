@@ -71,6 +71,7 @@ def test_all_capabilities_pass_if_every_read_is_from_the_archive(serde, cluster,
     assert any(archived) and all(result.passed for result in report.results.values())
 
 
+@pytest.mark.ci
 def test_no_step_is_lost_or_done_twice(cluster, urls):
     test_killed_leader.test_no_step_is_lost_or_done_twice(cluster)
     with Client(*urls, timeout=50) as client:

@@ -68,6 +68,7 @@ def unpaged(operation):
     return operation._replace(limit=1000, offset=0) if isinstance(operation, SearchOp) else operation
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("kind", [Client, AsyncClient])
 def test_random_operations_are_answered_as_by_the_store_in_memory(kind, urls, random, clock):
     """That store is filled anew each time: it never forgets a namespace, nor the vectors of a replaced value."""
