@@ -2,7 +2,7 @@
 
 How much successive snapshots of a growing state share when they are cut at each MiB, and by content. The state has 12
 MB of messages, and each step adds 100 kB. In the second half of the table each step also rewrites a plan that stands
-before them. Starts no nodes. The first run installs LangGraph under .build, and Node.js.
+before them. Starts no nodes. The first run installs LangGraph into .venv, and Node.js.
 """
 
 import json

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from contextlib import contextmanager
+from importlib.util import module_from_spec, spec_from_file_location
 from itertools import pairwise
 from multiprocessing import get_context
 from pathlib import Path
@@ -114,7 +115,10 @@ def time_steps(saver: Any, steps: int) -> list[float]:
 
 
 def time_raftd(checkout: Path, url: str, steps: int) -> list[float]:
-    sys.path.insert(0, str(checkout / SOURCES))
+    """With the client of that checkout, instead of the installed one."""
+    spec = spec_from_file_location("raftd", checkout / SOURCES / "raftd" / "__init__.py")
+    assert spec and spec.loader and "raftd" not in sys.modules
+    spec.loader.exec_module(sys.modules.setdefault("raftd", module_from_spec(spec)))
     from raftd import Client
     from raftd.langgraph import RaftdSaver
 

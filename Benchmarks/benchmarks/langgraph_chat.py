@@ -17,6 +17,7 @@ from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from raftd import Client
 from testbed.archive import wait_archived
 from testbed.cluster import Cluster
 from testbed.databases import postgres
@@ -101,14 +102,14 @@ def time_steps(saver: Any, thread: str, turn: int) -> list[float]:
 
     moments = []
 
-    def reply(_: Any) -> dict[str, Any]:
+    def reply(state: MessagesState) -> dict[str, Any]:
         moments.append(time.perf_counter())
         return {"messages": [("ai", text(800))]}
 
     builder = StateGraph(MessagesState).add_node("reply", reply).add_edge(START, "reply")
     builder.add_conditional_edges("reply", lambda _: "reply" if len(moments) <= STEPS else END)
     messages = [each for _ in range(turn) for each in [("ai", text(800)), ("user", text(200))]]
-    graph = builder.compile(checkpointer=saver)
+    graph: Any = builder.compile(checkpointer=saver)
     graph.invoke({"messages": messages}, {"configurable": {"thread_id": thread}}, durability="sync")
     return [later - earlier for earlier, later in pairwise(moments)]
 
@@ -152,7 +153,6 @@ def time_load(system: str, urls: dict[str, str], thread: str) -> float:
 @contextmanager
 def saver_of(system: str, urls: dict[str, str]) -> Iterator[Any]:
     from langgraph.checkpoint.postgres import PostgresSaver
-    from raftd import Client
     from raftd.langgraph import RaftdSaver
 
     if system == "raftd":
@@ -183,7 +183,6 @@ def text(size: int) -> str:
 
 
 def size_of(url: str, thread: str) -> int:
-    from raftd import Client
 
     with Client(url) as client:
         info = client.session(f"langgraph/{thread}").info()

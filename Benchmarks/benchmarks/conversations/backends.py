@@ -5,12 +5,12 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from agents.extensions.memory import RedisSession, SQLAlchemySession  # type: ignore[import-not-found]
+from agents.extensions.memory import RedisSession, SQLAlchemySession
 from raftd import AsyncClient
 from raftd.openai_agents import RaftdSession
-from redis.asyncio import Redis  # type: ignore[import-not-found]
-from sqlalchemy import text  # type: ignore[import-not-found]
-from sqlalchemy.ext.asyncio import create_async_engine  # type: ignore[import-not-found]
+from redis.asyncio import Redis  # type: ignore[import-not-found, unused-ignore]
+from sqlalchemy import text  # type: ignore[import-not-found, unused-ignore]
+from sqlalchemy.ext.asyncio import create_async_engine  # type: ignore[import-not-found, unused-ignore]
 
 
 async def _nothing() -> None:
@@ -44,6 +44,7 @@ async def on_postgres(url: str, workers: int) -> AsyncIterator[Backend]:
 
     try:
         await SQLAlchemySession("schema", engine=engine, create_tables=True).get_items()
+        assert engine.dialect.server_version_info
         name = f"PostgreSQL {engine.dialect.server_version_info[0]}"
         yield Backend(name, lambda session_id: SQLAlchemySession(session_id, engine=engine), analyze)
     finally:

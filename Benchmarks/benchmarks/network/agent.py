@@ -1,9 +1,9 @@
-"""Turns of the OpenAI Agents SDK. Needs the packages of ../conversations/requirements.txt."""
+"""Turns of the OpenAI Agents SDK. Needs the dependency group `benchmarks`."""
 
 import time
 
-from agents import Agent, Runner, set_tracing_disabled  # type: ignore[import-not-found]
-from agents.testing import ScriptedModel, assistant_message  # type: ignore[import-not-found]
+from agents import Agent, Runner, set_tracing_disabled
+from agents.testing import ScriptedModel, assistant_message
 from raftd import AsyncClient, RaftdError
 from raftd.openai_agents import RaftdSession
 from testbed.links import CLIENT_PORT

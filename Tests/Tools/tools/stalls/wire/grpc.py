@@ -7,6 +7,7 @@ from functools import lru_cache
 from typing import cast
 from urllib.parse import unquote
 
+import hpack
 from testbed.ports import LOOPBACK
 
 from .body import Body
@@ -31,15 +32,11 @@ STATUS_NAMES = (
 @lru_cache(maxsize=256)
 def _encode(fields: tuple[tuple[str, str], ...]) -> bytes:
     """Neither side uses a dynamic table, so a header block is independent of its connection."""
-    import hpack  # type: ignore[import-not-found]
-
     return hpack.Encoder().encode([hpack.NeverIndexedHeaderTuple(*field) for field in fields], huffman=False)
 
 
 @lru_cache(maxsize=256)
 def _decode(block: bytes) -> dict[str, str]:
-    import hpack
-
     return {str(name): str(value) for name, value in hpack.Decoder().decode(block)}
 
 
