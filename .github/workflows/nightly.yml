@@ -22,7 +22,7 @@ jobs:
         shell: bash
         run: |
           list=$(scripts/test --nightly --list)
-          names=$(jq --raw-input --null-input --compact-output '[inputs | split(" ")[0]]' <<<"$list")
+          names=$(jq --raw-input --null-input --compact-output '[inputs]' <<<"$list")
           echo "jobs=$names" >>"$GITHUB_OUTPUT"
 
   nightly:

@@ -34,8 +34,7 @@ jobs:
           persist-credentials: false
       # The checkout belongs to the runner's user.
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - if: contains(fromJSON('["extended", "kubernetes", "python-runtimes"]'), inputs.name)
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
           generate-run-shell: false

@@ -18,8 +18,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: check, command: scripts/check, minutes: 30 }
-          - { name: default, command: scripts/test, minutes: 60 }
+          - { name: quick, command: scripts/test, minutes: 30 }
+          - { name: ci, command: .ci/run, minutes: 60 }
           - { name: extended, command: scripts/test --extended, minutes: 120 }
     uses: ./.github/workflows/run.yml
     with:

@@ -1,9 +1,8 @@
-"""The cost of a request. It runs alone: on a busy machine more heartbeats fall between two counts."""
+"""The counting and recording of instructions."""
 
 import pytest
 from benchmarks.instructions import callgrind, record
 from benchmarks.loadgen.compiler import compile_c
-from testbed.programs import REPOSITORY
 from testbed.support.commands import output_of
 
 pytestmark = pytest.mark.debian("valgrind")
@@ -19,11 +18,6 @@ int main(int count, char **arguments) {
     }
 }
 """
-
-
-@pytest.mark.nightly(job="instructions")
-def test_no_request_takes_a_tenth_more_than_recorded():
-    output_of(REPOSITORY / "scripts/measure/instructions", "--build", "tests", "--requests", 500, seconds=900)
 
 
 def test_each_call_of_an_allocator_counts_once(tmp_path):

@@ -6,12 +6,14 @@ public enum SimulatorCommand {
                raftsim plan --seed S [--nodes N[-M]] [--only KIND]
                raftsim crash-points ...
                raftsim check-history FILE...
+               raftsim requests FILE...
 
         Runs clusters of real replicas under a virtual clock, network and disks, and checks what they promise.
           run          K runs of 20 virtual seconds, with seeds from S on; with --faults everything goes wrong that can, as each
                        seed plans; --skip leaves out faults of the plan, by number, as in 3,7-9
           --moves      machines that start again together have other addresses then, and lost disks are replaced by operators
           plan         prints what goes wrong in the run with this seed
+          requests     serves the HTTP requests of each file as one batch, on three nodes without faults
           --only       nothing but the kinds of faults whose names begin so, and many of them: crash, clock, ...
           --nodes      how many form the cluster: so many, or between N and M as the seed has it; default 3
           --json       the sums of all runs as one line of JSON, at the end
@@ -32,6 +34,7 @@ public enum SimulatorCommand {
         switch arguments.first {
         case "crash-points": return CrashPointCommand.run(rest)
         case "check-history": return HistoryCommand.run(rest, reading: source)
+        case "requests" where !rest.isEmpty: return RequestsCommand.run(rest, reading: source)
         case "crash-loop": return runTrials(crashLoop(rest), note: note)
         default: return runTrials(arguments, note: note)
         }

@@ -2,6 +2,7 @@ import API
 import Bytes
 import StateMachine
 import Testing
+import Tiers
 
 @Suite struct InterestIndexTests {
     private final class Follower {
@@ -10,7 +11,7 @@ import Testing
         init(_ scope: AccessRules.Scope) { self.scope = scope }
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>) func findsWhomAskingEverybodyFinds(seed: UInt64) {
+    @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>) func findsWhomAskingEverybodyFinds(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         var index = InterestIndex<Follower>()
         var followers: [Follower] = []

@@ -3,6 +3,7 @@ import Raft
 import Replay
 import StateMachine
 import Testing
+import Tiers
 
 @testable import HTTP
 
@@ -158,7 +159,7 @@ import Testing
         #expect(store.world.state.lease(Array("kv/kc".utf8))?.milliseconds == 50_000)
     }
 
-    @Test func theBatchesOfAPrefixDeleteAreOneAccident() throws {
+    @Test(.slow) func theBatchesOfAPrefixDeleteAreOneAccident() throws {
         for number in 1000...2000 { try say("old", in: "c\(number)") }
         let first = try send("DELETE /v1/sessions?prefix=c")
         try say("new", in: "c1000")

@@ -3,6 +3,7 @@ import Bytes
 import Raft
 import StateMachine
 import Testing
+import Tiers
 
 /// Backups of a cluster, or in a store, that is already broken.
 @Suite struct FailureTests {
@@ -80,7 +81,9 @@ import Testing
         #expect(files.allSatisfy { bucket[$0][$1] == nil })
     }
 
-    @Test(arguments: 0..<40 as Range<UInt64>) func aFaultyStoreNeverCostsTheNewestCompleteBackup(seed: UInt64) throws {
+    @Test(.slow, arguments: 0..<40 as Range<UInt64>) func aFaultyStoreNeverCostsTheNewestCompleteBackup(seed: UInt64)
+        throws
+    {
         var random = SeededRandom(seed: seed)
         func strikes(_ odds: Int) -> Bool { Int.random(in: 0..<odds, using: &random) == 0 }
         let store = MemoryStore(bucket) { _ in if strikes(80) { throw Fault() } }

@@ -4,6 +4,7 @@ import Dispatch
 import Foundation
 import Raft
 import Testing
+import Tiers
 
 private struct Killed: Error {}
 
@@ -126,7 +127,7 @@ private final class Command: @unchecked Sendable {
         }
     }
 
-    @Test(arguments: 0..<8) func randomSchedulesKeepTheNewestBackupsIntact(batch: UInt64) throws {
+    @Test(.slow, arguments: 0..<8) func randomSchedulesKeepTheNewestBackupsIntact(batch: UInt64) throws {
         for seed in batch * 60..<(batch + 1) * 60 { try InterleavingTests().run(seed: seed) }
     }
 

@@ -1,6 +1,7 @@
 import Backups
 import Raft
 import Testing
+import Tiers
 
 @Suite struct RepositoryTests {
     private static let day: UInt64 = 86_400_000
@@ -54,7 +55,8 @@ import Testing
         #expect(Folder.allCases.allSatisfy { bucket[$0]["notes.txt"] == [1] })
     }
 
-    @Test(arguments: [Folder.backups, .snapshots, .indexes, .chunks]) func verifyNamesEveryDamage(folder: Folder) throws
+    @Test(.slow, arguments: [Folder.backups, .snapshots, .indexes, .chunks]) func verifyNamesEveryDamage(folder: Folder)
+        throws
     {
         try source.backUp([1], to: repository)
         let (name, bytes) = try #require(bucket[folder].first)

@@ -1,5 +1,6 @@
 import Bytes
 import Testing
+import Tiers
 
 @Suite struct ChunkCutterTests {
     private static let noise: [UInt8] = {
@@ -17,7 +18,7 @@ import Testing
         return chunks
     }
 
-    @Test(arguments: [33, 512 << 10, 5_000_000]) func cutsDoNotDependOnThePieces(piece: Int) {
+    @Test(.slow, arguments: [33, 512 << 10, 5_000_000]) func cutsDoNotDependOnThePieces(piece: Int) {
         let chunks = cut(Self.noise, piece: piece)
         let isWhole = chunks.reduce(into: [], +=) == Self.noise
         #expect(isWhole)
@@ -25,7 +26,7 @@ import Testing
         #expect(chunks.dropLast().map(\.count).allSatisfy(ChunkCutter.sizes.contains))
     }
 
-    @Test func anInsertionLeavesLaterChunksAsTheyWere() {
+    @Test(.slow) func anInsertionLeavesLaterChunksAsTheyWere() {
         let (before, after) = (cut(Self.noise), cut([1, 2, 3] + Self.noise))
         let changed = after.count { !before.contains($0) }
         #expect(changed <= 2 && after.count > 15)

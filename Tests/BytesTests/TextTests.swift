@@ -1,5 +1,6 @@
 import Bytes
 import Testing
+import Tiers
 
 @Suite("Hex, Base64 and UTF8Text")
 struct TextTests {
@@ -66,7 +67,7 @@ struct TextTests {
         }
     }
 
-    @Test("a pattern is found where it stands, and only there")
+    @Test("a pattern is found where it stands, and only there", .slow)
     func patterns() {
         // All of two letters: their beginnings repeat.
         func word(_ bits: Int, _ count: Int) -> [UInt8] { (0..<count).map { UInt8(bits >> $0 & 1) } }

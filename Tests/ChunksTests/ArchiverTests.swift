@@ -3,6 +3,7 @@ import Diagnostics
 import Raft
 import ReplicaTypes
 import Testing
+import Tiers
 
 @testable import Chunks
 @testable import StateMachine
@@ -53,7 +54,7 @@ struct ArchiverTests {
     }
 
     @Test(
-        "A leader change in any phase loses nothing and leaves no file behind",
+        "A leader change in any phase loses nothing and leaves no file behind", .slow,
         arguments: ["working", "uploading", "committing"])
     func leaderChange(phase: String) throws {
         let node = node(voters: 3)
@@ -71,7 +72,7 @@ struct ArchiverTests {
     }
 
     @Test(
-        "Sizes around those of blocks and packs are written a bounded number of times",
+        "Sizes around those of blocks and packs are written a bounded number of times", .slow,
         arguments: 1...6 as ClosedRange<UInt64>)
     func amplification(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
@@ -119,7 +120,7 @@ struct ArchiverTests {
         #expect(node.state.archivedBytes == 0 && node.writtenBytes < 8 * 180_000)
     }
 
-    @Test func theBlocksOfManyVisitsAreMerged() throws {
+    @Test(.slow) func theBlocksOfManyVisitsAreMerged() throws {
         let node = node()
         for _ in 0..<24 {
             node.append("a", 1100)
@@ -129,7 +130,7 @@ struct ArchiverTests {
         #expect(try node.isReadable() && node.state.sessionLogs.get([0x61])?.spans.count ?? 99 <= 5)
     }
 
-    @Test("Deleting a little frees space when there is none", arguments: [true, false])
+    @Test("Deleting a little frees space when there is none", .slow, arguments: [true, false])
     func full(isDisk: Bool) throws {
         let node = node(maxSize: isDisk ? .max : 512 << 10)
         for number in 0..<100 { node.append("\(100 + number)", 4000) }
@@ -148,7 +149,7 @@ struct ArchiverTests {
         #expect(try node.isReadable() && node.store.status.size <= before - 4 * 4096)
     }
 
-    @Test("On a full disk, each round of rewrites follows the collection of the last", arguments: [true, false])
+    @Test("On a full disk, each round of rewrites follows the collection of the last", .slow, arguments: [true, false])
     func rounds(isPurging: Bool) throws {
         let node = try nodeAtItsReserve(margin: 400_000)
         let before = node.store.status.size

@@ -2,6 +2,7 @@ import Etcd
 import EtcdImport
 import StateMachine
 import Testing
+import Tiers
 
 @Suite struct CorruptionTests {
     private func reason(_ file: [UInt8]) -> String {
@@ -37,7 +38,7 @@ import Testing
     }
 
     /// Data pages have no checksum, so a flipped bit in a key or a value can go unnoticed.
-    @Test func noFlippedBitLosesARevisionOrALease() throws {
+    @Test(.slow) func noFlippedBitLosesARevisionOrALease() throws {
         let intact = EtcdModel.sample.file
         for place in intact.indices where intact[place..<min(place + 32, intact.count)].contains(where: { $0 != 0 }) {
             var file = intact

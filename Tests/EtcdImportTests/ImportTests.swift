@@ -4,6 +4,7 @@ import EtcdImport
 import Raft
 import StateMachine
 import Testing
+import Tiers
 
 @Suite struct ImportTests {
     @Test func historyAfterTheCompactionIsKept() throws {
@@ -87,7 +88,7 @@ import Testing
         #expect(store.orphanedKeys == [Array("a".utf8)] && store.events == model.events)
     }
 
-    @Test func allObstaclesAreNamed() throws {
+    @Test(.slow) func allObstaclesAreNamed() throws {
         let longest = String(repeating: "k", count: ImportedState.maximumKeyCount)
         var model = EtcdModel()
         model.write([longest: "", longest + "a": "", longest + "b": "", "large": String(repeating: "v", count: 9000)])

@@ -2,6 +2,7 @@ import Bytes
 import Etcd
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -157,7 +158,7 @@ import Testing
         #expect(verdicts.count == 2)
     }
 
-    @Test(arguments: [Encoding.protobuf, .json]) func piecesMakeUpTheSameEncoding(encoding: Encoding) throws {
+    @Test(.slow, arguments: [Encoding.protobuf, .json]) func piecesMakeUpTheSameEncoding(encoding: Encoding) throws {
         fill(1024, value: String(repeating: "x", count: 700))
         let response = try #require(
             store.state.keyspace.read(.together([.together([.all(), .all()]), .all()])).response)

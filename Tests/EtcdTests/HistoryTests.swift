@@ -2,6 +2,7 @@ import Bytes
 import Etcd
 import Raft
 import Testing
+import Tiers
 
 @testable import EtcdAPI
 @testable import StateMachine
@@ -35,7 +36,9 @@ import Testing
         return range
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>) func thePastReadsAsItDidWhenItWasThePresent(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>) func thePastReadsAsItDidWhenItWasThePresent(seed: UInt64)
+        throws
+    {
         var random = SeededRandom(seed: seed)
         var earlier: [Keyspace] = []
         for step in 1...900 {
@@ -77,7 +80,7 @@ import Testing
         #expect(observe() == before)
     }
 
-    @Test func theNumberOfChangesIsLimitedOnlyBeforeFormat7() {
+    @Test(.slow) func theNumberOfChangesIsLimitedOnlyBeforeFormat7() {
         let old = Store()
         let write = RequestOp.together((0..<128).map { .set("k\($0)") })
         for _ in 0..<790 { for each in [old, store] { each.write(write) } }
@@ -123,7 +126,7 @@ import Testing
         #expect(store.state.get(bytes(long)) != nil)
     }
 
-    @Test func aLargeDeleteIsOneRevisionThatWatchesGetFromAWorker() throws {
+    @Test(.slow) func aLargeDeleteIsOneRevisionThatWatchesGetFromAWorker() throws {
         for prefix in ["ka", "kb"] { fill(13_000, prefix: prefix) }
         let scheduler = ManualScheduler()
         let hub = WatchHub(keyspace: { store.state.keyspace }, scheduler: scheduler)

@@ -1,5 +1,6 @@
 import Etcd
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -31,7 +32,7 @@ import Testing
             ])
     }
 
-    @Test func pagesAndSingleKeysOfThePastAreWhatTheyWere() {
+    @Test(.slow) func pagesAndSingleKeysOfThePastAreWhatTheyWere() {
         let ranges = (0..<7).flatMap { [KeyRange(bytes("\($0)")), KeyRange(bytes("\($0)"), bytes("9"))] }
         var answers: [(RangeRequest, RangeResponse)] = []
         for step in 0..<60 {

@@ -2,6 +2,7 @@ import Bytes
 import Etcd
 import StateMachine
 import Testing
+import Tiers
 
 @testable import EtcdAPI
 
@@ -47,7 +48,7 @@ import Testing
     }
 
     /// Watches come and go while routing stops anywhere, and while an index is in use.
-    @Test(arguments: 1...12 as ClosedRange<UInt64>) func eachWatchGetsItsEventsOnceAndProgressNeverRegresses(
+    @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>) func eachWatchGetsItsEventsOnceAndProgressNeverRegresses(
         seed: UInt64
     ) {
         var random = SeededRandom(seed: seed)

@@ -1,6 +1,7 @@
 import Bytes
 import HTTP
 import Testing
+import Tiers
 
 @Suite("Request parser")
 struct RequestParserTests {
@@ -180,7 +181,7 @@ struct RequestParserTests {
         }
     }
 
-    @Test("makes the same of any bytes however they are cut", arguments: 0..<40)
+    @Test("makes the same of any bytes however they are cut", .slow, arguments: 0..<40)
     func cutsNeverMatter(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         let corpus = Self.accepted.map(\.0) + Self.refused.map(\.0)

@@ -1,11 +1,12 @@
 import Bytes
 import Testing
+import Tiers
 
 @testable import History
 
 /// The search finds an order exactly when there is one.
 @Suite struct BruteForceTests {
-    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...20 as ClosedRange<UInt64>)
     func theSearchAgreesWithAllOrders(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         var (yes, no) = (0, 0)

@@ -1,11 +1,12 @@
 import Bytes
 import Testing
+import Tiers
 
 @testable import History
 
 /// True histories of session logs and heaps are accepted, whatever of them nobody was told; one entry or tag less is not.
 @Suite struct RandomResourceTests {
-    @Test(arguments: 1...40 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...40 as ClosedRange<UInt64>)
     func trueHistoriesAreAccepted(seed: UInt64) {
         let history = RandomResources.make(seed: seed, operations: 400, lost: Int(seed % 5) * 5)
         #expect(history.verdict().description.hasPrefix("clean: "), "seed \(seed): \(history.verdict())")
@@ -17,7 +18,7 @@ import Testing
     }
 
     /// A read of a log at the end lacks one of its entries.
-    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...20 as ClosedRange<UInt64>)
     func aLostEntryIsNoticed(seed: UInt64) {
         let history = RandomResources.make(seed: seed, operations: 400, lost: Int(seed % 5) * 5) { request, result in
             guard case .session = request, case .session(.entries(var entries, let hasMore)) = result else {

@@ -1,11 +1,12 @@
 import Bytes
 import Testing
+import Tiers
 
 @testable import History
 
 /// What one store really told is accepted; what is falsified in one place is rejected, more often than not.
 @Suite struct RandomTests {
-    @Test(arguments: 1...40 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...40 as ClosedRange<UInt64>)
     func trueHistoriesAreAccepted(seed: UInt64) {
         var settings = RandomHistory.Settings()
         settings.clients = [1, 3, 5, 10][Int(seed % 4)]
@@ -20,11 +21,14 @@ import Testing
 
     /// The least part of falsifications, in percent, that must be found. The others may be true all the same: a get that overlaps with a
     /// write may find either value.
-    @Test(arguments: [
-        (Falsification.anotherValue, 85), (.anotherRevision, 85), (.flippedFlag, 85), (.absence, 70), (.lostEvent, 100),
-        (.eventTwice, 100), (.eventsSwapped, 100), (.lostEntry, 85), (.refusedWrite, 55), (.laterStart, 55),
-        (.otherBranch, 85),
-    ])
+    @Test(
+        .slow,
+        arguments: [
+            (Falsification.anotherValue, 85), (.anotherRevision, 85), (.flippedFlag, 85), (.absence, 70),
+            (.lostEvent, 100),
+            (.eventTwice, 100), (.eventsSwapped, 100), (.lostEntry, 85), (.refusedWrite, 55), (.laterStart, 55),
+            (.otherBranch, 85),
+        ])
     func falseHistoriesAreRejected(kind: Falsification, least: Int) {
         var (tried, found) = (0, 0)
         for seed in 1...60 as ClosedRange<UInt64> {

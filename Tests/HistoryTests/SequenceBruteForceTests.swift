@@ -1,18 +1,19 @@
 import Bytes
 import Testing
+import Tiers
 
 @testable import History
 
 /// The search for session logs and heaps finds an order exactly when there is one.
 @Suite struct SequenceBruteForceTests {
-    @Test(arguments: 1...10 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...10 as ClosedRange<UInt64>)
     func sessionLogsAgreeWithAllOrders(seed: UInt64) {
         expectAgreement(seed, SessionModel(logs: 2, forked: [0, 1])) { isUnknown, random in
             RandomSteps.session(isUnknown, &random)
         }
     }
 
-    @Test(arguments: 1...10 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...10 as ClosedRange<UInt64>)
     func heapsAgreeWithAllOrders(seed: UInt64) {
         expectAgreement(seed, HeapModel()) { isUnknown, random in RandomSteps.heap(isUnknown, &random) }
     }

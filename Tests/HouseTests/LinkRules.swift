@@ -1,13 +1,12 @@
 import Foundation
 import Testing
 
-/// What the release programs are made of.
-@Suite(.enabled(if: Repository.programs != nil, "needs the release programs: scripts/test sets RAFTD_BIN_DIR"))
+/// The libraries that the binaries link.
 struct LinkRules {
     /// Full Foundation would cost 60 MB of a static program (`docs/decisions/0008-own-json-and-http.md`).
     /// FoundationEssentials, the part without ICU, comes with ArgumentParser.
     @Test func raftdDoesNotLinkFullFoundation() throws {
-        let program = try #require(Repository.programs).appending(path: "raftd")
+        let program = Repository.programs.appending(path: "raftd")
         let needed = try sharedLibraries(of: program)
         #expect(needed.contains { $0.contains("libuv.so") }, "readelf shows no libuv: \(needed)")
         let heavy = needed.filter { $0.contains("Foundation") && !$0.contains("libFoundationEssentials.so") }

@@ -11,8 +11,8 @@ enum Repository {
         return directory
     }()
 
-    /// The folder of the release programs, given by `scripts/test`; nil when only the sources are judged.
-    static let programs = ProcessInfo.processInfo.environment["RAFTD_BIN_DIR"].map { URL(filePath: $0) }
+    /// The folder of the binaries that were built with these tests.
+    static let programs = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
 
     /// The names in a folder, sorted, hidden ones left out. A folder that does not exist is empty.
     static func names(in folder: String) throws -> [String] {
@@ -36,9 +36,9 @@ enum Repository {
             + files(under: "docs", extensions: ["md"])
     }
 
-    /// The commands that people type, except the links in `scripts/prove`, which `test_tiers.py` checks.
+    /// The commands that people type.
     static func scripts() throws -> [RepositoryFile] {
-        try ["scripts", "scripts/measure"].flatMap { folder in
+        try ["scripts", "scripts/measure", "scripts/prove"].flatMap { folder in
             try names(in: folder).map { "\(folder)/\($0)" }.filter { !isDirectory($0) }.map(RepositoryFile.init(path:))
         }
     }

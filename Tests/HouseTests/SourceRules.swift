@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 
 /// How the sources under `Sources` are written, as far as neither the compiler nor the formatter can see it.
@@ -65,8 +66,8 @@ import Testing
             try Repository.files(under: "Sources", extensions: ["swift", "h"])
             + Repository.files(under: "Tests", extensions: ["swift", "py", "txt"])
             + Repository.scripts() + Repository.files(under: "scripts", extensions: ["py"])
-            + Repository.documents()
-        let found = files.flatMap { file in
+            + Repository.files(under: "Benchmarks", extensions: ["py"]) + Repository.documents()
+        let found = files.filter { file in marks.contains { strstr(file.text, $0) != nil } }.flatMap { file in
             file.lines.enumerated().filter { _, line in marks.contains { line.contains($0) } }
                 .map { "\(file.path):\($0.offset + 1): \($0.element)" }
         }

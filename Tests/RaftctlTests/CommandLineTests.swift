@@ -1,6 +1,7 @@
 import ArgumentParser
 import Bytes
 import Testing
+import Tiers
 
 @testable import raftctl
 
@@ -17,50 +18,55 @@ import Testing
         }
     }
 
-    @Test(arguments: [
-        ("frobnicate", "Unknown command 'frobnicate'. See raftctl --help"),
-        ("get", "Missing expected argument '<key>': see raftctl get --help"),
-        ("get k --timeout 0", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
-        ("put k v --frobnicate", "Unknown option '--frobnicate': see raftctl put --help"),
-        (
-            "put temperature -1",
-            "Unknown option '-1' (put -- before a key or value that begins with -): see raftctl put --help"
-        ),
-        (
-            "get -k",
-            "Missing expected argument '<key>' (put -- before a key or value that begins with -): see raftctl get --help"
-        ),
-        ("stauts", "Unknown command 'stauts'. Did you mean 'raftctl status'? See raftctl --help"),
-        ("--ca c member", "Unknown command 'member'. Did you mean 'raftctl members'? See raftctl --help"),
-        ("token delete z", "Unknown command 'delete'. Did you mean 'raftctl token revoke'? See raftctl token --help"),
-        ("lease", "Unknown command 'lease'. Did you mean 'raftctl leases'? See raftctl --help"),
-        ("leav n1", "Unknown command 'leav'. See raftctl --help"),
-        ("remove n1", "Unknown command 'remove'. See raftctl --help"),
-        ("get -o json", "Missing expected argument '<key>': see raftctl get --help"),
-        ("log a --all --limit 1", "--all cannot be combined with --limit: see raftctl log --help"),
-        ("session list --limit 0", "--limit must be at least 1: see raftctl session list --help"),
-        ("backup list --repo /r", "to list a repository, run raftctl backups: see raftctl backup --help"),
-        ("--timeout 2h get k", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
-        (
-            "status --endpoints ftp://n1:7001",
-            "--endpoints: `ftp://n1:7001` is not host:port, such as 10.0.0.1:7001 or https://10.0.0.1:7001: see raftctl --help"
-        ),
-        (
-            "token create ci",
-            "give the token's permissions: --read, --write or --admin: see raftctl token create --help"
-        ),
-        (
-            "token create ci --admin --expires 90y",
-            "The value '90y' is invalid for '--expires <time>': see raftctl token create --help"
-        ),
-        (
-            "token open",
-            """
-            this deletes all tokens and gives full access to any client that can reach a node; confirm with --yes: \
-            see raftctl token open --help
-            """
-        ),
-    ])
+    @Test(
+        .slow,
+        arguments: [
+            ("frobnicate", "Unknown command 'frobnicate'. See raftctl --help"),
+            ("get", "Missing expected argument '<key>': see raftctl get --help"),
+            ("get k --timeout 0", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
+            ("put k v --frobnicate", "Unknown option '--frobnicate': see raftctl put --help"),
+            (
+                "put temperature -1",
+                "Unknown option '-1' (put -- before a key or value that begins with -): see raftctl put --help"
+            ),
+            (
+                "get -k",
+                "Missing expected argument '<key>' (put -- before a key or value that begins with -): see raftctl get --help"
+            ),
+            ("stauts", "Unknown command 'stauts'. Did you mean 'raftctl status'? See raftctl --help"),
+            ("--ca c member", "Unknown command 'member'. Did you mean 'raftctl members'? See raftctl --help"),
+            (
+                "token delete z",
+                "Unknown command 'delete'. Did you mean 'raftctl token revoke'? See raftctl token --help"
+            ),
+            ("lease", "Unknown command 'lease'. Did you mean 'raftctl leases'? See raftctl --help"),
+            ("leav n1", "Unknown command 'leav'. See raftctl --help"),
+            ("remove n1", "Unknown command 'remove'. See raftctl --help"),
+            ("get -o json", "Missing expected argument '<key>': see raftctl get --help"),
+            ("log a --all --limit 1", "--all cannot be combined with --limit: see raftctl log --help"),
+            ("session list --limit 0", "--limit must be at least 1: see raftctl session list --help"),
+            ("backup list --repo /r", "to list a repository, run raftctl backups: see raftctl backup --help"),
+            ("--timeout 2h get k", "--timeout must be 1 to 3600 seconds: see raftctl get --help"),
+            (
+                "status --endpoints ftp://n1:7001",
+                "--endpoints: `ftp://n1:7001` is not host:port, such as 10.0.0.1:7001 or https://10.0.0.1:7001: see raftctl --help"
+            ),
+            (
+                "token create ci",
+                "give the token's permissions: --read, --write or --admin: see raftctl token create --help"
+            ),
+            (
+                "token create ci --admin --expires 90y",
+                "The value '90y' is invalid for '--expires <time>': see raftctl token create --help"
+            ),
+            (
+                "token open",
+                """
+                this deletes all tokens and gives full access to any client that can reach a node; confirm with --yes: \
+                see raftctl token open --help
+                """
+            ),
+        ])
     func aMisusedCommandIsToldInOneLine(words: String, expected: String) {
         #expect(line(words) == expected)
     }

@@ -1,12 +1,13 @@
 import Glibc
 import Testing
+import Tiers
 
 @testable import Reactor
 
 extension ReactorTests {
     @Suite struct TCPConnectionTests {
         /// The client reads nothing until the echo is congested, so that every buffer between the two is full.
-        @Test func anEchoUnderBackPressureLosesNothing() throws {
+        @Test(.slow) func anEchoUnderBackPressureLosesNothing() throws {
             let sent = randomBytes(24 << 20, seed: 1)
             let client = Peer()
             let server = Peer()

@@ -1,6 +1,7 @@
 import Bytes
 import Glibc
 import Testing
+import Tiers
 
 @testable import Reactor
 
@@ -30,7 +31,7 @@ import Testing
     }
 
     /// Against an array, with random sizes on both ends.
-    @Test(arguments: UInt64(1)...20)
+    @Test(.slow, arguments: UInt64(1)...20)
     func theWriteQueueKeepsEveryByteInOrder(seed: UInt64) {
         var generator = SeededRandom(seed: seed)
         var queue = WriteQueue()

@@ -3,16 +3,17 @@ import Replica
 @testable import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Many crashes and faults under load, and that the harness would notice.
 @Suite struct CrashTests {
-    @Test(arguments: [1, 2, 3, 4] as [UInt64])
+    @Test(.extended, arguments: [1, 2, 3, 4] as [UInt64])
     func crashesLoseNothing(seed: UInt64) throws {
         let summary = try Trial(seed: seed, faults: .crashes(milliseconds: 40_000)).run()
         #expect(summary.crashes >= 50 && summary.acknowledgedWrites > 200, "seed \(seed): \(summary)")
     }
 
-    @Test(arguments: [1, 2, 3, 4] as [UInt64])
+    @Test(.extended, arguments: [1, 2, 3, 4] as [UInt64])
     func crashesOfAGroupOfOneLoseNothing(seed: UInt64) throws {
         var trial = Trial(seed: seed, faults: .crashes(milliseconds: 70_000))
         trial.settings.nodes = 1
@@ -20,13 +21,13 @@ import Testing
         #expect(summary.crashes >= 50 && summary.acknowledgedWrites > 20, "seed \(seed): \(summary)")
     }
 
-    @Test(arguments: [1, 2, 3, 4] as [UInt64])
+    @Test(.extended, arguments: [1, 2, 3, 4] as [UInt64])
     func partitionsAndLossBreakNoPromise(seed: UInt64) throws {
         let summary = try Trial(seed: seed, faults: .everything(milliseconds: 10_000)).run()
         #expect(summary.acknowledgedWrites > 50 && summary.linearizableReads > 10, "seed \(seed): \(summary)")
     }
 
-    @Test func withoutSyncWritesAreLostAndItIsNoticed() {
+    @Test(.slow) func withoutSyncWritesAreLostAndItIsNoticed() {
         var violations: [String] = []
         for seed in 1...10 as ClosedRange<UInt64> {
             var trial = Trial(seed: seed, faults: .crashes(milliseconds: 40_000))
@@ -45,7 +46,7 @@ import Testing
         #expect(violations.count { $0.contains("among them acknowledged writes") } >= 5, "\(violations)")
     }
 
-    @Test func oneSeedIsOneHistory() throws {
+    @Test(.slow) func oneSeedIsOneHistory() throws {
         let first = try Trial(seed: 7, faults: .everything(milliseconds: 5000)).run()
         let second = try Trial(seed: 7, faults: .everything(milliseconds: 5000)).run()
         let other = try Trial(seed: 8, faults: .everything(milliseconds: 5000)).run()

@@ -3,6 +3,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// What a node does that cannot reach a majority, or comes back to one.
 @Suite struct PartitionTests {
@@ -76,7 +77,7 @@ import Testing
         #expect(simulation.run(withinMilliseconds: 1000) { !simulation.nodes[leader].isLeader })
     }
 
-    @Test func aNodeThatComesBackRaisesNoTerm() throws {
+    @Test(.slow) func aNodeThatComesBackRaisesNoTerm() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         let term = simulation.nodes[leader].replica?.raft.currentTerm

@@ -3,10 +3,11 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// What a cluster does when nothing or one thing fails.
 @Suite struct ReplicationTests {
-    @Test func oneLeaderIsElectedAndStays() throws {
+    @Test(.slow) func oneLeaderIsElectedAndStays() throws {
         let simulation = try Simulation.formed()
         let term = simulation.leader?.replica?.raft.currentTerm
         simulation.run(forMilliseconds: 20_000)
@@ -56,7 +57,7 @@ import Testing
         try simulation.converge()
     }
 
-    @Test func aFollowerThatLagsBehindMemoryIsFedFromDisk() throws {
+    @Test(.slow) func aFollowerThatLagsBehindMemoryIsFedFromDisk() throws {
         var settings = SimulationSettings()
         settings.replica.raft.windowBytes = 0
         settings.replica.raft.maxBytesPerAppend = 2048

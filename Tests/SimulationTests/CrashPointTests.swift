@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 @testable import Simulation
 
@@ -16,7 +17,7 @@ import Testing
         return try run.run()
     }
 
-    @Test(arguments: names)
+    @Test(.slow, arguments: names)
     func someOfEveryWorkload(name: String) throws {
         let counts = try run(name, try trace(name), .init(every: 20_000))
         #expect(counts.crashStates > 0 && counts.repairStates > 10, "\(counts)")
@@ -53,7 +54,7 @@ import Testing
     }
 
     /// A disk that was not asked to sync fails a state, and that state fails alone.
-    @Test(arguments: Omission.allCases)
+    @Test(.slow, arguments: Omission.allCases)
     func everySyncIsNeeded(omission: Omission) throws {
         let whole = try trace(omission.workload)
         var trace = DiskTrace(settings: whole.settings, newcomer: whole.newcomer)
@@ -77,7 +78,7 @@ import Testing
     }
 
     /// Damage to a last batch that is not sealed cannot be told from a torn write: that is what the seal is for.
-    @Test func withoutASealDamageIsTakenForTorn() throws {
+    @Test(.slow) func withoutASealDamageIsTakenForTorn() throws {
         var node = try ScriptedNode(settings: Workload.smallSegments)
         for action in [.append([0]), .commit, .form, .append([100])] as [ScriptedNode.Action] { try node.run(action) }
         var trace = node.trace

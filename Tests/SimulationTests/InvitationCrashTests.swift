@@ -1,12 +1,13 @@
 import Raft
 import Replica
 import Testing
+import Tiers
 
 @testable import Simulation
 
 /// Every crash point between a node's acceptance of an invitation and its start as an empty node.
 @Suite struct InvitationCrashTests {
-    @Test func aCrashLeavesTheNodeAloneOrJoining() throws {
+    @Test(.slow) func aCrashLeavesTheNodeAloneOrJoining() throws {
         var settings = SimulationSettings()
         settings.nodes = 2
         settings.hasSeveralClusters = true

@@ -2,6 +2,7 @@ import Raft
 import Replica
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Simulation
 
@@ -56,7 +57,7 @@ import Testing
         #expect(simulation.counters[.longPause] == 1)
     }
 
-    @Test(arguments: [false, true], 1...10 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: [false, true], 1...10 as ClosedRange<UInt64>)
     func aFailedSyncStopsTheNodeAndCostsNothing(reboots: Bool, seed: UInt64) throws {
         let simulation = try formed(seed: seed)
         let leader = try #require(simulation.leader).place
@@ -88,7 +89,7 @@ import Testing
         #expect(simulation.violation?.description.contains("corrupt at offset") == true)
     }
 
-    @Test func aNodeWithoutItsDiskIsRefusedTakenOutAndLetInAgain() throws {
+    @Test(.slow) func aNodeWithoutItsDiskIsRefusedTakenOutAndLetInAgain() throws {
         let simulation = try formed(5)
         let operators = Operator(simulation)
         operators.schedule()

@@ -3,6 +3,7 @@ import Raft
 import Replica
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Simulation
 
@@ -22,7 +23,7 @@ import Testing
         return .session(SessionCommand(session, .append(entry, expecting: .anything)))
     }
 
-    @Test(arguments: 1...10 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...10 as ClosedRange<UInt64>)
     func theModelHoldsWhatTheStateMachineDoes(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         var requests = ResourceRequests(seed: seed)

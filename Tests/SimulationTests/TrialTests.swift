@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 @testable import Simulation
 
@@ -12,14 +13,14 @@ import Testing
         return trial
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    @Test(.extended, arguments: 1...3 as ClosedRange<UInt64>)
     func promisesHold(seed: UInt64) throws {
         let summary = try trial(seed).run()
         #expect(summary.acknowledgedWrites > 0, "seed \(seed)")
     }
 
     /// All lose power together and come back elsewhere, under load; lost disks are replaced.
-    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    @Test(.extended, arguments: 1...3 as ClosedRange<UInt64>)
     func promisesHoldWhereMachinesMove(seed: UInt64) throws {
         var trial = trial(seed, milliseconds: 3_000)
         trial.settings.moves = true
@@ -37,7 +38,7 @@ import Testing
         #expect(simulation.reports.contains { $0.contains("all machines have moved") }, "seed \(seed)")
     }
 
-    @Test func aSeedGoesOneWay() throws {
+    @Test(.extended) func aSeedGoesOneWay() throws {
         let (one, other) = (try trial(4).run(), try trial(4).run())
         #expect(one.traceHash == other.traceHash)
         #expect(one.counters.rows.map(\.count) == other.counters.rows.map(\.count))
@@ -45,7 +46,7 @@ import Testing
     }
 
     /// A simulation that passes without any sync shows nothing.
-    @Test func disksWithoutSyncAreNoticed() {
+    @Test(.slow) func disksWithoutSyncAreNoticed() {
         #expect(throws: Violation.self) {
             for seed in 1...10 as ClosedRange<UInt64> {
                 var trial = Trial(seed: seed, faults: .crashes(milliseconds: 20_000))

@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -113,7 +114,7 @@ struct AccessTokenTests {
         #expect(machine.state.token(bySecret: 1) == nil && machine.state.tokens.bytes == 0)
     }
 
-    @Test("there are limits: to their number, and to what all of them take")
+    @Test("there are limits: to their number, and to what all of them take", .slow)
     func limits() {
         var tokens = AccessTokens()
         func create(_ number: Int, _ rules: AccessRules = .nothing) -> TokenOutcome {

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -111,7 +112,7 @@ struct ArchiveTests {
         .append(SessionEntry(inputHeap: nil, outputHeap: Array(heap.utf8), outputFS: nil, code: []), expecting: head)
     }
 
-    @Test("No outcome, answer or event shows that entries are archived", arguments: 1...6 as ClosedRange<UInt64>)
+    @Test("No outcome, answer or event shows that entries are archived", .slow, arguments: 1...6 as ClosedRange<UInt64>)
     mutating func transparent(seed: UInt64) throws {
         if seed > 2 { store.state.run(.upgrade(to: .format9)) }
         var random = SeededRandom(seed: seed)

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -140,7 +141,8 @@ import Testing
     }
 
     /// Size, hash and the order of expiry are updated step by step, and rebuilt from a snapshot.
-    @Test(arguments: 1...4 as ClosedRange<UInt64>) mutating func aRestoredStateBehavesAlike(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...4 as ClosedRange<UInt64>) mutating func aRestoredStateBehavesAlike(seed: UInt64) throws
+    {
         var random = SeededRandom(seed: seed)
         func below(_ bound: UInt64) -> UInt64 { random.next() % bound }
         apply(.upgrade(to: .backups))

@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 import struct StateMachine.Event
 
@@ -55,7 +56,7 @@ struct EventHistoryTests {
         #expect(log.machine.events(after: future, limit: 10, maxBytes: .max) == .page(events: [], next: future))
     }
 
-    @Test("every place leads to all that follows, in pages of any size", arguments: 1...4 as ClosedRange<UInt64>)
+    @Test("every place leads to all that follows, in pages of any size", .slow, arguments: 1...4 as ClosedRange<UInt64>)
     func paging(seed: UInt64) {
         var load = RandomLoad(seed: seed, keyCount: 30)
         var state = StateMachine(history: .init(count: 700, bytes: .max))

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -72,7 +73,7 @@ struct HeapTagsTests {
         #expect(merge([TagChange(key: many[0].key, value: nil), one]) != .heap(.tooMany))
     }
 
-    @Test("queries find what a look at every heap finds", arguments: 1...10 as ClosedRange<UInt64>)
+    @Test("queries find what a look at every heap finds", .slow, arguments: 1...10 as ClosedRange<UInt64>)
     func queries(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         func below(_ bound: UInt64) -> UInt64 { random.next() % bound }
@@ -114,7 +115,7 @@ struct HeapTagsTests {
         #expect(left.count == model.values.reduce(0) { $0 + $1.count }, "seed \(seed)")
     }
 
-    @Test("two tags that never meet cost several short pages, not one long one")
+    @Test("two tags that never meet cost several short pages, not one long one", .slow)
     func bounded() {
         var heaps = HeapTags()
         for number in 0..<20_000 {

@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -134,7 +135,7 @@ import Testing
         #expect(machine.names == [Lease.name(ofKey: [3])])
     }
 
-    @Test func aLeaseHasOnlySoManyKeys() {
+    @Test(.slow) func aLeaseHasOnlySoManyKeys() {
         var machine = Machine()
         #expect(machine.grant("w", to: "w1") != nil)
         let claim = Self.claim("w", 1)
@@ -147,7 +148,7 @@ import Testing
         #expect(machine.state.count == 0)
     }
 
-    @Test func keysThatAreGoneLeaveRoomForOthers() {
+    @Test(.slow) func keysThatAreGoneLeaveRoomForOthers() {
         var machine = Machine()
         #expect(machine.grant("w", to: "w1") != nil)
         let claim = Self.claim("w", 1)

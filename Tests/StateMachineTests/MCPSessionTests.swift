@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -95,7 +96,7 @@ struct MCPSessionTests {
         #expect(table.after(Self.open(5), now: Self.hour + 1, index: 9) == .full)
     }
 
-    @Test("subscriptions have limits: a session's own, and the table's")
+    @Test("subscriptions have limits: a session's own, and the table's", .slow)
     func tooManySubscriptions() {
         let table = Table()
         #expect(table.after(Self.open(1), now: 0, index: 1) == .done)

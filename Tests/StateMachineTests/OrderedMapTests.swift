@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -53,7 +54,7 @@ struct OrderedMapTests {
     }
 
     @Test(
-        "does what a sorted array of pairs does, and its copies stay as they were",
+        "does what a sorted array of pairs does, and its copies stay as they were", .slow,
         arguments: 1...12 as ClosedRange<UInt64>)
     func againstOracle(seed: UInt64) {
         var random = SeededRandom(seed: seed)

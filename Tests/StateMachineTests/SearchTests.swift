@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -62,7 +63,7 @@ import Testing
         #expect(excerpt.hasPrefix("…茶") && excerpt.hasSuffix("茶…") && excerpt.contains("tea") && excerpt.count < 80)
     }
 
-    @Test(arguments: [1, 7, 1000]) mutating func pagesHaveEveryMatchOnceNewestFirst(limit: Int) {
+    @Test(.slow, arguments: [1, 7, 1000]) mutating func pagesHaveEveryMatchOnceNewestFirst(limit: Int) {
         let filler = #""\#(String(repeating: "x", count: 300_000))""#
         write("u/long", [#""tea""#] + Array(repeating: filler, count: 8) + [#""tea""#])
         for number in 0..<300 { write("u/\(number)", [number % 100 == 0 ? #""tea""# : "1"]) }

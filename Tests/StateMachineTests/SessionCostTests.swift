@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -90,7 +91,7 @@ struct SessionCostTests {
         #expect(state.sessionLogs.get([0x6D])?.size == 300 * Int(one))
     }
 
-    @Test("A state equals a dictionary, and its hash survives encoding", arguments: 1...3 as ClosedRange<UInt64>)
+    @Test("A state equals a dictionary, and its hash survives encoding", .slow, arguments: 1...3 as ClosedRange<UInt64>)
     func pagedState(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         func below(_ bound: UInt64) -> Int { Int(random.next() % bound) }

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -228,7 +229,9 @@ struct SessionLogTests {
         #expect(machine.state.answer(.latest(session: Self.bytes("t"))) == .latest(nil))
     }
 
-    @Test("a log equals a plain array, whatever happens to it and its copies", arguments: 1...20 as ClosedRange<UInt64>)
+    @Test(
+        "a log equals a plain array, whatever happens to it and its copies", .slow,
+        arguments: 1...20 as ClosedRange<UInt64>)
     func model(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         var logs: [(log: SessionLog, first: UInt64, model: [SessionEntry])] = [(SessionLog(), 0, [])]
@@ -274,7 +277,7 @@ struct SessionLogTests {
         }
     }
 
-    @Test("forks share memory, also after a start from a snapshot, and what they share counts once")
+    @Test("forks share memory, also after a start from a snapshot, and what they share counts once", .slow)
     func sharing() throws {
         var machine = Machine()
         let code = String(repeating: "c", count: 2000)
@@ -344,7 +347,7 @@ struct SessionLogTests {
         #expect(machine.entries("s").count == 1)
     }
 
-    @Test("a search finds what the code contains, a bounded piece at a time", arguments: [false, true])
+    @Test("a search finds what the code contains, a bounded piece at a time", .slow, arguments: [false, true])
     func search(newestFirst: Bool) throws {
         var machine = Machine()
         var expected: [UInt64] = []

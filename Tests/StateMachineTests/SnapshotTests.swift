@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -53,7 +54,7 @@ struct SnapshotTests {
         #expect(left.snapshot == right.snapshot, comment)
     }
 
-    @Test("a state comes back, its figures too", arguments: 1...12 as ClosedRange<UInt64>)
+    @Test("a state comes back, its figures too", .slow, arguments: 1...12 as ClosedRange<UInt64>)
     func roundTrip(seed: UInt64) throws {
         let state = Self.state(seed: seed, entries: Int(seed * seed) * 10, withRelease03: true)
         expectSame(try state.restored(), state, "seed \(seed)")
@@ -64,7 +65,7 @@ struct SnapshotTests {
         expectSame(try StateMachine().restored(), StateMachine(), "empty")
     }
 
-    @Test("who loads a snapshot midway goes on like who never did", arguments: 1...8 as ClosedRange<UInt64>)
+    @Test("who loads a snapshot midway goes on like who never did", .slow, arguments: 1...8 as ClosedRange<UInt64>)
     func goesOn(seed: UInt64) throws {
         var load = RandomLoad(seed: seed, withRelease03: true)
         let history = EventHistory.Limits(count: 60, bytes: 12_000)
@@ -84,7 +85,7 @@ struct SnapshotTests {
         expectSame(straight, other, "seed \(seed)")
     }
 
-    @Test("a long state takes several frames; it may come in pieces of any size")
+    @Test("a long state takes several frames; it may come in pieces of any size", .slow)
     func frames() throws {
         var load = RandomLoad(seed: 3, keyCount: 400, valueSize: 60_000)
         var state = StateMachine()
@@ -104,7 +105,7 @@ struct SnapshotTests {
         }
     }
 
-    @Test("however much outstanding requests have found, a frame holds a MiB and one outcome at most")
+    @Test("however much outstanding requests have found, a frame holds a MiB and one outcome at most", .slow)
     func largeOutcomes() throws {
         let size = 1 << 20
         var state = StateMachine()
@@ -159,7 +160,7 @@ struct SnapshotTests {
         }
     }
 
-    @Test("every part of a snapshot that is not the whole is refused, at its end")
+    @Test("every part of a snapshot that is not the whole is refused, at its end", .slow)
     func truncated() {
         let bytes = Self.state(seed: 11, entries: 120, withRelease03: true).snapshot
         #expect(bytes.count > 2000 && failure(of: bytes) == nil)
@@ -169,7 +170,7 @@ struct SnapshotTests {
         #expect(failure(of: bytes + [0])?.offset == UInt64(bytes.count))
     }
 
-    @Test("every snapshot in which a byte is another is refused, in its frame or where the length leads")
+    @Test("every snapshot in which a byte is another is refused, in its frame or where the length leads", .slow)
     func damaged() {
         let state = Self.state(seed: 12, entries: 60, withRelease03: true)
         let bytes = state.snapshot
@@ -192,7 +193,7 @@ struct SnapshotTests {
         }
     }
 
-    @Test("frames that are each whole, and lack one or come in another order, are refused")
+    @Test("frames that are each whole, and lack one or come in another order, are refused", .slow)
     func framesOutOfOrder() {
         var load = RandomLoad(seed: 3, keyCount: 400, valueSize: 60_000)
         var state = StateMachine()
@@ -228,7 +229,7 @@ struct SnapshotTests {
     }
 
     /// Directories and members of every release have them. Only details of changes came with release 0.3.
-    @Test("the bytes are those of version 4")
+    @Test("the bytes are those of version 4", .slow)
     func golden() {
         #expect(SnapshotFormat.version == 4)
         let states = [1, 2, 3].map { Self.state(seed: $0, entries: 2000) }

@@ -1,12 +1,13 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
 @Suite("The hash of a state")
 struct StateHashTests {
-    @Test("what is kept equals what a snapshot's bytes make anew", arguments: 1...6 as ClosedRange<UInt64>)
+    @Test("what is kept equals what a snapshot's bytes make anew", .slow, arguments: 1...6 as ClosedRange<UInt64>)
     func incremental(seed: UInt64) throws {
         var load = RandomLoad(seed: seed, withRelease03: true)
         // So small that things are forgotten, too.

@@ -2,6 +2,7 @@ import Bytes
 import Raft
 @testable import StateMachine
 import Testing
+import Tiers
 
 /// A state machine and the log that it applies.
 struct Applied {
@@ -183,7 +184,7 @@ struct StateMachineTests {
         #expect(log.machine.approximateBytes == change)
     }
 
-    @Test("the same entries make the same state and the same outcomes", arguments: 1...4 as ClosedRange<UInt64>)
+    @Test("the same entries make the same state and the same outcomes", .slow, arguments: 1...4 as ClosedRange<UInt64>)
     func determinism(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         var log = Applied()

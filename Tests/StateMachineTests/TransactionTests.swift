@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @testable import StateMachine
 
@@ -34,7 +35,7 @@ struct TransactionTests {
         }
     }
 
-    @Test("a transaction does what a dictionary does", arguments: 1...6 as ClosedRange<UInt64>)
+    @Test("a transaction does what a dictionary does", .slow, arguments: 1...6 as ClosedRange<UInt64>)
     func againstModel(seed: UInt64) {
         var load = RandomLoad(seed: seed, keyCount: 12, valueSize: 2)
         var model = Model()

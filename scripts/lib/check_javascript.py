@@ -2,7 +2,7 @@
 
 Formats and lints the JavaScript, checks the client's types strictly, and writes its declarations to
 clients/javascript/types. With --check it changes nothing. Exit status 1 if something is wrong or out of date. The first
-run installs Debian's TypeScript, and Deno under .build.
+run installs Debian's TypeScript, and Deno in .venv.
 """
 
 import shutil

@@ -1,7 +1,7 @@
 """Usage: scripts/lib/sync_client.py [--check]
 
 Makes the Python client for programs without asyncio of the one with it: clients/python/src/raftd/_sync of _async. With
---check it only tells whether that was forgotten; exit status 1 then. The first run installs unasync under .build.
+--check it only tells whether that was forgotten; exit status 1 then.
 """
 
 import re
@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from testbed.packages import require
 from testbed.programs import REPOSITORY
 from testbed.running import Arguments, run
 
@@ -58,6 +59,7 @@ def main() -> int:
     parser = Arguments(__doc__)
     parser.add_argument("--check", action="store_true", help="change nothing")
     options = parser.parse_args()
+    require("lint")
     is_old = False
     for name in FILES:
         made, present = converted(CLIENT / "_async" / name), CLIENT / "_sync" / name
@@ -82,8 +84,8 @@ def converted(file: Path) -> str:
         unasync_files([str(source)], [Rule("/_async/", "/_sync/", NAMES)])
         target = Path(folder, "_sync", file.name)
         target.write_text(HEAD.format(name=file.name) + target.read_text())
-        ruff = REPOSITORY / "scripts" / "lib" / "ruff"
-        configuration = ["--config", str(REPOSITORY / "ruff.toml")]
+        ruff = require("lint").with_name("ruff")
+        configuration = ["--config", str(REPOSITORY / "pyproject.toml")]
         subprocess.run(
             [ruff, "check", "--quiet", "--select", "I,UP", "--fix", "--unsafe-fixes", *configuration, target],
             check=True,

@@ -21,15 +21,15 @@ from testbed.client import Answer, Client
 from testbed.cluster import Cluster
 from testbed.files import replace
 from testbed.node import Node, Site
-from testbed.programs import REPOSITORY, Programs
+from testbed.packages import require_debian
+from testbed.programs import Programs
 from testbed.running import Arguments, fresh_folder, run
 
 from benchmarks.instructions import callgrind, record
-from benchmarks.instructions.record import ALLOCATIONS, Figures
+from benchmarks.instructions.record import ALLOCATIONS, RECORD, Figures
 from benchmarks.instructions.slow_clock import SlowClock
 from benchmarks.loadgen.driver import Generator, Load, build
 
-RECORD = REPOSITORY / "docs" / "benchmarks" / "instructions.json"
 BATCH = 250
 """The requests between two counts."""
 HEARTBEATS = 5_000
@@ -69,8 +69,7 @@ def main() -> int:
     )
     parser.add_argument("--record", action="store_true", help="record the counts that are missing or lower")
     options = parser.parse_args()
-    if shutil.which("valgrind") is None:
-        raise SystemExit("scripts/measure/instructions: apt-get install valgrind")
+    require_debian("valgrind")
     folder = fresh_folder("instructions")
     counted = count_all(folder, options.requests)
     shutil.rmtree(folder)

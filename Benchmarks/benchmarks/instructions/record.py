@@ -4,9 +4,11 @@ A figure is named `REQUEST, NODE` for instructions, and `REQUEST, NODE, allocati
 """
 
 from testbed.figures import table
+from testbed.programs import REPOSITORY
 
 Figures = dict[str, float]
 
+RECORD = REPOSITORY / "docs" / "benchmarks" / "instructions.json"
 ALLOCATIONS = ", allocations"
 GROWTH = 1.1
 ALLOCATION_NOISE = 0.5

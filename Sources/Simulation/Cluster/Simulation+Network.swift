@@ -36,7 +36,7 @@ extension Simulation {
     /// Fails the run unless the message decodes to what was encoded.
     private func check<Message: Equatable>(_ message: Message, survives roundTrip: (Message) throws -> Message) {
         do {
-            let decoded = try roundTrip(message)
+            let decoded = try countedByCallgrind { try roundTrip(message) }
             if decoded != message { fail(Violation("\(message) arrives as \(decoded)")) }
         } catch {
             fail(Violation("\(message) cannot be decoded: \(error)"))

@@ -9,7 +9,7 @@ extension Simulation {
         let node = nodes[place]
         guard let replica = node.replica, node.boot == boot else { return }
         guard !node.isPaused else { return node.backlog.append(input) }
-        replica.receive(input, now: node.clock.local(now))
+        countedByCallgrind { replica.receive(input, now: node.clock.local(now)) }
         scheduleFlush(node)
     }
 
@@ -26,7 +26,7 @@ extension Simulation {
         node.isFlushScheduled = false
         guard !node.isPaused else { return }
         (replica.budget as? ShortTurns)?.beginTurn()
-        let effects = replica.flush(now: node.clock.local(now), wallClock: node.clock.wall(now))
+        let effects = countedByCallgrind { replica.flush(now: node.clock.local(now), wallClock: node.clock.wall(now)) }
         do throws(Violation) {
             try check(node, replica)
         } catch {
@@ -92,7 +92,9 @@ extension Simulation {
             queue.add(.snapshotRead(read, node: node.place, boot: node.boot), at: diskTime(node))
         case .answer(let answer, let id): answered(answer, to: id)
         case .answerLater(let query, let id):
-            if let result = node.replica?.result(of: query, for: id) { answered(result, to: id) }
+            if let result = countedByCallgrind({ node.replica?.result(of: query, for: id) }) {
+                answered(result, to: id)
+            }
         case .requestJoin(let target, let nodeID, let address, let asLearner):
             let request = AdminRequest.join(nodeID: nodeID, address: address, asLearner: asLearner)
             requestJoin(request, of: target, from: node)

@@ -64,7 +64,7 @@ struct DeleteCommand: ClusterCommand {
         Console.complain(
             """
             warning: deleting keys misses the LangGraph threads that are session logs. Delete one with the saver's \
-            delete_thread(), or all with `raftctl session delete --prefix langgraph/`
+            delete_thread(). `raftctl session delete --prefix langgraph/` deletes all, and any other log there
             """)
     }
 }

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @Suite struct PeerCodecTests {
     /// Any frame, with what decodes it: requests and responses are tried alike.
@@ -49,7 +50,7 @@ import Testing
         }
     }
 
-    @Test(arguments: frames) func everyTruncationIsRefused(frame: Frame) {
+    @Test(.slow, arguments: frames) func everyTruncationIsRefused(frame: Frame) {
         for count in 0..<frame.bytes.count {
             let cut = Array(frame.bytes.prefix(count))
             #expect(throws: CodecFailure.self, "\(count) bytes") { try frame.verdict(cut).get() }
@@ -61,7 +62,7 @@ import Testing
         }
     }
 
-    @Test(arguments: frames) func everyDamagedByteIsRefused(frame: Frame) {
+    @Test(.slow, arguments: frames) func everyDamagedByteIsRefused(frame: Frame) {
         for index in frame.bytes.indices {
             for bit in 0..<8 {
                 var damaged = frame.bytes
@@ -72,7 +73,7 @@ import Testing
     }
 
     /// Whoever sums his nonsense correctly is refused, or has said something that has this one spelling.
-    @Test(arguments: frames) func damageWithAFittingChecksumNeverDecodesToSomethingElse(frame: Frame) {
+    @Test(.slow, arguments: frames) func damageWithAFittingChecksumNeverDecodesToSomethingElse(frame: Frame) {
         for index in frame.bytes.indices.dropLast(4) {
             for value in UInt8.min...UInt8.max {
                 var damaged = frame.bytes
@@ -92,7 +93,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 0..<10 as Range<UInt64>) func noiseIsRefused(seed: UInt64) {
+    @Test(.slow, arguments: 0..<10 as Range<UInt64>) func noiseIsRefused(seed: UInt64) {
         var messages = RandomMessages(seed: seed)
         let request = PeerCodec.encode(messages.request())
         for _ in 0..<500 {

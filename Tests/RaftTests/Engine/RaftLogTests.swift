@@ -1,6 +1,7 @@
 import Bytes
 @testable import Raft
 import Testing
+import Tiers
 
 /// A log that keeps every entry and finds everything by looking at all of them.
 private struct DumbLog {
@@ -40,7 +41,7 @@ private struct DumbLog {
 }
 
 @Suite struct RaftLogTests {
-    @Test(arguments: UInt64(1)...40)
+    @Test(.slow, arguments: UInt64(1)...40)
     func behavesAsALogThatKeepsEverything(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         var log = RaftLog()

@@ -1,6 +1,7 @@
 import Foundation
 import Raft
 import Testing
+import Tiers
 
 /// Engines under random delivery, duplication, reordering, loss, slow, full and hung disks, silence, restarts, changes of the members,
 /// transfers, false news of dead leaders, compaction and snapshots; after every step the properties of thesis figure 3.2 hold.
@@ -9,7 +10,7 @@ import Testing
     private static let runs = UInt64(ProcessInfo.processInfo.environment["RAFTD_SEEDS"] ?? "") ?? 50
     private static let steps = 400
 
-    @Test func safetyHoldsWhateverHappens() throws {
+    @Test(.slow) func safetyHoldsWhateverHappens() throws {
         var (committed, configurations, leaders, snapshots, compactions) = (0, 0, 0, 0, 0)
         for seed in 1...Self.runs {
             var run = RandomRun(seed: seed)
@@ -35,7 +36,7 @@ import Testing
         #expect(compactions > Int(Self.runs), "\(seen)")
     }
 
-    @Test(arguments: UInt64(1000)...(1000 + runs / 3))
+    @Test(.slow, arguments: UInt64(1000)...(1000 + runs / 3))
     func everythingIsCommittedOnceTheStormIsOver(seed: UInt64) throws {
         var run = RandomRun(seed: seed)
         for _ in 0..<Self.steps { try run.step() }

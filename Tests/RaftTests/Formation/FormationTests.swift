@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @Suite struct FormationTests {
     /// How three operators may write the same cluster.
@@ -57,7 +58,7 @@ import Testing
             places: ["B:2": 1, "C:3": 2, "10.0.0.1:1": 0, "10.0.0.3:3": 2, "A:1": 0, "b:2": 1], members: []),
     ]
 
-    @Test(arguments: styles) func threeNodesFormWhateverTheOrder(style: Style) {
+    @Test(.slow, arguments: styles) func threeNodesFormWhateverTheOrder(style: Style) {
         for order in permutations(style.world.questions) {
             var world = style.world
             order.forEach { world.ask($0) }
@@ -76,7 +77,7 @@ import Testing
     }
 
     /// Answers overtake each other, are lost, and nodes are out of reach for a while.
-    @Test(arguments: styles) func threeNodesFormThroughLossAndDelay(style: Style) {
+    @Test(.slow, arguments: styles) func threeNodesFormThroughLossAndDelay(style: Style) {
         for seed in 0..<100 as Range<UInt64> {
             var random = SeededRandom(seed: seed)
             var world = style.world

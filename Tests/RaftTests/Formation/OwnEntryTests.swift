@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 /// One `--peers` for all nodes: each stands in its own list, and finds out which entry is itself.
 @Suite struct OwnEntryTests {
@@ -16,7 +17,7 @@ import Testing
     }
 
     /// Answers overtake each other and get lost; at no time does anybody stand for election with a member too many.
-    @Test(arguments: [false, true])
+    @Test(.slow, arguments: [false, true])
     func threeNodesFormByOneList(canReachThemselves: Bool) {
         for seed in 0..<200 as Range<UInt64> {
             var random = SeededRandom(seed: seed)

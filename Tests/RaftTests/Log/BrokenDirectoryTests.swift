@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 /// Damage that no crash explains: the start is refused, with the file and the place.
 @Suite("Broken directories")
@@ -12,7 +13,7 @@ struct BrokenDirectoryTests {
         return harness
     }
 
-    @Test("Every byte of sealed data matters")
+    @Test("Every byte of sealed data matters", .slow)
     func flips() throws {
         let harness = try sealedLog()
         let paths = harness.directory.files.keys.sorted()

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 /// What goes, what stays, and what there is room for.
 @Suite("Compaction, reset and room")
@@ -106,7 +107,7 @@ struct CompactionTests {
 
     // MARK: - Room
 
-    @Test("What fits the room takes no space: after any steps, with entries of any size")
+    @Test("What fits the room takes no space: after any steps, with entries of any size", .slow)
     func roomIsTrue() throws {
         for seed in 0..<60 as Range<UInt64> {
             var random = SeededRandom(seed: seed)

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 /// A crash at every operation, and within it at every byte: nothing acknowledged is lost, nothing is invented, and the log
 /// goes on.
@@ -21,7 +22,9 @@ struct CrashPointTests {
         [.append([10, 10]), .seal, .truncate(1), .seal, .append([10]), .truncate(1), .seal],
     ]
 
-    @Test("Acknowledged <= recovered <= written, twice over, and appending goes on", arguments: 0..<workloads.count)
+    @Test(
+        "Acknowledged <= recovered <= written, twice over, and appending goes on", .extended,
+        arguments: 0..<workloads.count)
     func everyCrash(workload: Int) throws {
         var random = SeededRandom(seed: UInt64(workload) + 1)
         var harness = try LogHarness()

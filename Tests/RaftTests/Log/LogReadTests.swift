@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 extension LogHarness {
     /// Reads entries as a leader does for a follower that lags behind memory.
@@ -11,7 +12,8 @@ extension LogHarness {
 
 @Suite("Entries read back from disk")
 struct LogReadTests {
-    @Test("Every index can be read, in pieces of every size, until the end", arguments: [1, 500, 70_000, 1 << 20])
+    @Test(
+        "Every index can be read, in pieces of every size, until the end", .slow, arguments: [1, 500, 70_000, 1 << 20])
     func everyIndex(maxBytes: Int) throws {
         let settings = SegmentedLog.Settings(segmentSize: 300_000, maxBatchSize: 8192)
         var harness = try LogHarness(settings: settings)

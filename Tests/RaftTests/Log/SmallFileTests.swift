@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 @Suite("raft_meta, raft_peers and FORMAT")
 struct SmallFileTests {
@@ -43,7 +44,7 @@ struct SmallFileTests {
         }
     }
 
-    @Test("Any change of raft_meta is corruption: every bit, every prefix, and white space")
+    @Test("Any change of raft_meta is corruption: every bit, every prefix, and white space", .slow)
     func metaDamage() {
         let bytes = MetaFile.encode(HardState(currentTerm: 7, votedFor: Identity(nodeID: "n1", instance: instance)))
         // All bits of the document; of the spaces behind it one each.
@@ -85,7 +86,8 @@ struct SmallFileTests {
     }
 
     @Test(
-        "A crash while raft_meta changes places with the spare leaves the old state or the new one, and the next works")
+        "A crash while raft_meta changes places with the spare leaves the old state or the new one, and the next works",
+        .slow)
     func metaCrashes() throws {
         let old = HardState(currentTerm: 1, votedFor: nil)
         let new = HardState(currentTerm: 2, votedFor: Identity(nodeID: "n2", instance: instance))

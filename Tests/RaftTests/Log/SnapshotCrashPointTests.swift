@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Testing
+import Tiers
 
 /// A crash at every operation of a compaction or an installation, of whose unlinks and renames any may be on the disk: nothing
 /// acknowledged is lost, nothing comes back, and the log goes on.
@@ -50,7 +51,7 @@ struct SnapshotCrashPointTests {
         ],
     ]
 
-    @Test("Acknowledged <= recovered <= written, and appending goes on", arguments: 0..<workloads.count)
+    @Test("Acknowledged <= recovered <= written, and appending goes on", .extended, arguments: 0..<workloads.count)
     func everyCrash(workload: Int) throws {
         var random = SeededRandom(seed: UInt64(workload) + 100)
         var harness = try LogHarness()
@@ -113,7 +114,7 @@ struct SnapshotCrashPointTests {
         #expect(outcomes == [0, 2])
     }
 
-    @Test("A crash before the reset of a log that founded a cluster in vain")
+    @Test("A crash before the reset of a log that founded a cluster in vain", .slow)
     func installedFromAnotherCluster() throws {
         let snapshot = Recovery.Snapshot(
             position: LogPosition(index: 9, term: 3), isReceived: true, clusterID: ClusterID(high: 1, low: 2))

@@ -1,5 +1,6 @@
 import Raft
 import Testing
+import Tiers
 
 /// A log behind a snapshot: what is a crash, and what is damage.
 @Suite("Recovery with a snapshot")
@@ -127,7 +128,7 @@ struct SnapshotRecoveryTests {
         #expect(corruption(in: harness.directory, snapshot: stranger) != nil)
     }
 
-    @Test("Every byte of sealed data matters in a compacted log too, and in one that was reset")
+    @Test("Every byte of sealed data matters in a compacted log too, and in one that was reset", .slow)
     func flips() throws {
         var compacted = try log()
         compacted.snapshot = own(6)

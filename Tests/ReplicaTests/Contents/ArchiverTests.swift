@@ -2,6 +2,7 @@ import Bytes
 import Raft
 import StateMachine
 import Testing
+import Tiers
 
 @testable import API
 @testable import Replica
@@ -30,7 +31,7 @@ struct ArchiverTests {
         }
     }
 
-    @Test("Nothing is archived below the threshold, and writes beyond the limit wait", arguments: [true, false])
+    @Test("Nothing is archived below the threshold, and writes beyond the limit wait", .slow, arguments: [true, false])
     func pressure(atLeader: Bool) throws {
         let simulation = try smallCluster()
         let (leader, followers) = try simulation.roles()
@@ -53,7 +54,8 @@ struct ArchiverTests {
     }
 
     @Test(
-        "A full state accepts a rewrite that shrinks a log, and says why it rejects others", arguments: [true, false])
+        "A full state accepts a rewrite that shrinks a log, and says why it rejects others", .slow,
+        arguments: [true, false])
     func shrinking(isStaged: Bool) throws {
         let simulation = try smallCluster { $0.archive.isEnabled = false }
         let name = ConversationModel.prefix + [0x61]
@@ -81,7 +83,7 @@ struct ArchiverTests {
         try simulation.wait { simulation.leader?.replica?.stateMachine.contentBytes ?? .max < 71_000 }
     }
 
-    @Test("Archiving warns and stops before the disk is full, and resumes even if the state is full by then")
+    @Test("Archiving warns and stops before the disk is full, and resumes even if the state is full by then", .slow)
     func diskSpace() throws {
         let simulation = try smallCluster()
         let leader = try simulation.roles().leader
@@ -107,7 +109,7 @@ struct ArchiverTests {
         try simulation.wait { simulation.packs != [pack] }
     }
 
-    @Test("While a voter is down, entries are archived only when memory is nearly full")
+    @Test("While a voter is down, entries are archived only when memory is nearly full", .slow)
     func voterDown() throws {
         let simulation = try smallCluster()
         let (leader, followers) = try simulation.roles()
@@ -147,7 +149,7 @@ struct ArchiverTests {
         try simulation.wait { held.count == 1 }
     }
 
-    @Test("A purge rewrites a pack that is mostly live, and stays pending while that is unreadable")
+    @Test("A purge rewrites a pack that is mostly live, and stays pending while that is unreadable", .slow)
     func purge() throws {
         let simulation = try cluster()
         let pack = try simulation.archive("a", "b", "c")

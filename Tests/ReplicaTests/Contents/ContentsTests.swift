@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Chunks
 @testable import Replica
@@ -51,7 +52,7 @@ import Testing
 
     private var copies: Int { simulation.nodes.count { $0.disk.holds(id) } }
 
-    @Test func aSlowUploadLivesThroughSweepsAndABrokenOneGoesWithTwo() throws {
+    @Test(.slow) func aSlowUploadLivesThroughSweepsAndABrokenOneGoesWithTwo() throws {
         try expect(.contents(.add(bytes, to: 1)), at: follower, "done")
         try sweep(4)
         #expect(copies == 3)
@@ -62,7 +63,7 @@ import Testing
         #expect(copies == 0)
     }
 
-    @Test func aPromiseOutlivesARestartThatReplaysTheSweepsBeforeIt() throws {
+    @Test(.slow) func aPromiseOutlivesARestartThatReplaysTheSweepsBeforeIt() throws {
         simulation.network.losesRequest = { [other] request, _, recipient in
             if case .appendEntries = request.body { recipient == other } else { false }
         }
@@ -106,7 +107,7 @@ import Testing
     }
 
     /// The files of a sweep are removed in several jobs, the smallest id last.
-    @Test func aSweptChunkThatIsPromisedAgainBeforeItsRemovalStays() throws {
+    @Test(.slow) func aSweptChunkThatIsPromisedAgainBeforeItsRemovalStays() throws {
         let all: [[UInt8]] = (0..<3 * UInt8(ChunkWriter.maximumFiles)).map { [$0] }
         for bytes in all {
             #expect("\(try simulation.ask(.contents(.add(bytes, to: 1)), at: leader))".contains("done"))
@@ -130,7 +131,7 @@ import Testing
 
     private func backup(_ command: BackupCommand) throws { try expect(.write(.backup(command)), at: follower, "done") }
 
-    @Test func aBackupKeepsItsChunksThroughSweepsAndARestart() throws {
+    @Test(.slow) func aBackupKeepsItsChunksThroughSweepsAndARestart() throws {
         try store(at: leader)
         try backup(.begin(id: 1, interval: nil))
         let revision = try simulation.replica(leader).stateMachine.lastApplied
@@ -147,7 +148,7 @@ import Testing
         #expect(copies == 0)
     }
 
-    @Test(arguments: [false, true]) func aBackupDoesNotKeepOtherChunks(areOlder: Bool) throws {
+    @Test(.slow, arguments: [false, true]) func aBackupDoesNotKeepOtherChunks(areOlder: Bool) throws {
         for step in areOlder ? [0, 1] : [1, 0] {
             if step == 0 {
                 try store(at: leader)
@@ -160,7 +161,7 @@ import Testing
         #expect(copies == 0)
     }
 
-    @Test func aHoldExpiresOnTimeDespiteALeaderChange() throws {
+    @Test(.slow) func aHoldExpiresOnTimeDespiteALeaderChange() throws {
         try backup(.begin(id: 1, interval: nil))
         simulation.run(forMilliseconds: 10_000)
         try backup(.renew(id: 1, revision: nil))
@@ -192,7 +193,7 @@ import Testing
         #expect(copies == 3)
     }
 
-    @Test func aMemberLeavesOnlyWhenThoseThatStayHaveAll() throws {
+    @Test(.slow) func aMemberLeavesOnlyWhenThoseThatStayHaveAll() throws {
         simulation.network.refuse(.fetch, from: other)
         try store(at: leader)
         let leave = AdminRequest.leave(nodeID: simulation.nodes[follower].nodeID)
@@ -203,7 +204,7 @@ import Testing
         #expect(copies == 3)
     }
 
-    @Test func noUploadFallsBetweenTheQuestionAndTheChange() throws {
+    @Test(.slow) func noUploadFallsBetweenTheQuestionAndTheChange() throws {
         try expect(
             .contents(.store([9], .contents(.put(heap: [98], Manifest(), .none)), key: nil)), at: leader, "written")
         simulation.network.refuse(.fetch, from: other)

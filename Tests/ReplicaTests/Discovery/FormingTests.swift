@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -60,7 +61,7 @@ import Testing
     }
 
     /// The founding entry may be on disk although nothing there says that it is committed.
-    @Test(arguments: [1, 3])
+    @Test(.slow, arguments: [1, 3])
     func aNodeThatStartsAgainWithTheFoundingEntryAloneIsNotKeptBusy(running: Int) throws {
         let simulation = try Simulation.formed()
         // `FORMAT` names the cluster by now.
@@ -77,7 +78,7 @@ import Testing
     }
 
     /// A node that comes late may hear of the commitment before its own disk has the entry (with one seed in ten it does).
-    @Test(arguments: 1...100 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...100 as ClosedRange<UInt64>)
     func aCrashLeavesNoNamedClusterWithoutALog(seed: UInt64) throws {
         let simulation = Simulation(SimulationSettings(), seed: seed)
         simulation.start(0)

@@ -4,12 +4,15 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Lone nodes that invite each other while clients write, messages are lost and machines crash.
 @Suite struct InvitationRaceTests {
-    @Test(arguments: 1...60 as ClosedRange<UInt64>) func someSeedsLoseNothing(seed: UInt64) throws { try race(seed) }
+    @Test(.slow, arguments: 1...60 as ClosedRange<UInt64>) func someSeedsLoseNothing(seed: UInt64) throws {
+        try race(seed)
+    }
 
-    @Test(arguments: 61...1_000 as ClosedRange<UInt64>) func manyRacesLoseNothing(seed: UInt64) throws {
+    @Test(.extended, arguments: 61...1_000 as ClosedRange<UInt64>) func manyRacesLoseNothing(seed: UInt64) throws {
         try race(seed)
     }
 

@@ -4,10 +4,11 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Nodes that an operator adds although they were not started with `--join`.
 @Suite struct InvitationTests {
-    @Test(arguments: [0, 3]) func anEmptyNodeJoinsUnderANewInstance(restarts: Int) throws {
+    @Test(.slow, arguments: [0, 3]) func anEmptyNodeJoinsUnderANewInstance(restarts: Int) throws {
         let simulation = try Simulation.loneNodes(2)
         try simulation.put("key", "value", at: 0)
         for _ in 0..<restarts {
@@ -73,7 +74,8 @@ import Testing
     }
 
     /// The two form a majority of their list before they hear from the cluster.
-    @Test(arguments: [0, 20] as [UInt64]) func nodesWithUnknownPeersWaitToBeAdded(cutMilliseconds: UInt64) throws {
+    @Test(.slow, arguments: [0, 20] as [UInt64]) func nodesWithUnknownPeersWaitToBeAdded(cutMilliseconds: UInt64) throws
+    {
         let simulation = try Simulation.loneNodes(3)
         for node in simulation.nodes.dropFirst() {
             simulation.crash(node.place)
@@ -109,7 +111,9 @@ import Testing
         return simulation
     }
 
-    @Test(arguments: [false, true]) func aWipedMemberNeverServesWhileALeaderReachesIt(isReplacedFirst: Bool) throws {
+    @Test(.slow, arguments: [false, true]) func aWipedMemberNeverServesWhileALeaderReachesIt(isReplacedFirst: Bool)
+        throws
+    {
         let simulation = try Self.wipedFounder()
         let replace = AdminRequest.replace(nodeID: "n1", instance: .none)
         if isReplacedFirst { try simulation.change(replace, at: 1) }
@@ -137,7 +141,7 @@ import Testing
         #expect(simulation.reason(0).contains("n2 unreachable (responds with another data directory"))
     }
 
-    @Test func aWipedMemberWithNewDataIsSuspendedAndKeepsIt() throws {
+    @Test(.slow) func aWipedMemberWithNewDataIsSuspendedAndKeepsIt() throws {
         let simulation = try Self.wipedFounder()
         simulation.network.isolate(0)
         simulation.start(0)
@@ -158,7 +162,7 @@ import Testing
         #expect(try simulation.get("own", at: 0) == "value")
     }
 
-    @Test func anotherNodeAtAMembersAddressIsLeftAlone() throws {
+    @Test(.slow) func anotherNodeAtAMembersAddressIsLeftAlone() throws {
         let simulation = try Self.wipedFounder()
         simulation.nodes[0].nodeID = "other"
         simulation.start(0)

@@ -4,10 +4,11 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// How a node becomes a member of a cluster that exists.
 @Suite struct JoinTests {
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...4 as ClosedRange<UInt64>)
     func twoThatJoinAtOnceAreBothTaken(seed: UInt64) throws {
         let simulation = try Simulation.founded(by: 1, of: 3, seed: seed)
         for place in 1...2 { simulation.start(place) }
@@ -20,7 +21,7 @@ import Testing
     }
 
     /// Whatever the leader had done when it died, the join is done once.
-    @Test(arguments: [100, 300, 600, 900, 1200, 1500, 2000, 2500, 3000, 5000] as [UInt64])
+    @Test(.slow, arguments: [100, 300, 600, 900, 1200, 1500, 2000, 2500, 3000, 5000] as [UInt64])
     func aJoinSurvivesItsLeader(microseconds: UInt64) throws {
         let simulation = try Simulation.founded(by: 3, of: 4, seed: microseconds)
         let (leader, followers) = try simulation.roles()
@@ -55,7 +56,7 @@ import Testing
         try simulation.awaitVoters([leader, followers[1], 3].map { simulation.nodes[$0].nodeID }.sorted())
     }
 
-    @Test func aNodeThatIsNotLetInAsksLessAndLessOftenAndNeverElectsItself() throws {
+    @Test(.slow) func aNodeThatIsNotLetInAsksLessAndLessOftenAndNeverElectsItself() throws {
         var settings = SimulationSettings()
         settings.nodes = 2
         settings.founders = 1
@@ -74,7 +75,7 @@ import Testing
         try simulation.awaitVoters(["n1", "n2"])
     }
 
-    @Test func aWipedNodeUnderAKnownNameIsRefusedWithTheCure() throws {
+    @Test(.slow) func aWipedNodeUnderAKnownNameIsRefusedWithTheCure() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         let node = simulation.nodes[followers[0]]
@@ -144,7 +145,7 @@ import Testing
         #expect(simulation.committed.member(named: node.nodeID)?.address == "elsewhere:7000")
     }
 
-    @Test func aLearnerStaysOneUntilItIsToBeAVoter() throws {
+    @Test(.slow) func aLearnerStaysOneUntilItIsToBeAVoter() throws {
         let simulation = try Simulation.founded(by: 3, of: 4)
         simulation.nodes[3].joinSettings = JoinSettings(target: "n1:7000", asLearner: true)
         simulation.start(3)
@@ -177,7 +178,7 @@ import Testing
         try simulation.awaitVoters(["n1", "n2", "n3", "n4"])
     }
 
-    @Test func membersAnnounceWhereTheirClientsFindThem() throws {
+    @Test(.slow) func membersAnnounceWhereTheirClientsFindThem() throws {
         var settings = SimulationSettings()
         settings.nodes = 4
         settings.founders = 3

@@ -4,6 +4,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Nodes that get `--join` after they have run alone.
 @Suite struct LateJoinTests {
@@ -14,7 +15,9 @@ import Testing
         simulation.start(place)
     }
 
-    @Test(arguments: [false, true], [false, true]) func anEmptyNodeJoins(asLearner: Bool, isTargetLate: Bool) throws {
+    @Test(.slow, arguments: [false, true], [false, true]) func anEmptyNodeJoins(asLearner: Bool, isTargetLate: Bool)
+        throws
+    {
         let simulation = try Simulation.loneNodes(2)
         try simulation.put("key", "value", at: 0)
         if isTargetLate { simulation.crash(0) }
@@ -28,7 +31,7 @@ import Testing
         #expect(try simulation.replica(0).raft.configuration.member(named: "n2")?.isLearner == asLearner)
     }
 
-    @Test func aNodeWithDataKeepsIt() throws {
+    @Test(.slow) func aNodeWithDataKeepsIt() throws {
         let simulation = try Simulation.loneNodes(2)
         try simulation.put("key", "mine", at: 1)
         restart(1, joining: 0, in: simulation)
@@ -38,7 +41,7 @@ import Testing
         #expect(simulation.reports.contains { $0.contains("--join has no effect") })
     }
 
-    @Test func aRemovedNodeStaysOut() throws {
+    @Test(.slow) func aRemovedNodeStaysOut() throws {
         let simulation = try Simulation.loneNodes(2)
         restart(1, joining: 0, in: simulation)
         try simulation.awaitMembers(["n1", "n2"], at: 1)
@@ -48,7 +51,9 @@ import Testing
         #expect(try simulation.replica(0).raft.configuration.members.count == 1)
     }
 
-    @Test(arguments: 1...20 as ClosedRange<UInt64>) func nodesThatNameEachOtherFormOneCluster(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...20 as ClosedRange<UInt64>) func nodesThatNameEachOtherFormOneCluster(seed: UInt64)
+        throws
+    {
         let simulation = try Simulation.loneNodes(2, seed: seed)
         for place in 0...1 { restart(place, joining: 1 - place, in: simulation) }
         let isInvited = { simulation.nodes.contains { $0.boot > 2 } }
@@ -56,7 +61,7 @@ import Testing
         try simulation.awaitMembers(["n1", "n2"], at: 0)
     }
 
-    @Test(arguments: 1...60 as ClosedRange<UInt64>) func racesLoseNoWrite(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...60 as ClosedRange<UInt64>) func racesLoseNoWrite(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         let simulation = try Simulation.loneNodes(3, seed: seed)
         var writes: [(id: ClientRequest.ID, place: Int)] = []

@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -19,10 +20,12 @@ import Testing
     }
 
     /// As after a restart of all containers: nobody is where the log says. The last of them swap theirs.
-    @Test(arguments: [
-        (["a:1", "b:1", "c:1"], true), (["a:1", "b:1", "c:1"], false), (["n2:7000", "n3:7000", "n1:7000"], true),
-        (["n2:7000", "n1:7000", "n3:7000"], false),
-    ])
+    @Test(
+        .slow,
+        arguments: [
+            (["a:1", "b:1", "c:1"], true), (["a:1", "b:1", "c:1"], false), (["n2:7000", "n3:7000", "n1:7000"], true),
+            (["n2:7000", "n1:7000", "n3:7000"], false),
+        ])
     func allMoveAtOnce(addresses: [String], isExplicit: Bool) throws {
         for seed in 1...5 as ClosedRange<UInt64> {
             let simulation = try Simulation.formed(seed: seed)
@@ -58,7 +61,7 @@ import Testing
     }
 
     /// Places to look decide nothing: strangers there, and a member that is not at home, change nobody's address.
-    @Test func whoIsNotLookedForStays() throws {
+    @Test(.slow) func whoIsNotLookedForStays() throws {
         var settings = SimulationSettings()
         settings.nodes = 4
         settings.founders = 3
@@ -77,7 +80,7 @@ import Testing
         #expect(!simulation.reports.contains { $0.contains("copies of one data directory") }, "\(simulation.reports)")
     }
 
-    @Test func aCopiedDiskIsTold() throws {
+    @Test(.slow) func aCopiedDiskIsTold() throws {
         var settings = SimulationSettings()
         settings.nodes = 4
         settings.founders = 3

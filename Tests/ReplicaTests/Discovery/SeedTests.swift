@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -22,7 +23,7 @@ import Testing
         return simulation
     }
 
-    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...20 as ClosedRange<UInt64>)
     func aSeedAndThoseWhoJoinItFormACluster(seed: UInt64) throws {
         let simulation = seeded(named: seed % 2 == 0, seed: seed)
         // In any order, and some later than others.
@@ -35,7 +36,7 @@ import Testing
     }
 
     /// It may die before its log holds anything: it was a founder, and its vote may be needed.
-    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...20 as ClosedRange<UInt64>)
     func whoJoinedASeedCountsAfterACrash(seed: UInt64) throws {
         let simulation = seeded(seed: seed)
         simulation.start(0)
@@ -64,7 +65,7 @@ import Testing
         #expect(isFormed && sawFounder && !hasStopped, "\(simulation.troubles)")
     }
 
-    @Test func whoIsNotListedWaitsForTheCluster() throws {
+    @Test(.slow) func whoIsNotListedWaitsForTheCluster() throws {
         let simulation = seeded(count: 4, listed: 3, seed: 7)
         simulation.start(0)
         simulation.start(3)
@@ -98,7 +99,7 @@ import Testing
         return simulation
     }
 
-    @Test func withBothFlagsAClusterFormsOnlyWhenEverybodyIsEmpty() throws {
+    @Test(.slow) func withBothFlagsAClusterFormsOnlyWhenEverybodyIsEmpty() throws {
         let simulation = doubly(seed: 9)
         for place in 0...1 { simulation.start(place) }
         simulation.run(forMilliseconds: 5000)

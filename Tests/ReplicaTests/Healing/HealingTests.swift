@@ -4,6 +4,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Clusters that replace lost disks after 10 s, and remove read replicas after 20 s.
 @Suite struct HealingTests {
@@ -36,7 +37,7 @@ import Testing
 
     // MARK: Empty disks
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>) func eachDiskIsReplacedInTurn(seed: UInt64) throws {
+    @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>) func eachDiskIsReplacedInTurn(seed: UInt64) throws {
         let simulation = try Self.cluster(seed: seed)
         let writer = Writer(simulation)
         for place in [try simulation.roles().leader, 0, 1, 2] {
@@ -56,7 +57,7 @@ import Testing
         #expect(try simulation.removedDisks(at: 0).count == 4)
     }
 
-    @Test func withoutTheSettingTheStatusNamesTheCommand() throws {
+    @Test(.slow) func withoutTheSettingTheStatusNamesTheCommand() throws {
         let simulation = try Self.cluster { $0.replica.healing = HealingSettings() }
         simulation.emptyDisk(of: 0)
         simulation.run(forMilliseconds: 120_000)
@@ -66,7 +67,7 @@ import Testing
     }
 
     /// consul 5922 and 8118.
-    @Test(arguments: [false, true]) func votersAreNeverRemovedForSilence(hasShownAnEmptyDisk: Bool) throws {
+    @Test(.slow, arguments: [false, true]) func votersAreNeverRemovedForSilence(hasShownAnEmptyDisk: Bool) throws {
         let simulation = try Self.cluster(5)
         let members = simulation.committed
         if hasShownAnEmptyDisk {
@@ -79,7 +80,7 @@ import Testing
     }
 
     /// raft-autopilot 55, redpanda 13132.
-    @Test func twoOfFiveDisksAreReplacedOneAtATime() throws {
+    @Test(.slow) func twoOfFiveDisksAreReplacedOneAtATime() throws {
         let simulation = try Self.cluster(5)
         for place in 0...1 { simulation.emptyDisk(of: place) }
         var fewest = 5
@@ -90,7 +91,7 @@ import Testing
         #expect(fewest == 4 && simulation.committed.members.count == 5)
     }
 
-    @Test func theSecondDiskWaitsUntilTheFirstVotes() throws {
+    @Test(.slow) func theSecondDiskWaitsUntilTheFirstVotes() throws {
         let simulation = try Self.cluster(5)
         for place in 0...1 { simulation.emptyDisk(of: place) }
         try simulation.wait { simulation.committed.voters.count == 4 }
@@ -101,7 +102,7 @@ import Testing
         try simulation.wait { simulation.isVoter(0) && simulation.isVoter(1) }
     }
 
-    @Test func aMajorityOfEmptyDisksNeedsAnOperator() throws {
+    @Test(.slow) func aMajorityOfEmptyDisksNeedsAnOperator() throws {
         let simulation = try Self.cluster { $0.replica.healing.joinsPeers = true }
         simulation.crash(2)
         for place in 0...1 { simulation.loseDisk(of: place) }
@@ -113,7 +114,7 @@ import Testing
         #expect(try simulation.problems(at: 2).hasPrefix("n1 and n2 have empty disks, and nothing is replaced"))
     }
 
-    @Test func aLeaderChangeDoesNotRestartTheDelay() throws {
+    @Test(.slow) func aLeaderChangeDoesNotRestartTheDelay() throws {
         let simulation = try Self.cluster()
         let (leader, followers) = try simulation.roles()
         simulation.emptyDisk(of: followers[0])
@@ -123,7 +124,7 @@ import Testing
         #expect(simulation.isVoter(followers[0]))
     }
 
-    @Test func aDiskThatIsWipedAgainAndAgainWaitsUntilItStays() throws {
+    @Test(.slow) func aDiskThatIsWipedAgainAndAgainWaitsUntilItStays() throws {
         let simulation = try Self.cluster()
         let members = simulation.committed
         for _ in 0..<5 {
@@ -141,7 +142,7 @@ import Testing
     }
 
     /// An empty node has the member's name and address, and the member runs elsewhere.
-    @Test func aDiskThatIsStillHeardIsNotReplaced() throws {
+    @Test(.slow) func aDiskThatIsStillHeardIsNotReplaced() throws {
         let simulation = try Self.cluster(of: 4)
         let (member, twin) = (simulation.nodes[try simulation.roles().followers[0]], simulation.nodes[3])
         let members = simulation.committed
@@ -152,7 +153,7 @@ import Testing
         #expect(simulation.committed == members)
     }
 
-    @Test func theLastCopyOfAHeapIsNeverGivenUp() throws {
+    @Test(.slow) func theLastCopyOfAHeapIsNeverGivenUp() throws {
         let simulation = try Self.cluster()
         let put = Operation.contents(.put(heap: [97], Manifest(), .none))
         let answer = try simulation.ask(.contents(.store([1, 2, 3], put, key: nil)), at: 0)
@@ -171,7 +172,7 @@ import Testing
         #expect(simulation.committed == members && simulation.violation == nil)
     }
 
-    @Test func aReplacementUnderAFormatHoldIsRecordedAfterIt() throws {
+    @Test(.slow) func aReplacementUnderAFormatHoldIsRecordedAfterIt() throws {
         var settings = SimulationSettings()
         settings.publishesAttributes = true
         settings.replica.healing.replacementMilliseconds = 10_000
@@ -193,7 +194,7 @@ import Testing
     }
 
     /// rqlite 1293: each machine gets the address of the next one, and the last has lost its disk.
-    @Test func membersThatHaveExchangedAddressesMakeRoomForAnEmptyOne() throws {
+    @Test(.slow) func membersThatHaveExchangedAddressesMakeRoomForAnEmptyOne() throws {
         let simulation = try Self.cluster()
         let addresses = simulation.nodes.map(\.address)
         for node in simulation.nodes {
@@ -212,7 +213,7 @@ import Testing
     // MARK: Disks that return
 
     /// The volume was merely not mounted.
-    @Test(arguments: [0, 70_000] as [UInt64]) func aReplacedDiskIsRejectedAndLeftIntact(pause: UInt64) throws {
+    @Test(.slow, arguments: [0, 70_000] as [UInt64]) func aReplacedDiskIsRejectedAndLeftIntact(pause: UInt64) throws {
         let simulation = try Self.cluster(of: 4)
         let (old, new) = (simulation.nodes[0], simulation.nodes[3])
         simulation.run(forMilliseconds: 500)
@@ -238,7 +239,9 @@ import Testing
     // MARK: Leaving and joining
 
     /// KAFKA-19850.
-    @Test(arguments: [3_000, 9_900, 10_050, 10_400, 11_000] as [UInt64]) func aLeaveWins(after delay: UInt64) throws {
+    @Test(.slow, arguments: [3_000, 9_900, 10_050, 10_400, 11_000] as [UInt64]) func aLeaveWins(after delay: UInt64)
+        throws
+    {
         let simulation = try Self.cluster(4) {
             $0.replica.healing.joinsPeers = true
             $0.replica.snapshotEntries = 5
@@ -252,7 +255,7 @@ import Testing
         #expect(simulation.committed.members.map(\.name) == ["n1", "n2", "n3"])
     }
 
-    @Test(arguments: [false, true]) func newNodesJoinTheirPeers(startsTogether: Bool) throws {
+    @Test(.slow, arguments: [false, true]) func newNodesJoinTheirPeers(startsTogether: Bool) throws {
         var settings = SimulationSettings()
         (settings.nodes, settings.founders, settings.publishesAttributes) = (5, 3, true)
         settings.replica.healing.joinsPeers = true
@@ -268,7 +271,7 @@ import Testing
 
     // MARK: Read replicas
 
-    @Test func aDeadReadReplicaExpiresAndThenServesNothing() throws {
+    @Test(.slow) func aDeadReadReplicaExpiresAndThenServesNothing() throws {
         let simulation = try Self.withReadReplica()
         simulation.crash(3)
         simulation.run(forMilliseconds: 15_000)
@@ -287,7 +290,7 @@ import Testing
         #expect(try simulation.removedDisks(at: 3).isEmpty)
     }
 
-    @Test func anExpiredReplicaLearnsOfItWhileTheFormatIsHeld() throws {
+    @Test(.slow) func anExpiredReplicaLearnsOfItWhileTheFormatIsHeld() throws {
         var settings = SimulationSettings()
         (settings.nodes, settings.founders, settings.publishesAttributes) = (2, 1, true)
         settings.replica.healing.learnerExpiryMilliseconds = 10_000
@@ -303,14 +306,14 @@ import Testing
     }
 
     /// vault 16919: it responds to nothing but the request for its report.
-    @Test func aReadReplicaThatIsLoadingIsNotDead() throws {
+    @Test(.slow) func aReadReplicaThatIsLoadingIsNotDead() throws {
         let simulation = try Self.withReadReplica()
         simulation.network.losesRequest = { _, sender, recipient in sender == 3 || recipient == 3 }
         simulation.run(forMilliseconds: 60_000)
         #expect(simulation.committed.members.count == 4)
     }
 
-    @Test func aLearnerThatIsToBePromotedNeverExpires() throws {
+    @Test(.slow) func aLearnerThatIsToBePromotedNeverExpires() throws {
         let simulation = try Self.withReadReplica()
         simulation.crash(3)
         try simulation.change(.join(simulation.nodes[3]), at: 0)
@@ -318,7 +321,7 @@ import Testing
         #expect(simulation.committed.members.count == 4)
     }
 
-    @Test func aWipedReadReplicaStaysOne() throws {
+    @Test(.slow) func aWipedReadReplicaStaysOne() throws {
         let simulation = try Self.withReadReplica()
         simulation.emptyDisk(of: 3)
         try simulation.wait { simulation.isReady(3) }

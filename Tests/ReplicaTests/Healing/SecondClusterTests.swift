@@ -4,6 +4,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Members that lose their disks and form a cluster of their own.
 @Suite struct SecondClusterTests {
@@ -11,9 +12,11 @@ import Testing
         case neither, joinCompanion, joinMember, allPeers, firstPeers, peersAndJoin
     }
 
-    @Test(arguments: [1, 6, 28] as [UInt64]) func someWipedMinoritiesStop(seed: UInt64) throws { try wipe(seed) }
+    @Test(.slow, arguments: [1, 6, 28] as [UInt64]) func someWipedMinoritiesStop(seed: UInt64) throws { try wipe(seed) }
 
-    @Test(arguments: 0..<72 as Range<UInt64>) func manyWipedMinoritiesStop(seed: UInt64) throws { try wipe(seed) }
+    @Test(.extended, arguments: 0..<72 as Range<UInt64>) func manyWipedMinoritiesStop(seed: UInt64) throws {
+        try wipe(seed)
+    }
 
     /// Nodes that were added to the first one, and a key.
     private static func cluster(_ count: Int, of machines: Int? = nil, seed: UInt64 = 1) throws -> Simulation {
@@ -99,7 +102,7 @@ import Testing
         try simulation.awaitMembers(["n1", "n\(last + 1)"], at: last)
     }
 
-    @Test func aNewNodeThatHasJoinedTheSecondClusterStopsToo() throws {
+    @Test(.slow) func aNewNodeThatHasJoinedTheSecondClusterStopsToo() throws {
         let simulation = try Self.cluster(3, of: 4)
         try Self.formSecondCluster(in: simulation, real: [1, 2])
         simulation.network.heal()
@@ -109,7 +112,7 @@ import Testing
     }
 
     /// The founder of the second cluster finds its companion's name in the real one.
-    @Test func theSecondClusterNeverStopsTheRealOne() throws {
+    @Test(.slow) func theSecondClusterNeverStopsTheRealOne() throws {
         let simulation = try Self.cluster(5)
         try Self.formSecondCluster(in: simulation, real: [1, 2, 3])
         simulation.network.heal()
@@ -121,7 +124,7 @@ import Testing
     }
 
     /// The operator has moved a machine without removing it from the larger cluster.
-    @Test func aClusterThatAMemberHasMovedToIsLeftAlone() throws {
+    @Test(.slow) func aClusterThatAMemberHasMovedToIsLeftAlone() throws {
         let simulation = try Self.cluster(4, of: 5)
         try simulation.put("key", "other", at: 4)
         simulation.separate([3], from: [0, 1, 2])
@@ -135,7 +138,7 @@ import Testing
     }
 
     /// nomad 3837: an empty node of another cluster has got the name and address of a member that is down.
-    @Test func aNodeThatWaitsForAnotherClusterIsNoEmptyDisk() throws {
+    @Test(.slow) func aNodeThatWaitsForAnotherClusterIsNoEmptyDisk() throws {
         let simulation = try Self.cluster(3, of: 5)
         simulation.nodes[4].nodeID = "n3"
         simulation.loseDisk(of: 4)
@@ -161,7 +164,7 @@ import Testing
     }
 
     /// nats-server 2792: all nodes restart, and those with empty disks come first.
-    @Test(arguments: [(3, Flags.allPeers, 3), (5, .firstPeers, 5), (5, .allPeers, 4)])
+    @Test(.slow, arguments: [(3, Flags.allPeers, 3), (5, .firstPeers, 5), (5, .allPeers, 4)])
     func aMajorityOfEmptyDisksIsStoppedByTheOthers(count: Int, flags: Flags, returning: Int) throws {
         let simulation = try Self.cluster(count)
         let wiped = 0...(count / 2)
@@ -179,7 +182,7 @@ import Testing
 
     enum Absence: CaseIterable { case down, downAndAlone, cutOff }
 
-    @Test(arguments: Absence.allCases, [false, true])
+    @Test(.slow, arguments: Absence.allCases, [false, true])
     func aRemovedMemberLeavesAnUnrelatedNamesakeAlone(absence: Absence, hasData: Bool) throws {
         let simulation = try Self.cluster(3)
         if absence == .cutOff { simulation.network.isolate(2) } else { simulation.crash(2) }
@@ -199,7 +202,7 @@ import Testing
         #expect(simulation.reason(2).contains("was removed") == (absence != .downAndAlone))
     }
 
-    @Test func theLastMemberStopsAWipedOneAfterTheOtherHasDied() throws {
+    @Test(.slow) func theLastMemberStopsAWipedOneAfterTheOtherHasDied() throws {
         let simulation = try Self.cluster(3)
         simulation.crash(2)
         simulation.loseDisk(of: 1)

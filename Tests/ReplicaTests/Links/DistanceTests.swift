@@ -2,6 +2,7 @@ import Etcd
 import Raft
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 @testable import Simulation
@@ -14,7 +15,7 @@ import Testing
         return .write(.etcd(.operation(.put(put))))
     }
 
-    @Test func busyFollowersNeedTwoRoundTrips() throws {
+    @Test(.slow) func busyFollowersNeedTwoRoundTrips() throws {
         let roundTrip: UInt64 = 150
         let cluster = try SlowCluster(roundTrip: roundTrip)
         let (simulation, (leader, followers)) = (cluster.simulation, try cluster.simulation.roles())
@@ -32,7 +33,7 @@ import Testing
         }
     }
 
-    @Test func aFollowerHasAppliedAnEtcdWriteWhenItResponds() throws {
+    @Test(.slow) func aFollowerHasAppliedAnEtcdWriteWhenItResponds() throws {
         let cluster = try SlowCluster(roundTrip: 150)
         let follower = try cluster.simulation.roles().followers[0]
         for number in 0..<5 {
@@ -42,7 +43,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [2, 100] as [UInt64]) func aCommitReachesFollowersInHalfARoundTrip(roundTrip: UInt64) throws {
+    @Test(.slow, arguments: [2, 100] as [UInt64]) func aCommitReachesFollowersInHalfARoundTrip(roundTrip: UInt64) throws
+    {
         let cluster = try SlowCluster(roundTrip: roundTrip)
         let (simulation, (leader, followers)) = (cluster.simulation, try cluster.simulation.roles())
         for _ in 0..<5 {
@@ -52,7 +54,7 @@ import Testing
         }
     }
 
-    @Test func theKnowledgeOfTokensNeverExpires() throws {
+    @Test(.slow) func theKnowledgeOfTokensNeverExpires() throws {
         let simulation = try SlowCluster(roundTrip: 150).simulation
         for _ in 0..<100 {
             simulation.run(forMilliseconds: 23)
@@ -62,7 +64,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [false, true]) func aFailoverTakesLessThanTwoSeconds(vanishes: Bool) throws {
+    @Test(.slow, arguments: [false, true]) func aFailoverTakesLessThanTwoSeconds(vanishes: Bool) throws {
         let times = try (1...10).map { seed in
             let cluster = try SlowCluster(seed: UInt64(seed)) { links in
                 links.hasTLS = true
@@ -77,7 +79,7 @@ import Testing
     }
 
     /// The links still deliver a large entry to the kernels of the frozen followers.
-    @Test func progressConfirmsNoReadAndKeepsNoLeader() throws {
+    @Test(.slow) func progressConfirmsNoReadAndKeepsNoLeader() throws {
         let cluster = try SlowCluster(roundTrip: 30, megabits: 5)
         let (simulation, (leader, followers)) = (cluster.simulation, try cluster.simulation.roles())
         let write = simulation.submit(SlowCluster.put("large", kilobytes: 7000), to: leader)
@@ -89,7 +91,7 @@ import Testing
         #expect(simulation.answers[write]?.isOutcomeUnknown == true)
     }
 
-    @Test(arguments: [(200, 300), (30, 10)] as [(UInt64, Int)])
+    @Test(.slow, arguments: [(200, 300), (30, 10)] as [(UInt64, Int)])
     func aSnapshotFillsTheLinkOnce(roundTrip: UInt64, megabits: Int) throws {
         let cluster = try SlowCluster(change: { $0.replica.snapshotEntries = 20 }, wire: { _ in })
         let (simulation, (leader, followers)) = (cluster.simulation, try cluster.simulation.roles())
@@ -116,7 +118,7 @@ import Testing
         #expect(bytes > 15e6 && Double(cluster.links.bytes(from: leader, to: far) - sent) < 1.1 * bytes)
     }
 
-    @Test(arguments: [(100, 100, 600, 4), (60, 10, 20, 1000)] as [(UInt64, Int, Int, Int)])
+    @Test(.slow, arguments: [(100, 100, 600, 4), (60, 10, 20, 1000)] as [(UInt64, Int, Int, Int)])
     func heapsAreFetchedOnceAndManyAtATime(roundTrip: UInt64, megabits: Int, count: Int, kilobytes: Int) throws {
         let cluster = try SlowCluster(roundTrip: 0)
         let (simulation, (leader, followers)) = (cluster.simulation, try cluster.simulation.roles())

@@ -2,6 +2,7 @@ import Raft
 import Replica
 import Simulation
 import Testing
+import Tiers
 
 @Suite struct PlacementTests {
     /// A cluster whose leader has become 80 ms away from the other two. Leadership moves after 3 s, and stays for 20 s.
@@ -17,7 +18,7 @@ import Testing
         return (cluster, far, near)
     }
 
-    @Test(arguments: [true, false]) func aDistantLeaderMovesOnce(isEnabled: Bool) throws {
+    @Test(.slow, arguments: [true, false]) func aDistantLeaderMovesOnce(isEnabled: Bool) throws {
         let (cluster, far, _) = try distantLeader(isEnabled: isEnabled)
         let elections = cluster.simulation.elections
         let writes = Repeating(cluster.simulation, at: far, pause: 50) { .put("key", "\($0)") }
@@ -26,7 +27,7 @@ import Testing
         #expect(cluster.simulation.elections == elections + (isEnabled ? 1 : 0) && writes.failures.isEmpty)
     }
 
-    @Test(arguments: [true, false]) func distanceNeverUndoesAnOperatorsChoice(wasLeader: Bool) throws {
+    @Test(.slow, arguments: [true, false]) func distanceNeverUndoesAnOperatorsChoice(wasLeader: Bool) throws {
         let (cluster, far, near) = try distantLeader()
         let simulation = cluster.simulation
         if !wasLeader { try cluster.wait(seconds: 20) { near.contains(simulation.leader?.place ?? far) } }
@@ -36,7 +37,7 @@ import Testing
         #expect(simulation.leader?.place == far)
     }
 
-    @Test func votersThatKeepRestartingGetNoLeadership() throws {
+    @Test(.slow) func votersThatKeepRestartingGetNoLeadership() throws {
         let (cluster, far, near) = try distantLeader()
         for _ in 0..<10 {
             for place in near {
@@ -49,7 +50,7 @@ import Testing
     }
 
     /// The queues of the leader's links are ten times the round trip between the followers.
-    @Test func loadMovesNoLeader() throws {
+    @Test(.slow) func loadMovesNoLeader() throws {
         let cluster = try SlowCluster(
             change: { $0.replica.placement.patienceMilliseconds = 3_000 },
             wire: { $0.setAll(LinkSettings(roundTripMilliseconds: 1, megabitsPerSecond: 20)) })

@@ -3,6 +3,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Retries of large writes on links of 20 Mbit/s, which carry 3 MB in 1.2 s.
 @Suite struct RetryTests {
@@ -26,7 +27,7 @@ import Testing
         return if case .outcome(let outcome) = simulation.answers[id] { outcome } else { nil }
     }
 
-    @Test(arguments: [false, true], [300, 5_000] as [UInt64])
+    @Test(.slow, arguments: [false, true], [300, 5_000] as [UInt64])
     func aRetryIsNotReplicatedAgain(isForwarded: Bool, after milliseconds: UInt64) throws {
         let sent = cluster.links.bytes(from: leader, to: followers[1])
         let first = simulation.submit(write(), to: leader)
@@ -38,7 +39,7 @@ import Testing
         #expect(cluster.links.bytes(from: leader, to: followers[1]) - sent < 3_600_000)
     }
 
-    @Test func aRetryAtTheSameFollowerIsNotForwardedAgain() throws {
+    @Test(.slow) func aRetryAtTheSameFollowerIsNotForwardedAgain() throws {
         let sent = cluster.links.bytes(from: followers[0], to: leader)
         let first = simulation.submit(write(), to: followers[0])
         simulation.run(forMilliseconds: 500)
@@ -48,14 +49,14 @@ import Testing
         #expect(cluster.links.bytes(from: followers[0], to: leader) - sent < 3_600_000)
     }
 
-    @Test(arguments: [300, 5_000] as [UInt64])
+    @Test(.slow, arguments: [300, 5_000] as [UInt64])
     func anotherRequestUnderTheKeyIsRejected(after milliseconds: UInt64) throws {
         simulation.submit(write(), to: leader)
         simulation.run(forMilliseconds: milliseconds)
         #expect(try outcome(of: simulation.submit(write(fingerprint: 2), to: leader)) == .keyReused)
     }
 
-    @Test func aKeyThatHasExpiredNamesANewWrite() throws {
+    @Test(.slow) func aKeyThatHasExpiredNamesANewWrite() throws {
         let first = try outcome(of: simulation.submit(write(), to: leader))
         let state = try simulation.replica(leader).stateMachine
         guard case .write(let operation, let key) = write() else { throw Violation("no write") }
@@ -64,7 +65,7 @@ import Testing
         #expect(state.recordedOutcome(of: name, wallClock: state.lastTimestamp + 600_000) { operation } == nil)
     }
 
-    @Test func anAttemptOfAnEarlierTermHoldsUpNoRetry() throws {
+    @Test(.slow) func anAttemptOfAnEarlierTermHoldsUpNoRetry() throws {
         var window = WriteWindow(maximum: 1000)
         guard case .write(let operation, let key) = write() else { throw Violation("no write") }
         let name = CommandName(Command(operation, idempotencyKey: key))
@@ -77,7 +78,7 @@ import Testing
     }
 
     /// A follower forwards a write to a leader that dies, and then leads itself under overload.
-    @Test func aWriteThatMayBeLoggedIsNotRejected() throws {
+    @Test(.slow) func aWriteThatMayBeLoggedIsNotRejected() throws {
         let load = Repeating(simulation, at: followers[0], clients: 8) { SlowCluster.put("key-\($0)", kilobytes: 3000) }
         simulation.run(forMilliseconds: 1)
         load.stop()

@@ -3,10 +3,12 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Liveness while links stay slow. Times are virtual.
 @Suite struct SlowLinkTests {
     @Test(
+        .slow,
         arguments: [(30, 20, false), (30, 20, true), (150, 10, false), (150, 10, true)] as [(UInt64, Int, Bool)], 1...2)
     func aLargeWriteCrossesEachLinkOnce(link: (roundTrip: UInt64, megabits: Int, isForwarded: Bool), seed: Int) throws {
         let cluster = try SlowCluster(roundTrip: link.roundTrip, megabits: link.megabits, seed: UInt64(seed))
@@ -26,7 +28,7 @@ import Testing
         #expect(small.failures.isEmpty)
     }
 
-    @Test(arguments: [(30, 50, false), (30, 50, true), (150, 50, false)] as [(UInt64, Int, Bool)])
+    @Test(.slow, arguments: [(30, 50, false), (30, 50, true), (150, 50, false)] as [(UInt64, Int, Bool)])
     func overloadFillsTheLinkAndRejectsTheRest(roundTrip: UInt64, megabits: Int, isForwarded: Bool) throws {
         let cluster = try SlowCluster(roundTrip: roundTrip, megabits: megabits)
         let (simulation, (leader, followers)) = (cluster.simulation, try cluster.simulation.roles())
@@ -53,7 +55,7 @@ import Testing
         }
     }
 
-    @Test func smallWritesThatOverloadTheLinksAreRejectedToo() throws {
+    @Test(.slow) func smallWritesThatOverloadTheLinksAreRejectedToo() throws {
         let cluster = try SlowCluster(roundTrip: 30, megabits: 10)
         let (simulation, elections) = (cluster.simulation, cluster.simulation.elections)
         let load = Repeating(simulation, at: try simulation.roles().leader, clients: 400) { _ in
@@ -65,7 +67,7 @@ import Testing
         #expect(load.failures.allSatisfy { if case .failed(.overloaded) = $0 { true } else { false } })
     }
 
-    @Test(arguments: [150, 200] as [UInt64])
+    @Test(.slow, arguments: [150, 200] as [UInt64])
     func aDistantMemberJoinsANewClusterWithTLS(roundTrip: UInt64) throws {
         let cluster = try SlowCluster { links in
             links.hasTLS = true
@@ -76,7 +78,7 @@ import Testing
         #expect(cluster.links.timeouts.isEmpty)
     }
 
-    @Test func theLogIsKeptThroughAShortCutOfASlowLink() throws {
+    @Test(.slow) func theLogIsKeptThroughAShortCutOfASlowLink() throws {
         let cluster = try SlowCluster(change: { $0.replica.snapshotEntries = 20 }, wire: { _ in })
         let (simulation, (leader, followers)) = (cluster.simulation, try cluster.simulation.roles())
         let far = followers[0]
@@ -97,7 +99,7 @@ import Testing
         #expect(simulation.snapshotReads == 0)
     }
 
-    @Test(arguments: [30, 150] as [UInt64]) func aMemberBehindASlowLinkCatchesUp(roundTrip: UInt64) throws {
+    @Test(.slow, arguments: [30, 150] as [UInt64]) func aMemberBehindASlowLinkCatchesUp(roundTrip: UInt64) throws {
         let cluster = try SlowCluster(roundTrip: 0)
         let (simulation, (leader, followers)) = (cluster.simulation, try cluster.simulation.roles())
         let far = followers[0]

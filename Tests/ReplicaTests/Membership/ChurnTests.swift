@@ -4,11 +4,12 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Members come, leave and hand over at random, under load, while nodes die and links break: nothing that was promised is lost, and at
 /// the end the cluster comes together.
 @Suite struct ChurnTests {
-    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...6 as ClosedRange<UInt64>)
     func membersComeAndGoWhileNodesDie(seed: UInt64) throws {
         var settings = SimulationSettings()
         settings.nodes = 7

@@ -3,6 +3,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Leaders that are heard, and whose entries nobody confirms.
 @Suite struct ConfirmationTests {
@@ -45,7 +46,7 @@ import Testing
     }
 
     /// The leader has lost its connections for the log. Heartbeats go on.
-    @Test(arguments: [3, 5])
+    @Test(.slow, arguments: [3, 5])
     func anotherLeadsThatReachesTheOthers(nodes: Int) throws {
         var settings = SimulationSettings()
         settings.nodes = nodes
@@ -63,7 +64,7 @@ import Testing
         #expect(simulation.reports.contains { $0.contains("stepping down as leader") }, "\(simulation.reports)")
     }
 
-    @Test func nobodyIsReadyWhileNobodyReachesAnother() throws {
+    @Test(.slow) func nobodyIsReadyWhileNobodyReachesAnother() throws {
         var settings = SimulationSettings()
         settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
@@ -93,7 +94,7 @@ import Testing
     }
 
     /// Another leader would wait for the same disks.
-    @Test func slowDisksAreToldAndNobodyResigns() throws {
+    @Test(.slow) func slowDisksAreToldAndNobodyResigns() throws {
         var settings = SimulationSettings()
         settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
@@ -108,7 +109,7 @@ import Testing
     }
 
     /// A follower whose requests do not get through sends its clients elsewhere, and takes them back later.
-    @Test func aFollowerThatDoesNotReachItsLeaderIsUnready() throws {
+    @Test(.slow) func aFollowerThatDoesNotReachItsLeaderIsUnready() throws {
         var settings = SimulationSettings()
         settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)

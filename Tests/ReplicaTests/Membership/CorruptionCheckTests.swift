@@ -1,6 +1,7 @@
 import Raft
 import Simulation
 import Testing
+import Tiers
 
 @testable import Replica
 @testable import StateMachine
@@ -26,7 +27,7 @@ import Testing
         return simulation
     }
 
-    @Test func equalStatesAreFoundEqualAndCostAnEntryEachMember() throws {
+    @Test(.slow) func equalStatesAreFoundEqualAndCostAnEntryEachMember() throws {
         let simulation = try compared()
         let indexes = try (0..<3).map { try simulation.comparison(at: $0).index }
         #expect(Set(indexes).count == 1)
@@ -42,7 +43,7 @@ import Testing
         }
     }
 
-    @Test func aFollowerWhoseStateDiffersIsFoundWithinOneComparisonAndServesNoReads() throws {
+    @Test(.slow) func aFollowerWhoseStateDiffersIsFoundWithinOneComparisonAndServesNoReads() throws {
         let simulation = try compared()
         let (_, followers) = try simulation.roles()
         let wrong = followers[0]
@@ -66,7 +67,7 @@ import Testing
         #expect(try simulation.get("key", at: followers[1]) == "later")
     }
 
-    @Test func readsThatWaitWhenTheVerdictComesAreNotServed() throws {
+    @Test(.slow) func readsThatWaitWhenTheVerdictComesAreNotServed() throws {
         let simulation = try compared()
         let (leader, followers) = try simulation.roles()
         let wrong = followers[0]
@@ -86,7 +87,7 @@ import Testing
         #expect(try simulation.get("key", at: leader) == "right")
     }
 
-    @Test func aLeaderWhoseStateDiffersHandsOverAndIsNotElectedAgain() throws {
+    @Test(.slow) func aLeaderWhoseStateDiffersHandsOverAndIsNotElectedAgain() throws {
         let simulation = try compared()
         let wrong = try simulation.roles().leader
         try simulation.corrupt(wrong)
@@ -104,7 +105,7 @@ import Testing
         #expect(try simulation.roles().leader != wrong)
     }
 
-    @Test func whatAWrongLeaderAppliedIsNoAnswer() throws {
+    @Test(.slow) func whatAWrongLeaderAppliedIsNoAnswer() throws {
         let simulation = try compared()
         let (wrong, followers) = try simulation.roles()
         try simulation.corrupt(wrong)
@@ -129,7 +130,7 @@ import Testing
         #expect(try simulation.get("key", at: followers[0]) == "right")
     }
 
-    @Test func aTieRaisesTheAlarmEverywhereAndFailsNobody() throws {
+    @Test(.slow) func aTieRaisesTheAlarmEverywhereAndFailsNobody() throws {
         for (nodes, wrong) in [(4, [0, 1]), (2, [1])] {
             let simulation = try compared(nodes: nodes)
             for place in wrong { try simulation.corrupt(place) }
@@ -147,7 +148,7 @@ import Testing
         }
     }
 
-    @Test func nothingIsComparedWhileMembersAreOfDifferentVersions() throws {
+    @Test(.slow) func nothingIsComparedWhileMembersAreOfDifferentVersions() throws {
         let simulation = try Simulation.formed(Self.settings())
         let (_, followers) = try simulation.roles()
         try simulation.replica(followers[0]).announce(clientAddress: nil, version: "2", maxValueSize: 1)
@@ -160,7 +161,7 @@ import Testing
         try simulation.awaitConviction(of: followers[0])
     }
 
-    @Test func aNodeThatIsDownIsNoPartOfTheVerdict() throws {
+    @Test(.slow) func aNodeThatIsDownIsNoPartOfTheVerdict() throws {
         let simulation = try compared(nodes: 5)
         let (_, followers) = try simulation.roles()
         let (wrong, down) = (followers[0], followers[1])
@@ -174,7 +175,7 @@ import Testing
         #expect(try simulation.comparison(at: down).corruptMembers.count == 1)
     }
 
-    @Test func withoutAMajorityThatReportsNobodyIsConvicted() throws {
+    @Test(.slow) func withoutAMajorityThatReportsNobodyIsConvicted() throws {
         let simulation = try compared(nodes: 5)
         let (leader, followers) = try simulation.roles()
         // Three go on, of which one differs: two are no majority of five.
@@ -190,7 +191,7 @@ import Testing
         try simulation.awaitConviction(of: followers[0])
     }
 
-    @Test func theVerdictOutlivesARestartAndEndsWithTheInstance() throws {
+    @Test(.slow) func theVerdictOutlivesARestartAndEndsWithTheInstance() throws {
         let simulation = try compared()
         let (_, followers) = try simulation.roles()
         let wrong = followers[0]
@@ -217,7 +218,7 @@ import Testing
         #expect(try simulation.get("key", at: wrong) == "right")
     }
 
-    @Test func whoInstallsASnapshotMeanwhileIsComparedTheNextTime() throws {
+    @Test(.slow) func whoInstallsASnapshotMeanwhileIsComparedTheNextTime() throws {
         var settings = Self.settings()
         settings.replica.snapshotEntries = 50
         let simulation = try Simulation.formed(settings)

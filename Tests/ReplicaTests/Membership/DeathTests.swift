@@ -3,10 +3,11 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// What operators ask right after somebody has died, before anybody has noticed.
 @Suite struct DeathTests {
-    @Test(arguments: [3, 5], [0, 1, 50, 250, 450, 550, 2000] as [UInt64])
+    @Test(.slow, arguments: [3, 5], [0, 1, 50, 250, 450, 550, 2000] as [UInt64])
     func aLeaveThatWouldStopTheClusterIsRefused(nodes: Int, milliseconds: UInt64) throws {
         var settings = SimulationSettings()
         settings.nodes = nodes

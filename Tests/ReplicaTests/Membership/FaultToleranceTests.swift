@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -32,7 +33,7 @@ import Testing
         }
     }
 
-    @Test func newVotersCountOnceTheyHaveAllContents() throws {
+    @Test(.slow) func newVotersCountOnceTheyHaveAllContents() throws {
         let simulation = try Simulation.founded(by: 1, of: 3)
         simulation.run(forMilliseconds: 1000)
         try storeHeap(97, in: simulation)
@@ -48,7 +49,7 @@ import Testing
         try expectTolerance(1, simulation)
     }
 
-    @Test func uploadsDoNotLowerIt() throws {
+    @Test(.slow) func uploadsDoNotLowerIt() throws {
         let simulation = try Simulation.founded(by: 3, of: 3)
         try expectTolerance(1, simulation)
         for name in UInt8(97)...110 {
@@ -57,7 +58,7 @@ import Testing
         }
     }
 
-    @Test func votersThatLoseContentsDoNotCount() throws {
+    @Test(.slow) func votersThatLoseContentsDoNotCount() throws {
         let simulation = try Simulation.founded(by: 3, of: 3)
         simulation.run(forMilliseconds: 2000)
         try storeHeap(97, in: simulation)
@@ -71,7 +72,7 @@ import Testing
         try expectTolerance(0, simulation)
     }
 
-    @Test func aVoterWithAFullDiskDoesNotCount() throws {
+    @Test(.slow) func aVoterWithAFullDiskDoesNotCount() throws {
         let simulation = try Simulation.founded(by: 3, of: 3)
         let (leader, followers) = try simulation.roles()
         simulation.nodes[followers[0]].hasNoSpace = true
@@ -84,7 +85,7 @@ import Testing
         try expectTolerance(0, simulation)
     }
 
-    @Test func aVoterThatReceivesNoEntriesDoesNotCount() throws {
+    @Test(.slow) func aVoterThatReceivesNoEntriesDoesNotCount() throws {
         let simulation = try Simulation.founded(by: 3, of: 3)
         let (leader, followers) = try simulation.roles()
         simulation.network.losesRequest = { request, _, recipient in
@@ -96,7 +97,7 @@ import Testing
         try expectTolerance(1, simulation)
     }
 
-    @Test func aFollowerThatItsLeaderDoesNotHearForgetsTheNumber() throws {
+    @Test(.slow) func aFollowerThatItsLeaderDoesNotHearForgetsTheNumber() throws {
         let simulation = try Simulation.founded(by: 3, of: 3)
         try expectTolerance(1, simulation)
         let (leader, followers) = try simulation.roles()
@@ -105,7 +106,7 @@ import Testing
     }
 
     /// The followers stop at different moments of the heartbeat interval.
-    @Test(arguments: [0, 20, 40, 60, 80] as [UInt64])
+    @Test(.slow, arguments: [0, 20, 40, 60, 80] as [UInt64])
     func aLeaderThatLosesBothFollowersPromisesNoWrites(delay: UInt64) throws {
         let simulation = try Simulation.founded(by: 3, of: 3)
         simulation.run(forMilliseconds: 1000 + delay)

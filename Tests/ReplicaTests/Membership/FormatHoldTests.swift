@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -46,7 +47,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [FormatFile.LogContents.backups, .format8])
+    @Test(.slow, arguments: [FormatFile.LogContents.backups, .format8])
     func oneMemberHoldsTheFormatForAll(format: FormatFile.LogContents) throws {
         let simulation: Simulation = try cluster(of: 3, heldAt: format)
         for place in 0..<2 {
@@ -68,7 +69,7 @@ import Testing
         #expect(try simulation.replica(0).status(now: simulation.now).formatHold == nil)
     }
 
-    @Test func aRequestThatNeedsANewerFormatNamesTheSetting() throws {
+    @Test(.slow) func aRequestThatNeedsANewerFormatNamesTheSetting() throws {
         let simulation: Simulation = try cluster(of: 3, heldAt: .upgrades)
         restart(0, in: simulation)
         try expect(.upgrades, in: simulation)
@@ -84,7 +85,7 @@ import Testing
     }
 
     /// The new node replays the time when the founder was alone.
-    @Test(arguments: [1, 3], [FormatFile.LogContents.backups, .format8])
+    @Test(.slow, arguments: [1, 3], [FormatFile.LogContents.backups, .format8])
     func aNodeWithoutTheSettingJoinsInTheHeldFormat(founders: Int, format: FormatFile.LogContents) throws {
         let simulation: Simulation = try cluster(of: founders, heldAt: format)
         simulation.start(founders)
@@ -93,7 +94,7 @@ import Testing
         try expect(format, in: simulation)
     }
 
-    @Test(arguments: [FormatFile.LogContents.backups, .format8])
+    @Test(.slow, arguments: [FormatFile.LogContents.backups, .format8])
     func aPreviousReleaseCanJoinAHeldCluster(format: FormatFile.LogContents) throws {
         let simulation: Simulation = try cluster(of: 3, heldAt: format)
         let node: SimulatedNode = simulation.nodes[3]
@@ -103,7 +104,7 @@ import Testing
         try simulation.change(.join(node, asLearner: false), at: 1)
     }
 
-    @Test func theSettingDoesNotLowerTheFormatOfACluster() throws {
+    @Test(.slow) func theSettingDoesNotLowerTheFormatOfACluster() throws {
         let simulation: Simulation = try cluster(of: 3, heldAt: .newest)
         simulation.nodes[3].maxFormat = .backups
         simulation.start(3)

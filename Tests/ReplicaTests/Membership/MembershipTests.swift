@@ -3,10 +3,11 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Members that come and go.
 @Suite struct MembershipTests {
-    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>)
     func aClusterGrowsFromOneToFiveAndShrinksAgainUnderLoad(seed: UInt64) throws {
         let simulation = try Simulation.founded(by: 1, of: 5, seed: seed)
         let writer = Writer(simulation)
@@ -38,7 +39,7 @@ import Testing
         #expect(simulation.violation == nil)
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...5 as ClosedRange<UInt64>)
     func aLeaderThatRemovesItselfHandsOver(seed: UInt64) throws {
         let simulation = try Simulation.formed(seed: seed)
         let (leader, followers) = try simulation.roles()
@@ -141,7 +142,7 @@ import Testing
         #expect(simulation.now.milliseconds(since: start) < 2000)
     }
 
-    @Test(arguments: [100, 300, 600, 1000, 1500, 2000, 3000, 5000] as [UInt64])
+    @Test(.slow, arguments: [100, 300, 600, 1000, 1500, 2000, 3000, 5000] as [UInt64])
     func aLeaveSurvivesItsLeader(microseconds: UInt64) throws {
         var settings = SimulationSettings()
         settings.nodes = 5
@@ -157,7 +158,7 @@ import Testing
     }
 
     /// A removed node that hears nothing for a while asks for votes; when it is back it learns that it has left, and nobody is disturbed.
-    @Test func aRemovedNodeDisturbsNobody() throws {
+    @Test(.slow) func aRemovedNodeDisturbsNobody() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         simulation.network.isolate(followers[0])
@@ -173,7 +174,7 @@ import Testing
         #expect(try simulation.replica(leader).raft.currentTerm == term && simulation.elections == elections)
     }
 
-    @Test func aRemovedNodeDoesNotAddItselfAgain() throws {
+    @Test(.slow) func aRemovedNodeDoesNotAddItselfAgain() throws {
         var settings = SimulationSettings()
         // It hears that its removal is committed before it seals its log, and so knows it after the restart.
         settings.replica.raft.heartbeatIntervalMilliseconds = 20

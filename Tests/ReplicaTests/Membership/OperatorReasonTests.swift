@@ -4,6 +4,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// What an operator is told when something does not work.
 @Suite struct OperatorReasonTests {
@@ -60,7 +61,7 @@ import Testing
     }
 
     /// Whoever asks at a follower hears the leader's reason: the follower only knows that it has waited.
-    @Test func theLeadersReasonComesFirst() throws {
+    @Test(.slow) func theLeadersReasonComesFirst() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         // Nodes wait longer for what operators ask than the operators do.
@@ -77,7 +78,7 @@ import Testing
     }
 
     /// And when the leader keeps silent, it is named.
-    @Test func aLeaderThatDoesNotAnswerIsNamed() throws {
+    @Test(.slow) func aLeaderThatDoesNotAnswerIsNamed() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         simulation.network.losesRequest = { request, _, _ in

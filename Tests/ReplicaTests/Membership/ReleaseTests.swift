@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -18,7 +19,7 @@ import Testing
     // MARK: Older programs
 
     /// An upgraded node whose `FORMAT` an older program could still use.
-    @Test func nothingNewIsLoggedBeforeEveryDirectoryRefusesOlderPrograms() throws {
+    @Test(.slow) func nothingNewIsLoggedBeforeEveryDirectoryRefusesOlderPrograms() throws {
         var settings = SimulationSettings()
         settings.publishesAttributes = true
         let simulation = try Simulation.formed(settings)
@@ -50,7 +51,7 @@ import Testing
             })
     }
 
-    @Test(arguments: [false, true])
+    @Test(.slow, arguments: [false, true])
     func anOlderProgramIsRefusedAtTheJoin(asLearner: Bool) throws {
         let simulation = try Simulation.founded(by: 3, of: 4)
         simulation.run(forMilliseconds: 2000)

@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -27,7 +28,7 @@ import Testing
         simulation.wipe(node.place)
     }
 
-    @Test(arguments: 1...12 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>)
     func aWipedNodeWaitsAndTakesItsPlaceAgain(seed: UInt64) throws {
         let simulation = try Self.formed(seed: seed)
         let (leader, followers) = try simulation.roles()
@@ -94,7 +95,7 @@ import Testing
     }
 
     /// Whatever the leader had done when it died, the disk is replaced once.
-    @Test(arguments: [300, 900, 1500, 2500, 4000, 8000] as [UInt64])
+    @Test(.slow, arguments: [300, 900, 1500, 2500, 4000, 8000] as [UInt64])
     func aReplacementSurvivesItsLeader(microseconds: UInt64) throws {
         let simulation = try Self.formed(seed: microseconds, nodes: 5)
         let (leader, followers) = try simulation.roles()
@@ -125,7 +126,7 @@ import Testing
     }
 
     /// Its votes and its log are those of a member that is none any more.
-    @Test func theLostDiskNeverGetsThePlace() throws {
+    @Test(.slow) func theLostDiskNeverGetsThePlace() throws {
         let simulation = try Self.formed()
         let (leader, followers) = try simulation.roles()
         let node = simulation.nodes[followers[0]]
@@ -145,7 +146,7 @@ import Testing
     }
 
     /// Two of three were wiped, and one of them knows it: the two are a majority of their list, and form nothing.
-    @Test func whoWasToldThatItsDiskIsLostFormsNoOtherCluster() throws {
+    @Test(.slow) func whoWasToldThatItsDiskIsLostFormsNoOtherCluster() throws {
         let simulation = try Self.formed()
         let (leader, followers) = try simulation.roles()
         let wiped = followers.map { simulation.nodes[$0] }

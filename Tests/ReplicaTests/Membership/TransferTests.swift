@@ -3,11 +3,12 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Leadership that moves because somebody wants it to, or because the leader's process is gone.
 @Suite struct TransferTests {
     /// Writes and reads that come meanwhile wait for the next leader; none is refused.
-    @Test(arguments: 1...10 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...10 as ClosedRange<UInt64>)
     func leadershipMovesAndNobodyIsRefused(seed: UInt64) throws {
         let simulation = try Simulation.formed(seed: seed)
         let (leader, followers) = try simulation.roles()
@@ -62,7 +63,7 @@ import Testing
         try simulation.put("key", "value", at: followers[0])
     }
 
-    @Test(arguments: [2, 3, 5], 1...5 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: [2, 3, 5], 1...5 as ClosedRange<UInt64>)
     func aLeaderThatStopsHandsOver(nodes: Int, seed: UInt64) throws {
         var settings = SimulationSettings()
         settings.nodes = nodes
@@ -103,7 +104,7 @@ import Testing
     // MARK: Leaders that die
 
     /// A refused port tells that the leader's process is gone: nobody waits for an election timeout.
-    @Test func aKilledLeaderIsReplacedAtOnce() throws {
+    @Test(.slow) func aKilledLeaderIsReplacedAtOnce() throws {
         var waits: [UInt64] = []
         for seed in 1...30 as ClosedRange<UInt64> {
             let simulation = try Simulation.formed(seed: seed)
@@ -119,7 +120,7 @@ import Testing
     }
 
     /// A leader that is only cut off is silent: that takes an election timeout.
-    @Test func silenceProvesNothing() throws {
+    @Test(.slow) func silenceProvesNothing() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         let term = try simulation.replica(leader).raft.currentTerm

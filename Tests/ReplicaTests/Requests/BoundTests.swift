@@ -3,6 +3,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -25,7 +26,7 @@ import Testing
     }
 
     /// The index that was confirmed never comes.
-    @Test func confirmedReadsThatHaveExpiredAreForgotten() throws {
+    @Test(.slow) func confirmedReadsThatHaveExpiredAreForgotten() throws {
         let simulation = try Simulation.formed()
         let follower = try #require(simulation.nodes[try simulation.roles().followers[0]].replica)
         simulation.submit(.get("key"), to: try simulation.roles().followers[0])
@@ -41,7 +42,7 @@ import Testing
     }
 
     /// Its followers commit without it.
-    @Test func aLeaderWhoseDiskHangsTakesOnlySoMuch() throws {
+    @Test(.slow) func aLeaderWhoseDiskHangsTakesOnlySoMuch() throws {
         var settings = SimulationSettings()
         settings.replica.maxPendingBytes = 100_000
         let simulation = try Simulation.formed(settings)

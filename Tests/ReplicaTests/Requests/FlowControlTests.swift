@@ -3,6 +3,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Large writes, and a member whose disk is slower than the others'.
 @Suite struct FlowControlTests {
@@ -44,7 +45,7 @@ import Testing
         return (mostLag, written)
     }
 
-    @Test func writersWaitForAFollowerThatIsSlower() throws {
+    @Test(.slow) func writersWaitForAFollowerThatIsSlower() throws {
         let simulation = try Simulation.formed(Self.settings)
         let (leader, followers) = try simulation.roles()
         simulation.nodes[followers[0]].diskMicroseconds = 10_000...10_000
@@ -55,7 +56,7 @@ import Testing
         try simulation.converge()
     }
 
-    @Test(arguments: [false, true]) func aSmallWritePassesLargeOnesThatWait(isForwarded: Bool) throws {
+    @Test(.slow, arguments: [false, true]) func aSmallWritePassesLargeOnesThatWait(isForwarded: Bool) throws {
         var settings = Self.settings
         (settings.replica.maxLagBytes, settings.replica.maxBacklogBytes) = (1 << 20, 4 * Self.valueBytes)
         settings.diskMicroseconds = 5_000...5_000
@@ -73,7 +74,7 @@ import Testing
     }
 
     /// It confirms nothing for seconds: whoever waited for it would wait for ever.
-    @Test func nobodyWaitsForADiskThatHangs() throws {
+    @Test(.slow) func nobodyWaitsForADiskThatHangs() throws {
         let simulation = try Simulation.formed(Self.settings)
         // The disk hangs in a cluster at rest, one heartbeat after its formation.
         simulation.run(forMilliseconds: 100)
@@ -89,7 +90,7 @@ import Testing
     }
 
     /// It hears its leader at once, and answers stale reads.
-    @Test func aNodeThatWasAwayIsNotReadyBeforeItHasWhatTheOthersHad() throws {
+    @Test(.slow) func aNodeThatWasAwayIsNotReadyBeforeItHasWhatTheOthersHad() throws {
         let simulation = try Simulation.formed(Self.settings)
         let (leader, followers) = try simulation.roles()
         simulation.crash(followers[0])

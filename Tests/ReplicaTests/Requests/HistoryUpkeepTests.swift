@@ -4,6 +4,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Entries that a worker applies, and the limit and the release of etcd's history.
 @Suite struct HistoryUpkeepTests {
@@ -33,7 +34,7 @@ import Testing
         return result
     }
 
-    @Test(arguments: [(0, 0), (9000, 7000), (2000, 9000)] as [(UInt64, UInt64)])
+    @Test(.slow, arguments: [(0, 0), (9000, 7000), (2000, 9000)] as [(UInt64, UInt64)])
     func aLongEntryIsAppliedWholeAndInOrder(atLeader: UInt64, atFollowers: UInt64) throws {
         simulation.workerMilliseconds = { [leader] in $0 == leader ? atLeader : atFollowers }
         let delete = try write(.operation(.deleteRange(.with { $0.keys = KeyRange(prefix: Self.prefix) })))
@@ -44,13 +45,13 @@ import Testing
         #expect(try Set((0..<3).map { try simulation.replica($0).stateMachine.hash.description }).count == 1)
     }
 
-    @Test func theSmallestPublishedLimitAppliesEverywhere() throws {
+    @Test(.slow) func theSmallestPublishedLimitAppliesEverywhere() throws {
         simulation.run(forMilliseconds: 1000)
         #expect(
             try (0..<3).map { try simulation.replica($0).stateMachine.historyLimit } == [1 << 20, 1 << 20, 1 << 20])
     }
 
-    @Test func anIdleNodeReleasesCompactedChangesAfterItsWatchesHadTheirTime() throws {
+    @Test(.slow) func anIdleNodeReleasesCompactedChangesAfterItsWatchesHadTheirTime() throws {
         try write(.compaction(.with { $0.revision = 11 }))
         let replica = try simulation.replica(leader)
         simulation.run(forMilliseconds: 1000)

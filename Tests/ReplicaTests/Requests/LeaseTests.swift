@@ -4,6 +4,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// The time that leaders give leases, while leaders and clocks fail.
 @Suite struct LeaseTests {
@@ -57,7 +58,7 @@ import Testing
         return lease?.token ?? 0
     }
 
-    @Test func aLeaseThatNobodyRenewsLastsItsTimeAndEnds() throws {
+    @Test(.slow) func aLeaseThatNobodyRenewsLastsItsTimeAndEnds() throws {
         let simulation = try Self.cluster()
         let asked = simulation.now
         let token = try Self.token(Self.grant(), simulation)
@@ -76,7 +77,7 @@ import Testing
     }
 
     /// A new leader finds them over several turns, and ends them with several commands.
-    @Test func moreThanATurnLooksAtLastTheirTimeAndEnd() throws {
+    @Test(.slow) func moreThanATurnLooksAtLastTheirTimeAndEnd() throws {
         let simulation = try Self.cluster()
         let asked = (0..<2100).map { simulation.submit(Self.grant(Array("task \($0)".utf8)), to: 0) }
         let areGranted = { asked.allSatisfy { simulation.answers[$0] != nil } }
@@ -99,7 +100,7 @@ import Testing
         try #require(simulation.run(withinMilliseconds: 1000) { count() == 0 }, "\(count()) are left")
     }
 
-    @Test func manyAreRenewedByOneRequestAndOthersEnd() throws {
+    @Test(.slow) func manyAreRenewedByOneRequestAndOthersEnd() throws {
         let simulation = try Self.cluster()
         let names = ["a", "b", "left alone"].map { Array($0.utf8) }
         let claims = try names.map { LeaseClaim(name: $0, token: try Self.token(Self.grant($0), simulation)) }
@@ -116,7 +117,7 @@ import Testing
         #expect(times == [Self.milliseconds, Self.milliseconds, nil])
     }
 
-    @Test(arguments: 1...12 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>)
     func whoRenewsInTimeNeverLosesItWhateverHappensToLeaders(seed: UInt64) throws {
         let simulation = try Self.cluster(seed: seed)
         var random = SeededRandom(seed: seed)
@@ -141,7 +142,7 @@ import Testing
     }
 
     /// Its clock says that all have ended, and the renewals of that time lie in its sockets.
-    @Test func aLeaderThatWasStoppedEndsNoLeaseOfALiveOwner() throws {
+    @Test(.slow) func aLeaderThatWasStoppedEndsNoLeaseOfALiveOwner() throws {
         let simulation = try Self.cluster()
         let names = (0..<100).map { Array("task \($0)".utf8) }
         let tokens = try names.map { try Self.token(Self.grant($0), simulation) }
@@ -203,7 +204,7 @@ import Testing
     }
 
     /// Heartbeats are faster than the disks here: the renewal could be confirmed before the end of the lease is.
-    @Test func aRenewalThatComesWhileItsLeaseEndsIsToldSo() throws {
+    @Test(.slow) func aRenewalThatComesWhileItsLeaseEndsIsToldSo() throws {
         let simulation = try Self.cluster { $0.diskMicroseconds = 50_000...50_000 }
         let claim = LeaseClaim(name: Self.name, token: try Self.token(Self.grant(), simulation))
         simulation.run(forMilliseconds: Self.milliseconds)
@@ -218,7 +219,7 @@ import Testing
     }
 
     /// The entry that ends the lease is in its log and may still be committed: so a renewal is either refused or worth its time.
-    @Test func aLeaderThatIsToStopStillKnowsWhichLeasesEnd() throws {
+    @Test(.slow) func aLeaderThatIsToStopStillKnowsWhichLeasesEnd() throws {
         let simulation = try Self.cluster()
         let claim = LeaseClaim(name: Self.name, token: try Self.token(Self.grant(), simulation))
         let renewal = ClientRequest.Body.read(.renew([claim]), .linearizable)
@@ -236,7 +237,7 @@ import Testing
     }
 
     /// The entry that ends its lease is stuck: only its own renewal is too late.
-    @Test func aLateRenewalHoldsNobodyUp() throws {
+    @Test(.slow) func aLateRenewalHoldsNobodyUp() throws {
         let simulation = try Self.cluster()
         let late = LeaseClaim(name: Self.name, token: try Self.token(Self.grant(), simulation))
         let (leader, followers) = try simulation.roles()
@@ -260,7 +261,7 @@ import Testing
     }
 
     /// Whoever asks again with the same key may have slept in between.
-    @Test func aRepeatedRequestIsGrantedOnlyWhatLasts() throws {
+    @Test(.slow) func aRepeatedRequestIsGrantedOnlyWhatLasts() throws {
         let simulation = try Self.cluster()
         guard case .write(let grant, _) = Self.grant() else { throw Violation("no write") }
         let acquire = ClientRequest.Body.write(grant, key: IdempotencyKey(scope: [1], fingerprint: 1))
@@ -277,7 +278,7 @@ import Testing
     }
 
     /// The name and the token of two leases say nothing about either.
-    @Test func aWrongClaimRenewsNothing() throws {
+    @Test(.slow) func aWrongClaimRenewsNothing() throws {
         let simulation = try Self.cluster()
         let token = try Self.token(Self.grant(), simulation)
         let renewal = ClientRequest.Body.read(.renew([LeaseClaim(name: [0x68], token: token)]), .linearizable)
@@ -291,7 +292,7 @@ import Testing
     }
 
     /// No message takes more than so many leases, and a follower whose leader is silent collects them.
-    @Test func moreRenewalsThanAMessageTakesGoInSeveral() throws {
+    @Test(.slow) func moreRenewalsThanAMessageTakesGoInSeveral() throws {
         let simulation = try Self.cluster()
         let (leader, followers) = try simulation.roles()
         simulation.pause(leader)
@@ -307,7 +308,7 @@ import Testing
         }
     }
 
-    @Test func withoutAMajorityNoneEndsAndANewLeaderBeginsAnew() throws {
+    @Test(.slow) func withoutAMajorityNoneEndsAndANewLeaderBeginsAnew() throws {
         let simulation = try Self.cluster()
         let token = try Self.token(Self.grant(), simulation)
         let (leader, followers) = try simulation.roles()

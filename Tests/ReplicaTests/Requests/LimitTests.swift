@@ -2,12 +2,13 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
 /// The state has a limit, and what a client names is carried out once.
 @Suite struct LimitTests {
-    @Test func whatMakesAFullStateLargerIsRefusedOnEveryNode() throws {
+    @Test(.slow) func whatMakesAFullStateLargerIsRefusedOnEveryNode() throws {
         var settings = SimulationSettings()
         settings.replica.maxStateSize = 100_000
         let simulation = try Simulation.formed(settings)
@@ -42,7 +43,7 @@ import Testing
         try simulation.converge()
     }
 
-    @Test(arguments: 0..<3) func aFullStateAcceptsWritesThatOnlyShrinkALog(node: Int) throws {
+    @Test(.slow, arguments: 0..<3) func aFullStateAcceptsWritesThatOnlyShrinkALog(node: Int) throws {
         var settings = SimulationSettings()
         settings.replica.archive.isEnabled = false
         settings.replica.maxStateSize = 10_000

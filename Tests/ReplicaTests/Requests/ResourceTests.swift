@@ -3,6 +3,7 @@ import Raft
 import Replica
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Simulation
 
@@ -107,7 +108,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 1...8 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...8 as ClosedRange<UInt64>)
     func nothingThatWasAcknowledgedIsLostOrThereTwice(seed: UInt64) throws {
         var settings = SnapshotTests.eager
         settings.nodes = 5

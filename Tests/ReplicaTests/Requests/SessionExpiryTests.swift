@@ -3,6 +3,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// The leader's part in the TTLs of session logs, on clusters that nobody else writes to.
 @Suite struct SessionExpiryTests {
@@ -23,7 +24,7 @@ import Testing
 
     private func logCount(_ simulation: Simulation) -> Int? { simulation.leader?.replica?.stateMachine.sessionLogCount }
 
-    @Test(arguments: [1, 3]) func anIdleClusterExpiresALogOnTime(nodes: Int) throws {
+    @Test(.slow, arguments: [1, 3]) func anIdleClusterExpiresALogOnTime(nodes: Int) throws {
         let simulation = try cluster(nodes: nodes, ttl: 200_000)
         let first = try simulation.replica(0).stateMachine.lastApplied
         simulation.run(forMilliseconds: 199_500)
@@ -34,7 +35,7 @@ import Testing
         #expect(try simulation.replica(0).stateMachine.lastApplied - first <= 10)
     }
 
-    @Test func theNextLeaderDoesNotRestartTheTTL() throws {
+    @Test(.slow) func theNextLeaderDoesNotRestartTheTTL() throws {
         let simulation = try cluster(nodes: 3, ttl: 20_000)
         simulation.run(forMilliseconds: 15_000)
         simulation.crash(try simulation.roles().leader)

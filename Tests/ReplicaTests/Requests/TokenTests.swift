@@ -3,6 +3,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Changes of tokens while not all members know them.
 @Suite struct TokenTests {
@@ -59,7 +60,7 @@ import Testing
     }
 
     /// A node that was cut off a moment ago must not go on for long as if nobody had made a token.
-    @Test(arguments: 1...12 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...12 as ClosedRange<UInt64>)
     func nobodyJudgesByOldTokensOnceAChangeIsAcknowledged(seed: UInt64) throws {
         var settings = SimulationSettings()
         settings.publishesAttributes = true

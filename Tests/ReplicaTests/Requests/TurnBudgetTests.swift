@@ -3,6 +3,7 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Replicas whose turns end before their work does.
 @Suite struct TurnBudgetTests {
@@ -36,7 +37,7 @@ import Testing
         #expect(try simulation.get("key", at: followers[0]) == "value" && follower.stateMachine.isClosed)
     }
 
-    @Test(arguments: [false, true]) func aCommittedWriteOutlastsItsDeadlineForAWhile(isApplied: Bool) throws {
+    @Test(.slow, arguments: [false, true]) func aCommittedWriteOutlastsItsDeadlineForAWhile(isApplied: Bool) throws {
         var settings = SimulationSettings()
         settings.replica.requestTimeoutMilliseconds = 50
         settings.replica.applyGraceMilliseconds = 100

@@ -2,6 +2,7 @@ import Bytes
 import Raft
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 @testable import Simulation
@@ -37,7 +38,7 @@ import Testing
 
     /// At every operation of an install the old state or the new one is found, whole; an empty node does not take itself for a member
     /// that has lost its log.
-    @Test(arguments: [false, true], [false, true])
+    @Test(.slow, arguments: [false, true], [false, true])
     func aCrashAtAnyOperationOfAnInstallLeavesOldOrNew(isEmpty: Bool, tears: Bool) throws {
         var isDone = false
         var completed = 0
@@ -60,7 +61,7 @@ import Testing
     }
 
     /// A leader may apply what its own disk does not hold yet. A snapshot of that would make its log look damaged.
-    @Test func noSnapshotIsMadeOfWhatIsNotDurable() throws {
+    @Test(.slow) func noSnapshotIsMadeOfWhatIsNotDurable() throws {
         let simulation = try Simulation.formed(SnapshotTests.eager)
         let leader = try simulation.roles().leader
         simulation.nodes[leader].diskMicroseconds = 5_000_000...5_000_000
@@ -77,7 +78,7 @@ import Testing
         try simulation.converge()
     }
 
-    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    @Test(.extended, arguments: 1...6 as ClosedRange<UInt64>)
     func crashesUnderLoadLoseNothing(seed: UInt64) throws {
         var trial = Trial(seed: seed, faults: .crashes(milliseconds: 20_000))
         trial.settings.replica.snapshotEntries = [10, 40, 160][Int(seed % 3)]

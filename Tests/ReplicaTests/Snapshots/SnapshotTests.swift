@@ -2,6 +2,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -19,7 +20,7 @@ import Testing
 
     private static let value = String(repeating: "v", count: 200)
 
-    @Test func theLogStaysBounded() throws {
+    @Test(.slow) func theLogStaysBounded() throws {
         let simulation = try Simulation.formed(SnapshotTests.eager)
         let (leader, _) = try simulation.roles()
         for number in 0..<2000 { try simulation.put("key-\(number % 20)", SnapshotTests.value, at: leader) }
@@ -36,7 +37,7 @@ import Testing
         }
     }
 
-    @Test func aRestartFromASnapshotGivesTheSameState() throws {
+    @Test(.slow) func aRestartFromASnapshotGivesTheSameState() throws {
         let simulation = try Simulation.formed(SnapshotTests.eager)
         for number in 0..<300 { try simulation.put("key-\(number % 30)", SnapshotTests.value, at: 0) }
         try simulation.converge()
@@ -55,7 +56,7 @@ import Testing
         #expect(simulation.nodes[0].replica?.raft.clusterID == before)
     }
 
-    @Test(arguments: [1, 2, 3] as [UInt64])
+    @Test(.slow, arguments: [1, 2, 3] as [UInt64])
     func aFollowerThatWasAwayCatchesUpUnderLoad(seed: UInt64) throws {
         let simulation = try Simulation.formed(SnapshotTests.eager, seed: seed)
         let (leader, followers) = try simulation.roles()
@@ -75,7 +76,7 @@ import Testing
     }
 
     /// Two of three have formed the cluster, and their log begins late when the third comes.
-    @Test func anEmptyNodeGetsASnapshot() throws {
+    @Test(.slow) func anEmptyNodeGetsASnapshot() throws {
         let simulation = Simulation(SnapshotTests.eager, seed: 2)
         simulation.start(0)
         simulation.start(1)
@@ -95,7 +96,7 @@ import Testing
     }
 
     /// A transfer that is interrupted goes on where it stood.
-    @Test func aBrokenTransferIsResumed() throws {
+    @Test(.slow) func aBrokenTransferIsResumed() throws {
         let simulation = try Simulation.formed(SnapshotTests.eager)
         let (leader, followers) = try simulation.roles()
         simulation.crash(followers[0])
@@ -116,7 +117,7 @@ import Testing
     }
 
     /// A write that the old leader appended and that may be in the snapshot: nobody may say that it did not happen.
-    @Test func whatAnOldLeaderAppendedIsUnknownAfterAnInstall() throws {
+    @Test(.slow) func whatAnOldLeaderAppendedIsUnknownAfterAnInstall() throws {
         var settings = SnapshotTests.eager
         settings.replica.requestTimeoutMilliseconds = 60_000
         let simulation = try Simulation.formed(settings)
@@ -134,7 +135,7 @@ import Testing
     }
 
     /// The retry table comes with the snapshot: what was carried out before is not carried out again by whoever leads now.
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    @Test(.slow, arguments: 1...4 as ClosedRange<UInt64>)
     func aRetryIsAnsweredAfterAnInstall(seed: UInt64) throws {
         var settings = SnapshotTests.eager
         settings.replica.requestTimeoutMilliseconds = 60_000

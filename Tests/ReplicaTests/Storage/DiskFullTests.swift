@@ -3,6 +3,7 @@ import Raft
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 
@@ -27,7 +28,7 @@ import Testing
         try simulation.converge()
     }
 
-    @Test func aFullFollowerStopsNobody() throws {
+    @Test(.slow) func aFullFollowerStopsNobody() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         let answers = try fill(simulation, [followers[0]], at: leader)
@@ -55,7 +56,7 @@ import Testing
     }
 
     /// A full disk is what it was due for; nobody writes any more when there is space again.
-    @Test func aSnapshotThatFoundNoSpaceIsMadeOnceThereIsSome() throws {
+    @Test(.slow) func aSnapshotThatFoundNoSpaceIsMadeOnceThereIsSome() throws {
         let simulation = try Simulation.formed()
         // discarded: what the clients hear of it is shown elsewhere
         _ = try fill(simulation, Array(simulation.nodes.indices), at: 0, writes: 60)
@@ -86,7 +87,7 @@ import Testing
         #expect(follower.snapshotTrouble?.contains("there is no space again") == true)
     }
 
-    @Test func aFullLeaderHandsTheLeadToWhoHasSpace() throws {
+    @Test(.slow) func aFullLeaderHandsTheLeadToWhoHasSpace() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         let answers = try fill(simulation, [leader], at: followers[0])
@@ -97,7 +98,7 @@ import Testing
         #expect(simulation.nodes.allSatisfy { $0.boot == 1 })
     }
 
-    @Test func withoutAMajorityWithSpaceWritesAreRefusedBeforeTheyAreLogged() throws {
+    @Test(.slow) func withoutAMajorityWithSpaceWritesAreRefusedBeforeTheyAreLogged() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         for node in [leader, followers[0]] {
@@ -119,7 +120,7 @@ import Testing
         #expect(simulation.nodes.allSatisfy { $0.boot == 1 })
     }
 
-    @Test(arguments: [1, 2, 3] as [UInt64])
+    @Test(.extended, arguments: [1, 2, 3] as [UInt64])
     func disksThatFillAndEmptyLoseNothing(seed: UInt64) throws {
         let simulation = try Simulation.formed(SnapshotTests.eager, seed: seed)
         let load = ClientLoad(simulation)
@@ -152,7 +153,7 @@ import Testing
     }
 
     /// Segments behind a snapshot may be kept for a follower: to make one after the other would not make room.
-    @Test func aFullDiskHasASnapshotMadeOnlyIfMoreOfTheLogGoes() throws {
+    @Test(.slow) func aFullDiskHasASnapshotMadeOnlyIfMoreOfTheLogGoes() throws {
         var settings = SnapshotTests.eager
         settings.replica.snapshotEntries = 100_000
         settings.replica.snapshotLogBytes = 1 << 30
@@ -168,7 +169,7 @@ import Testing
         #expect(replica.log.segmentCount > 1 && !replica.isSnapshotDue)
     }
 
-    @Test func aHungLeaderStepsDownAndStandsNoMore() throws {
+    @Test(.slow) func aHungLeaderStepsDownAndStandsNoMore() throws {
         let simulation = try Simulation.formed()
         let (leader, followers) = try simulation.roles()
         simulation.nodes[leader].diskMicroseconds = 3_600_000_000...3_600_000_000

@@ -2,6 +2,7 @@ import Bytes
 import Raft
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 @testable import Simulation
@@ -65,7 +66,7 @@ struct ErasureTests {
         #expect(simulation.nodes.flatMap(traces) == [])
     }
 
-    @Test("A purge under load on slow disks reports only what is durable", arguments: [1, 3])
+    @Test("A purge under load on slow disks reports only what is durable", .slow, arguments: [1, 3])
     func underLoad(nodes: Int) throws {
         let simulation = try cluster {
             $0.nodes = nodes
@@ -81,7 +82,7 @@ struct ErasureTests {
         #expect(try simulation.get("key", at: 0) == "public")
     }
 
-    @Test("A purge erases an abandoned stage, and keeps one that is being written")
+    @Test("A purge erases an abandoned stage, and keeps one that is being written", .slow)
     func stages() throws {
         let simulation = try cluster()
         func stage(_ text: String, as id: UInt8, after count: UInt64 = 0) throws -> Outcome? {
@@ -111,7 +112,7 @@ struct ErasureTests {
         try awaitErasure(simulation)
     }
 
-    @Test("A learner that is down stays pending, and erases its garbage after its restart")
+    @Test("A learner that is down stays pending, and erases its garbage after its restart", .slow)
     func learner() throws {
         let simulation = try cluster { $0.founders = 2 }
         simulation.nodes[2].joinSettings = JoinSettings(target: simulation.nodes[0].address, asLearner: true)
@@ -127,7 +128,7 @@ struct ErasureTests {
         try awaitErasure(simulation)
     }
 
-    @Test("A backup's hold keeps its chunks and delays the report")
+    @Test("A backup's hold keeps its chunks and delays the report", .slow)
     func hold() throws {
         let simulation = try cluster()
         try storeHeap(secret, in: simulation)
@@ -141,7 +142,7 @@ struct ErasureTests {
         try awaitErasure(simulation)
     }
 
-    @Test("An abandoned snapshot transfer is removed")
+    @Test("An abandoned snapshot transfer is removed", .slow)
     func abandonedTransfer() throws {
         let simulation = try cluster()
         let follower = try simulation.roles().followers[0]
@@ -150,7 +151,7 @@ struct ErasureTests {
         try awaitErasure(simulation)
     }
 
-    @Test("A follower with a full disk holds back only itself")
+    @Test("A follower with a full disk holds back only itself", .slow)
     func fullDisk() throws {
         let simulation = try cluster()
         let (leader, followers) = try simulation.roles()
@@ -163,7 +164,7 @@ struct ErasureTests {
         try awaitErasure(simulation)
     }
 
-    @Test("The deadline erases without a request, and a late member is a problem", arguments: [1, 3])
+    @Test("The deadline erases without a request, and a late member is a problem", .slow, arguments: [1, 3])
     func deadline(nodes: Int) throws {
         let simulation = try cluster {
             $0.nodes = nodes
@@ -176,7 +177,7 @@ struct ErasureTests {
         try simulation.wait { simulation.nodes[0].replica?.troubles.contains { $0.message.contains("erased") } == true }
     }
 
-    @Test("Disk space returns once after the state has shrunk")
+    @Test("Disk space returns once after the state has shrunk", .slow)
     func space() throws {
         let simulation = try cluster {
             $0.nodes = 1

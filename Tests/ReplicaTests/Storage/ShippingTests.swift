@@ -2,6 +2,7 @@ import Bytes
 import Raft
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Replica
 @testable import Simulation
@@ -54,7 +55,7 @@ struct ShippingTests {
         simulation.nodes.count { node in node.disk.names.keys.contains { $0.hasSuffix("\(id)") } }
     }
 
-    @Test func everyMemberKeepsTheUnshippedLogAlsoAfterARestart() throws {
+    @Test(.slow) func everyMemberKeepsTheUnshippedLogAlsoAfterARestart() throws {
         let through = try ship()
         try fillLog()
         simulation.kill(1)
@@ -65,7 +66,7 @@ struct ShippingTests {
         #expect(replicas.allSatisfy { $0.log.firstIndex > through + 50 })
     }
 
-    @Test func aPurgeWaitsForTheShipperButNotForLong() throws {
+    @Test(.slow) func aPurgeWaitsForTheShipperButNotForLong() throws {
         let through = try ship()
         _ = try simulation.ask(.write(.purge(.request)), at: 0)
         simulation.run(forMilliseconds: 20_000)
@@ -76,7 +77,7 @@ struct ShippingTests {
         #expect(state.purges.pendingMembers(of: state.configuration, through: state.purges.requested).isEmpty)
     }
 
-    @Test func aShipperThatAdvancesTooSlowlyIsLimitedInBytes() throws {
+    @Test(.slow) func aShipperThatAdvancesTooSlowlyIsLimitedInBytes() throws {
         let through = try ship()
         for replica in replicas { replica.freeDiskBytes = 50_000 }
         try fillLog()
@@ -84,7 +85,7 @@ struct ShippingTests {
         #expect(replicas.allSatisfy { $0.log.firstIndex > through + 2 })
     }
 
-    @Test func onlyUnshippedChunksAreKept() throws {
+    @Test(.slow) func onlyUnshippedChunksAreKept() throws {
         let shipped = try storeHeap("shipped")
         try ship()
         let unshipped = try storeHeap("unshipped")

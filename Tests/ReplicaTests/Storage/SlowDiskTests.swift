@@ -3,10 +3,11 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 /// Who waits for its disk is not dead: only what promises something waits with it.
 @Suite struct SlowDiskTests {
-    @Test func slowDisksOfAllFollowersCostNoLeader() throws {
+    @Test(.slow) func slowDisksOfAllFollowersCostNoLeader() throws {
         var settings = SimulationSettings()
         settings.network.timeoutMicroseconds = 3_000_000
         let simulation = try Simulation.formed(settings)

@@ -1,4 +1,5 @@
 import Testing
+import Tiers
 
 @testable import Fixtures
 @testable import Startup
@@ -164,12 +165,12 @@ import Testing
             "--snapshot-entries x is invalid: give a whole number from 1 to \(UInt64.max)"),
     ]
 
-    @Test(arguments: ways + values + peers + combinations + unavailable)
+    @Test(.slow, arguments: ways + values + peers + combinations + unavailable)
     func isTold(_ refusal: Refusal) {
         #expect(parse(refusal.line) == .refuse(StartFailure(refusal.message, status: refusal.status)))
     }
 
-    @Test(arguments: ["--http-prot 1", "--http-port", "--http-port 1 extra", "-x", "--metadata-only=yes"])
+    @Test(.slow, arguments: ["--http-prot 1", "--http-port", "--http-port 1 extra", "-x", "--metadata-only=yes"])
     func whatTheParserRefusesIsOneLineThatPointsToTheHelp(line: String) throws {
         guard case .refuse(let failure) = parse(line) else {
             Issue.record("accepted: \(line)")

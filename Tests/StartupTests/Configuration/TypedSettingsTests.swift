@@ -1,6 +1,7 @@
 import Raft
 import Reactor
 import Testing
+import Tiers
 
 @testable import Fixtures
 @testable import Startup
@@ -11,7 +12,7 @@ import Testing
         try options("--http-port 1", environment: ["RAFTD_SESSION_DB_PATH": value, "HOME": "/home/a"], files: files)
     }
 
-    @Test(arguments: ["/home/a/d\r", "/home/a/d\r\n", " /home/a/d ", "\"/home/a/d\"\r", "~/d", "'~/d'"])
+    @Test(.slow, arguments: ["/home/a/d\r", "/home/a/d\r\n", " /home/a/d ", "\"/home/a/d\"\r", "~/d", "'~/d'"])
     func aDataPathIsCleanedUnlessItHasData(_ value: String) throws {
         let fresh = try dataOptions(value)
         #expect(fresh.sessionDBPath == "/home/a/d" && fresh.warnings.isEmpty)

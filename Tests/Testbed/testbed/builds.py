@@ -1,4 +1,4 @@
-"""The two builds that tests run on (docs/decisions/0032-build-time.md)."""
+"""The builds that tests run on (docs/decisions/0032-build-time.md)."""
 
 import os
 import subprocess
@@ -8,30 +8,40 @@ from pathlib import Path
 from .programs import REPOSITORY
 
 
-@dataclass(frozen=True)
+@dataclass
 class Build:
-    command: str
+    options: list[str]
+    """Of `swift build` and `swift test`."""
     folder: Path
+    _is_built: bool = False
 
-    def make(self, *options: str) -> Path:
+    def make(self, with_tests: bool = False) -> Path:
         """Builds incrementally. Returns the folder of the binaries."""
         # SwiftPM plans the build again whenever the environment differs.
         variables = {name: text for name, text in os.environ.items() if not name.startswith(("PYTEST_", "RAFTD_"))}
-        for command in (["scripts/setup"], [*self.command.split(), *options]):
+        for command in (["scripts/setup"], ["swift", "build", *self.options, *(["--build-tests"] * with_tests)]):
             if subprocess.run(command, cwd=REPOSITORY, env=variables).returncode != 0:
                 raise SystemExit(f"`{' '.join(command)}` failed")
+        self._is_built = True
         return self.folder
 
-    def use(self) -> None:
-        """Makes real nodes run this build, unless RAFTD_BIN_DIR names other binaries."""
-        os.environ["RAFTD_BIN_DIR"] = os.path.abspath(os.environ.get("RAFTD_BIN_DIR") or self.make())
+    def for_nodes(self) -> Path:
+        """The folder of this build, unless RAFTD_BIN_DIR names other binaries."""
+        return Path(os.environ.get("RAFTD_BIN_DIR") or (self.folder if self._is_built else self.make())).absolute()
 
 
-DEBUG = Build("swift build", REPOSITORY / ".build/debug")
-OPTIMIZED = Build(
-    "swift build -c release --scratch-path .build/optimized -debug-info-format none -Xswiftc -Onone"
-    " -Xswiftc -enable-testing -Xswiftc -warnings-as-errors"
-    " -Xswiftc -enforce-exclusivity=checked -Xswiftc -assert-config -Xswiftc Debug",
-    REPOSITORY / ".build/optimized/release",
+def _separate(name: str, configuration: str, compiler_flags: str) -> Build:
+    options = f"-c {configuration} --scratch-path .build/{name} -debug-info-format none --disable-index-store".split()
+    options += [word for flag in compiler_flags.split() for word in ("-Xswiftc", flag)]
+    return Build(options, REPOSITORY / ".build" / name / configuration)
+
+
+PLAIN = Build([], REPOSITORY / ".build/debug")
+DEBUG = _separate("tests", "debug", "-wmo -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo")
+"""Unoptimized like PLAIN, but built sooner: one compiler run per target, and nothing for debuggers and editors."""
+OPTIMIZED = _separate(
+    "optimized",
+    "release",
+    "-Onone -enable-testing -warnings-as-errors -enforce-exclusivity=checked -assert-config Debug",
 )
-"""As scripts/build compiles, with the run-time checks of a debug build."""
+"""As scripts/build compiles, with the run-time checks of a debug build. Package.swift overrides -Onone."""

@@ -1,4 +1,4 @@
-"""The pytest plugin: implements the markers of pyproject.toml, builds the binaries, and prints how to rerun a test."""
+"""The pytest plugin: implements the markers of pyproject.toml, builds the binaries, and records how to rerun a test."""
 
 import os
 import shlex
@@ -36,7 +36,10 @@ def pytest_itemcollected(item: pytest.Function) -> None:
             item.add_marker(marker)
     if _has_marker(item, "debian", "root"):
         item.add_marker("extended")
-    if _has_marker(item, "nightly"):
+    if nightly := item.get_closest_marker("nightly"):
+        # noxfile.py finds the jobs in the sources.
+        if nightly.kwargs and f'nightly(job="{nightly.kwargs.get("job")}"' not in item.path.read_text():
+            raise pytest.UsageError(f'{item.nodeid} is in no job: write nightly(job="NAME") in its file')
         item.add_marker(pytest.mark.timeout(NIGHTLY_HANG_SECONDS))
 
 
@@ -45,12 +48,15 @@ def pytest_collection_finish(session: pytest.Session) -> None:
         return
     if packages := {name for item in session.items for marker in item.iter_markers("debian") for name in marker.args}:
         require_debian(*sorted(packages))
+    if all(_has_marker(item, "own_build") for item in session.items):
+        return
     is_long = any(_has_marker(item, "extended", "nightly") for item in session.items)
-    (builds.OPTIMIZED if is_long else builds.DEBUG).use()
+    os.environ["RAFTD_BIN_DIR"] = str((builds.OPTIMIZED if is_long else builds.DEBUG).for_nodes())
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
+    item.user_properties.append(("rerun", _rerun_command(item)))
     if _has_marker(item, "root") and os.geteuid() != 0:
         pytest.skip("needs root, to mount a file system or create a namespace")
     os.environ["RAFTD_SEGMENT_SIZE"] = SEGMENT_SIZE
@@ -58,12 +64,10 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         del os.environ["RAFTD_SEGMENT_SIZE"]
 
 
-def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+def _rerun_command(item: pytest.Item) -> str:
     settings = [f"{name}={shlex.quote(os.environ.get(name, ''))}" for name in ("RAFTD_TEST_SEED", "RAFTD_BIN_DIR")]
-    reports = terminalreporter.getreports("failed") + terminalreporter.getreports("error")
-    for test, report in {report.nodeid: report for report in reports}.items():
-        tier = ["-m", "nightly"] if "nightly" in getattr(report, "keywords", ()) else []
-        terminalreporter.write_line(f"rerun: {' '.join(settings)} {shlex.join(['.venv/bin/pytest', *tier, test])}")
+    tier = ["--nightly"] if _has_marker(item, "nightly") else []
+    return " ".join([*settings, "scripts/test", *tier, shlex.quote(item.nodeid)])
 
 
 def _has_marker(item: pytest.Item, *names: str) -> bool:

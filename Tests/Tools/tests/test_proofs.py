@@ -4,20 +4,20 @@ import pytest
 from testbed.programs import find_simulator
 from testbed.support.commands import output_of, run
 
-extended = pytest.mark.extended
+pytestmark = [pytest.mark.extended, pytest.mark.timeout(1900)]
 
 
 @pytest.mark.parametrize(
     ("command", "status"),
     [
         # The seeds that catch the mutants.
-        ("run --faults --nodes 3-5 --seed 1 --runs 15", 0),
-        pytest.param("run --faults --nodes 5 --seed 1 --runs 30", 0, marks=extended),
-        ("crash-points --short --workload contents", 0),
-        pytest.param("crash-points --short", 0, marks=extended),
+        pytest.param("run --faults --nodes 3-5 --seed 1 --runs 15", 0, marks=pytest.mark.ci),
+        ("run --faults --nodes 5 --seed 1 --runs 30", 0),
+        pytest.param("crash-points --short --workload contents", 0, marks=pytest.mark.ci),
+        ("crash-points --short", 0),
         # A simulation that passes without fsync proves nothing.
-        pytest.param("run --faults --only crash --seed 1 --runs 10 --without-sync", 1, marks=extended),
-        pytest.param("crash-loop --crashes 200 --seed 1 --without-sync", 1, marks=extended),
+        ("run --faults --only crash --seed 1 --runs 10 --without-sync", 1),
+        ("crash-loop --crashes 200 --seed 1 --without-sync", 1),
     ],
 )
 def test_raftsim(command, status):
@@ -25,7 +25,6 @@ def test_raftsim(command, status):
     assert outcome.status == status, outcome.output
 
 
-@extended
 def test_one_seed_goes_the_same_way_in_two_processes():
     """Hashed collections are seeded anew in each process: an order that leaks from one shows here."""
     command = [find_simulator(), "run", "--faults", "--nodes", 5, "--seed", 4242, "--runs", 1, "--log"]

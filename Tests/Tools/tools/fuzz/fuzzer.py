@@ -111,12 +111,13 @@ def compile_program() -> Path:
         # Both in one flag, too: of two the compiler takes the last, and the package manager gives them in any order.
         "-Xswiftc",
         "-sanitize=fuzzer,address",
+        "-Xswiftc",
+        "-DLIBFUZZER",
         "--product=raftfuzz",
     ]
-    settings = {**os.environ, "RAFTD_FUZZ": "1"}
     subprocess.run([REPOSITORY / "scripts" / "setup"], check=True, stdout=sys.stderr)
-    subprocess.run([*LOW_PRIORITY, *build], check=True, stdout=sys.stderr, env=settings)
-    shown = subprocess.run([*build, "--show-bin-path"], check=True, capture_output=True, text=True, env=settings)
+    subprocess.run([*LOW_PRIORITY, *build], check=True, stdout=sys.stderr)
+    shown = subprocess.run([*build, "--show-bin-path"], check=True, capture_output=True, text=True)
     return Path(shown.stdout.strip()) / "raftfuzz"
 
 

@@ -14,7 +14,12 @@ BUILD_SECONDS = 3600
 CHOSEN_TARGETS = 'Context.environment["RAFTD_TARGETS"]'
 MANIFEST_TAIL = """
 if !package.targets.contains(where: { ["Node", "raftctl"].contains($0.name) }) { package.dependencies = [] }
+let simulated = ["Bytes", "Raft", "StateMachine", "Chunks", "Links", "Members", "Replica", "History", "Simulation"]
+for target in package.targets where simulated.contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
+}
 """
+"""Optimizes where simulations spend their time. A release build would recompile all dependents of a mutated target."""
 
 
 class Workshop:
@@ -37,7 +42,7 @@ class Workshop:
 
     @property
     def test_command(self) -> list[str]:
-        return ["swift", "test", "--skip-build", "--disable-xctest", *self._paths]
+        return ["env", "RAFTD_TEST_TIER=extended", "swift", "test", "--skip-build", "--disable-xctest", *self._paths]
 
     @property
     def _paths(self) -> list[str]:

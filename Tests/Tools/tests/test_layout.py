@@ -1,0 +1,77 @@
+"""Every check is in a tier, and the parts of the test project import only the testbed."""
+
+import ast
+import re
+import tomllib
+
+import pytest
+from testbed.programs import REPOSITORY
+from testbed.support.commands import output_of
+
+NOXFILE = (REPOSITORY / "noxfile.py").read_text()
+COMMANDS = sorted(
+    f"{kind}/{path.name}" for kind in ("prove", "measure") for path in (REPOSITORY / "scripts" / kind).iterdir()
+)
+OWNERS = {"tools": "Tests/Tools", "benchmarks": "Benchmarks", "System": "Tests/System"}
+"""The only folder that may import each package."""
+
+
+def files(*patterns):
+    listing = output_of("git", "ls-files", "--cached", "--others", "--exclude-standard", *patterns, cwd=REPOSITORY)
+    return [path for name in listing.splitlines() if (path := REPOSITORY / name).exists()]
+
+
+def outside(paths, folders):
+    return [path for path in paths if not any(path.is_relative_to(REPOSITORY / folder) for folder in folders)]
+
+
+def test_every_tool_is_in_a_tier():
+    jobs = set(re.findall(r'"(prove/[\w-]+)', NOXFILE))
+    # etcd's own tests run `as-etcd`, test_short_runs.py runs `released`, and `processes` is pytest.
+    others = {"prove/as-etcd", "prove/released", "prove/processes"}
+    assert {command for command in COMMANDS if command.startswith("prove/")} == jobs | others
+
+
+def test_every_test_file_is_in_a_tier():
+    settings = tomllib.loads((REPOSITORY / "pyproject.toml").read_text())["tool"]["pytest"]["ini_options"]
+    assert outside(files("**/test_*.py"), settings["testpaths"]) == []
+    assert {path.parent for path in files("*.test.js")} == {REPOSITORY / "clients/javascript/tests"}
+    manifest = (REPOSITORY / "Package.swift").read_text()
+    targets = [f"Tests/{name}" for name in re.findall(r'\.tests\(\s*"(\w+)"', manifest)]
+    assert outside(files("Tests/*.swift"), targets + re.findall(r'path: "(.+?)"', manifest)) == []
+
+
+def test_every_linter_is_in_a_tier():
+    script = (REPOSITORY / "scripts/check").read_text()
+    parts = set(" | ".join(re.findall(r"(?m)^ {8}([a-z][a-z |-]*)\)", script)).split(" | "))
+    usual = re.search(r"usual=\((.*)\)", script)[1].split()
+    assert parts == {*usual, *re.search(r'"check (.*?)"', NOXFILE)[1].split()}
+
+
+def forbidden_imports(path):
+    for node in ast.walk(ast.parse(path.read_text())):
+        match node:
+            case ast.Import(names=names):
+                modules = [alias.name for alias in names]
+            case ast.ImportFrom(module=module, level=0):
+                modules = [module]
+            case ast.ImportFrom(level=level) if path.parents[level - 1] == REPOSITORY / "Tests/System":
+                yield "another feature's folder"
+                continue
+            case ast.Attribute(value=ast.Attribute(value=ast.Name("sys"), attr="path")):
+                yield "sys.path"
+                continue
+            case _:
+                continue
+        yield from (name for name in modules if outside([path], [OWNERS.get(name.partition(".")[0], "")]))
+
+
+def test_shared_code_comes_only_from_the_testbed():
+    assert {str(path): found for path in files("*.py") if (found := list(forbidden_imports(path)))} == {}
+    assert files("*requirements*.txt", "Tests/Support/*.py") == []
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("command", COMMANDS)
+def test_commands_explain_themselves(command):
+    assert f"scripts/{command}" in output_of(REPOSITORY / "scripts" / command, "--help")
