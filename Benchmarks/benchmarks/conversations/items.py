@@ -4,7 +4,8 @@ import json
 from random import Random
 from typing import Any
 
-Item = dict[str, Any]
+Item = Any
+"""One of the SDK's many typed dictionaries."""
 
 _WORDS = ["".join(Random(number).choices("etaoinshrdlucmfw", k=2 + number % 8)) for number in range(4096)]
 
