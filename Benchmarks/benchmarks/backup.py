@@ -11,10 +11,8 @@ import asyncio
 import json
 import os
 import shutil
-import socket
 import subprocess
 import sys
-import threading
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
@@ -26,8 +24,8 @@ from testbed.cluster import Cluster
 from testbed.figures import table
 from testbed.loop_client import LoopClient
 from testbed.node import Node, NodeFailure
-from testbed.ports import LOOPBACK
 from testbed.programs import REPOSITORY, Programs
+from testbed.proxy import Proxy
 from testbed.running import Arguments, fresh_folder, run
 from testbed.s3 import KINDS, S3Server
 
@@ -99,51 +97,6 @@ def peak_memory(pid: int) -> Iterator[tuple[str, float]]:
             yield from peak_memory(int(child))
 
 
-class CountingProxy:
-    """Forwards TCP to a port on loopback, and counts the bytes in both directions. Runs inside a `with`."""
-
-    def __init__(self, target: int):
-        self.sent = 0
-        self.received = 0
-        self._target = target
-        self._lock = threading.Lock()
-        self._listener = socket.create_server((LOOPBACK, 0))
-        self.url = f"http://{LOOPBACK}:{self._listener.getsockname()[1]}"
-
-    def __enter__(self) -> "CountingProxy":
-        threading.Thread(target=self._accept, daemon=True).start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._listener.shutdown(socket.SHUT_RDWR)
-        self._listener.close()
-
-    def _accept(self) -> None:
-        with suppress(OSError):
-            while True:
-                threading.Thread(target=self._serve, args=(self._listener.accept()[0],), daemon=True).start()
-
-    def _serve(self, client: socket.socket) -> None:
-        with client, socket.create_connection((LOOPBACK, self._target)) as server:
-            responses = threading.Thread(target=self._forward, args=(server, client, False), daemon=True)
-            responses.start()
-            self._forward(client, server, True)
-            responses.join()
-
-    def _forward(self, source: socket.socket, sink: socket.socket, is_request: bool) -> None:
-        with suppress(OSError):
-            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            while data := source.recv(1 << 18):
-                with self._lock:
-                    if is_request:
-                        self.sent += len(data)
-                    else:
-                        self.received += len(data)
-                sink.sendall(data)
-        with suppress(OSError):
-            sink.shutdown(socket.SHUT_WR)
-
-
 async def fill(node: Node, path: str, numbers: range, size: int) -> None:
     """Writes `size` random bytes under each number."""
     remaining = iter(numbers)
@@ -171,7 +124,7 @@ def heaps(bench: Bench, options: argparse.Namespace) -> Figures:
 
     changed = range(0, options.heaps, 100)
     asyncio.run(fill(bench.node, "/v1/heaps", changed, size))
-    with CountingProxy(bench.server.port) as proxy:
+    with Proxy(bench.server.port) as proxy:
         figures |= bench.backup("second", *bench.repository, RCLONE_CONFIG_S3_ENDPOINT=proxy.url)
     if proxy.sent < len(changed) * size:
         raise NodeFailure(f"the proxy has counted only {proxy.sent} bytes, fewer than have changed")

@@ -51,7 +51,7 @@ def test_every_source_through_a_faulty_proxy(upload, member, tmp_path, random):
         for number, fault in enumerate(FAULTS):
             data, heap = noise(random.random(), random.randrange(2000, 3 * MIB)), f"{source}{number}".replace(" ", "-")
             (tmp_path / "in").write_bytes(data)
-            faults[:] = [FAULTS[fault](chance.randrange(len(data) - 1000)) for _ in range(2)]
+            faults[:] = [FAULTS[fault](random.randrange(len(data) - 1000)) for _ in range(2)]
             status, output = put(source, heap)
             assert len(faults) < 2, "the upload bypassed the proxy"
             assert status == 0 or (source.startswith("pipe") and fault != "stall"), output

@@ -13,7 +13,7 @@ from raftd._conversations import Conversations
 from raftd._conversations.history import MIN_CACHED_BYTES, History
 from servers import Request, Response, forward, serving
 from testbed.node import Node
-from traffic import counting
+from testbed.proxy import HTTPProxy
 
 ENTRIES = [{"text": "x" * MIN_CACHED_BYTES}, {"text": "b"}, {"text": "c"}]
 CHANGES: dict[str, Callable[[AsyncSession], Awaitable[object]]] = {
@@ -51,7 +51,7 @@ def test_it_sees_the_changes_of_others(node: Node, change: str, monkeypatch: pyt
                 assert (view and (view.data(), view.state, view.revision)) == expected
             assert change not in ("nothing", "append") or traffic.take()[2] < MIN_CACHED_BYTES
 
-    with counting(node.url) as traffic:
+    with HTTPProxy(node.client_port) as traffic:
         asyncio.run(main())
 
 

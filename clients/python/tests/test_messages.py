@@ -11,7 +11,6 @@ from math import isnan
 from typing import Any, NamedTuple
 
 import pytest
-from lossy import lossy
 from raftd import (
     AsyncClient,
     Client,
@@ -29,6 +28,7 @@ from raftd import (
 )
 from servers import Request, Response, forward, serving
 from testbed.node import Node
+from testbed.proxy import HTTPProxy
 from transcripts import hard_values
 
 
@@ -229,7 +229,7 @@ def test_a_read_of_several_pages_is_of_one_revision(node: Node, session: Session
 
 def test_a_retried_pop_removes_one_entry(node: Node, session: Session) -> None:
     session.write(append=[0, 1, 2])
-    with lossy(node.url) as proxy, Client(proxy.url) as client:
+    with HTTPProxy(node.client_port) as proxy, Client(proxy.url) as client:
         proxy.to_lose = 1
         assert (entry := client.session(session.name).pop()) and entry.data == 2
     assert proxy.to_lose == 0 and data(session) == [0, 1]
@@ -260,7 +260,7 @@ def test_concurrent_writers_store_each_id_once(node: Node, session: Session) -> 
 
 def test_cached_ids_follow_the_log(node: Node, session: Session) -> None:
     a, b = Message("a", "a"), Message("b", "b")
-    with lossy(node.url) as proxy, Client(proxy.url) as client:
+    with HTTPProxy(node.client_port) as proxy, Client(proxy.url) as client:
         writer = client.session(session.name)
         assert (writer.append_new([a]), writer.append_new([a, "no id", "no id"]), len(proxy.requests)) == (1, 2, 2)
         session.write(append=[b, *range(200)])

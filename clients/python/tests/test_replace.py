@@ -10,7 +10,6 @@ from uuid import uuid4
 
 import anyio
 import pytest
-from lossy import lossy
 from raftd import (
     AsyncClient,
     Client,
@@ -26,6 +25,7 @@ from servers import Request, Response, forward, serving
 from testbed.cluster import Cluster
 from testbed.node import Node
 from testbed.programs import Programs
+from testbed.proxy import HTTPProxy
 
 OLD = ["a", "b", "c"]
 MANY = list(range(2500))
@@ -98,7 +98,7 @@ def test_a_feed_can_report_it_as_one_change(node: Node, log: Session) -> None:
 
 @pytest.mark.parametrize("lost", [1, 3])
 def test_a_lost_response_duplicates_nothing(node: Node, log: Session, lost: int) -> None:
-    with lossy(node.url) as proxy, Client(proxy.url, timeout=50) as client:
+    with HTTPProxy(node.client_port) as proxy, Client(proxy.url, timeout=50) as client:
         proxy.to_pass, proxy.to_lose = lost, 1
         assert client.session(log.name).append_new([Message(n, str(n)) for n in MANY]) == len(MANY)
     assert (data(log), proxy.to_lose) == (OLD + MANY, 0)

@@ -21,10 +21,10 @@ from threading import Event
 from typing import IO, Any
 
 import pytest
-from faulty_link import FAULTS, FaultyLink
 from raftd import AsyncClient, Client, Conflict, Heap, RaftdError, SourceChanged, Unavailable
 from servers import Request, Response, forward, serving
 from testbed.node import Node
+from testbed.proxy import Fault, Proxy
 
 PIECE = 16 * 1024
 CONTENT = bytes(range(256)) * 200
@@ -130,12 +130,21 @@ KINDS = [name for name in vars(Sources) if not name.startswith("_")]
 
 def test_every_kind_of_source_survives_a_faulty_link(node: Node, tmp_path: Path, random: Random) -> None:
     cases = [(kind, is_async) for kind in KINDS for is_async in (False, True) if is_async or "async" not in kind]
-    links = [FaultyLink(node.client_port, Random(random.random())) for _ in cases]
+    links: list[Proxy] = []
 
-    async def upload(kind: str, is_async: bool, link: FaultyLink, random: Random) -> bool:
+    async def upload(kind: str, is_async: bool, random: Random) -> bool:
         name = f"faulty-{kind}-{is_async}"
         content = random.randbytes(4 * random.randrange(100, 50_000))
-        link.plan(random.sample(FAULTS, 2), len(content))
+        faults = [
+            Fault("refuse"),
+            Fault("cut", random.randrange(len(content))),
+            Fault("stall", random.randrange(len(content))),
+            Fault("cut", random.randrange(150), "response"),
+            Fault("stall", random.randrange(150), "response"),
+        ]
+        planned = iter(random.sample(faults, 2))
+        link = listening.enter_context(Proxy(node.client_port, on_connect=lambda: next(planned, None)))
+        links.append(link)
         (tmp_path / name).mkdir()
         # Six times the address give an attempt a sixth of the timeout, which keeps stalls short.
         urls = [link.url] * 6
@@ -153,12 +162,9 @@ def test_every_kind_of_source_survives_a_faulty_link(node: Node, tmp_path: Path,
 
     async def upload_all() -> list[bool]:
         asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(len(cases)))
-        seeded = [(*case, link, Random(random.random())) for case, link in zip(cases, links, strict=True)]
-        return await asyncio.gather(*(upload(*each) for each in seeded))
+        return await asyncio.gather(*(upload(*case, Random(random.random())) for case in cases))
 
     with ExitStack() as listening:
-        for link in links:
-            listening.enter_context(link.listening())
         acknowledged = asyncio.run(upload_all())
     assert sum(acknowledged) > len(cases) / 2
     assert all(link.injected for link in links)

@@ -5,13 +5,13 @@ from math import inf
 from uuid import uuid4
 
 import pytest
-from lossy import lossy
 from raftd import AsyncClient, Client, InvalidRequest, Unavailable
 from raftd.claude_agent import RaftdSessionStore
 from raftd.google_adk import RaftdSessionService
 from raftd.openai_agents import RaftdSession
 from servers import forward, serving
 from testbed.cluster import Cluster
+from testbed.proxy import HTTPProxy
 from virtual import hastened
 
 from .adk import CHAT, event, in_loop
@@ -84,7 +84,7 @@ async def test_a_cancelled_run_does_not_wait_for_its_compaction(node, compact):
 @pytest.mark.parametrize(("passed", "stored"), [(1, []), (3, MANY)])
 @in_loop
 async def test_retried_items_are_stored_once(node, passed, stored):
-    with lossy(node.url) as proxy:
+    with HTTPProxy(node.client_port) as proxy:
         async with hastened(AsyncClient(proxy.url)) as client:
             session = RaftdSession(client, str(uuid4()))
             proxy.to_pass, proxy.to_lose = passed, inf
@@ -99,7 +99,7 @@ async def test_retried_items_are_stored_once(node, passed, stored):
 @in_loop
 async def test_an_interrupted_fork_leaves_a_part_only_before_format_8(node, older):
     for server, stored in [(node, None), (older, TRANSCRIPT[:2000])]:
-        with lossy(server.url) as proxy:
+        with HTTPProxy(server.client_port) as proxy:
             async with hastened(AsyncClient(proxy.url)) as client:
                 store = RaftdSessionStore(client, prefix=f"{uuid4()}/")
                 with pytest.raises(InvalidRequest, match="max-append-size"):

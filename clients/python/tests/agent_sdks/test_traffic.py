@@ -10,7 +10,7 @@ from raftd import AsyncClient
 from raftd.claude_agent import RaftdSessionStore
 from raftd.google_adk import RaftdSessionService
 from raftd.openai_agents import RaftdSession
-from traffic import counting
+from testbed.proxy import HTTPProxy
 
 from .adk import CHAT, ask, in_loop
 
@@ -53,7 +53,7 @@ async def adk(client, prefix, is_exclusive, text):
 @in_loop
 async def test_a_turn(node, turn, is_exclusive, expected_requests, max_sent, max_received):
     prefix = f"{uuid4()}/"
-    with counting(node.url) as traffic:
+    with HTTPProxy(node.client_port) as traffic:
         async with AsyncClient(traffic.url, timeout=50) as client:
             for text in ("x" * 100_000, "Second?", "Third?"):
                 await turn(client, prefix, is_exclusive, text)

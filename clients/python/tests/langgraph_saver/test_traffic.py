@@ -3,7 +3,7 @@
 import pytest
 from raftd import Client
 from raftd.langgraph import RaftdSaver
-from traffic import counting
+from testbed.proxy import HTTPProxy
 
 from .memory import MemoryClient
 from .threads import chain, config, latest, on, put
@@ -16,7 +16,7 @@ def no_value_cache():
 
 @pytest.mark.parametrize(("exclusive", "expected_requests"), [(False, 8), (True, 9)])
 def test_a_turn_beside_a_large_value(node, exclusive, expected_requests):
-    with counting(node.url) as traffic, Client(traffic.url, timeout=50) as client:
+    with HTTPProxy(node.client_port) as traffic, Client(traffic.url, timeout=50) as client:
         graph = chain(RaftdSaver(client, exclusive=exclusive), "reply")
         # Concurrent first writes of an exclusive run would race, and one would be retried.
         thread = on(f"traffic-{exclusive}") | {"max_concurrency": 1}
