@@ -1,4 +1,4 @@
-"""The program in ../../../examples that is no long run. scripts/prove/fleet runs the other."""
+"""The program in ../../../examples that is no long run. Tests/System/fleets runs the other."""
 
 import subprocess
 import sys

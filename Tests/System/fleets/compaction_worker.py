@@ -1,50 +1,41 @@
-"""One run that replaces the history, and triggers its own fault."""
+"""A reader, and a run that replaces the history and triggers its own fault."""
 
 import asyncio
 import os
 import time
-from dataclasses import dataclass
-from random import Random
 from signal import SIGKILL
 from types import SimpleNamespace
 from typing import Any
 
-from agents import Agent, Runner  # type: ignore[import-not-found]
-from agents.memory import OpenAIResponsesCompactionSession  # type: ignore[import-not-found]
-from agents.testing import ScriptedModel, assistant_message  # type: ignore[import-not-found]
-from raftd import AsyncClient
+from agents import Agent, Runner
+from agents.memory import OpenAIResponsesCompactionSession
+from agents.testing import ScriptedModel, assistant_message
+from raftd import AsyncClient, Client
 from raftd.openai_agents import RaftdSession
 
-from .history import LOG, SESSION_ID, TURN, History
+from .compactions import LOG, SESSION_ID, TURN, Round, stored_generation
+from .journal import Journal
+from .supervisor import TIMEOUT_SECONDS
 
-FAULTS = ("cancel early", "kill leader", "cancel", "kill worker", "cancel")
-METHODS = ("replace_items", "automatic", "manual")
-TIMEOUT_SECONDS = 50
+READER_PAUSE_SECONDS = 0.05
 LEASE_TTL = 3600
 """So long that only a release frees the lease."""
 
 
-@dataclass(frozen=True)
-class Round:
-    history: History
-    method: str
-    fault: str
-    request: int
-    """The number of requests before the fault: of the replacement, or with `cancel early` of the whole run."""
-    delay: float
-    """In seconds, from the start of the next request to the fault."""
+def read(urls: list[str]) -> None:
+    log = Client(*urls, timeout=TIMEOUT_SECONDS).session(LOG)
+    newest = 0
+    while (generation := stored_generation(log)) >= newest:
+        newest = generation
+        time.sleep(READER_PAUSE_SECONDS)
+    raise AssertionError(f"generation {generation} was read after {newest}")
 
-    @classmethod
-    def draw(cls, random: Random, number: int, max_items: int, max_bytes: int) -> "Round":
-        """Every other history has the full size."""
-        count = max_items if number % 2 else round(max_items ** random.random())
-        item_bytes = min((max_bytes if number % 2 else random.randrange(max_bytes)) // count, 500_000)
-        fault = FAULTS[number % len(FAULTS)]
-        requests = 8 if fault == "cancel early" else max(count // 1000, count * item_bytes // 10**6) + 4
-        # Half of the faults are near the commit.
-        request = random.randrange(random.choice([0, requests - 4]), requests)
-        method = METHODS[number % len(METHODS)]
-        return cls(History(number, count, item_bytes), method, fault, request, random.uniform(0, 0.005))
+
+def work(urls: list[str], leader_pid: int, plan: Round, journal: Journal) -> None:
+    if (seconds := asyncio.run(Worker(urls, leader_pid, plan).run())) is None:
+        journal.record("succeeded", plan.history.generation)
+    else:
+        journal.record("cancelled", seconds)
 
 
 class Worker:
@@ -87,7 +78,7 @@ class Worker:
         return SimpleNamespace(output=self._items)
 
     async def _compact(self) -> None:
-        service = SimpleNamespace(responses=SimpleNamespace(compact=self._summarize))
+        service: Any = SimpleNamespace(responses=SimpleNamespace(compact=self._summarize))
         async with RaftdSession(self._client, SESSION_ID).exclusive(wait=0, lease_ttl=LEASE_TTL) as held:
             session = OpenAIResponsesCompactionSession(
                 SESSION_ID, held, client=service, compaction_mode="input", should_trigger_compaction=lambda _: True

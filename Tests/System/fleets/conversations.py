@@ -6,13 +6,25 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import Any, NamedTuple
 
-from raftd import Client, KeyChange, SessionAppend
+from raftd import Client
 
 from .journal import Journal
-from .worker import HELD, TIMEOUT_SECONDS, Plan
 
+HELD = "held/"
+"""The key with this prefix and a turn's name is deleted when the turn's lease ends."""
 LAST_KEY = HELD + "end"
 STEPS = ["user", "function_call", "function_call_output", "assistant"]
+
+
+@dataclass(frozen=True)
+class Plan:
+    urls: list[str]
+    journal: Journal
+    seed: int
+    end: float
+    """By the monotonic clock. No turn begins later."""
+    takes_lease: bool = True
+    is_fenced: bool = True
 
 
 class Item(NamedTuple):
@@ -35,22 +47,6 @@ class Findings:
     """Its items are not adjacent and in order, or the model was not shown the turns that are stored before it."""
     late_writes: set[tuple[str, int]] = field(default_factory=set)
     """The turn and the revision of each write after the end of the turn's lease."""
-
-
-def observe(plan: Plan) -> None:
-    """Records the revision of each entry and of each lease's end, until LAST_KEY is written. It follows the run, since
-    a restarted node does not have the whole history."""
-    with (
-        Client(*plan.urls, timeout=TIMEOUT_SECONDS) as client,
-        client.feed(keys=HELD, sessions="", from_revision=1) as changes,
-    ):
-        for change in changes:
-            if isinstance(change, SessionAppend):
-                plan.journal.record("appended", change.session, change.index, change.revision)
-            elif isinstance(change, KeyChange) and change.key == LAST_KEY:
-                return
-            elif isinstance(change, KeyChange) and change.value is None:
-                plan.journal.record("lease ended", change.key.removeprefix(HELD), change.revision)
 
 
 def stored_logs(client: Client) -> dict[str, list[Item]]:

@@ -1,48 +1,41 @@
-"""A worker of the fleet: it runs one turn after the other, each on a random conversation."""
+"""An observer, and a worker that runs one turn after the other, each on a random conversation."""
 
 import asyncio
-import gc
 import time
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
-from dataclasses import dataclass
+from contextlib import asynccontextmanager, suppress
 from itertools import count
 from math import inf
 from random import Random
 from typing import Any
 
-from agents import Agent, RunConfig, Runner, function_tool  # type: ignore[import-not-found]
-from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call  # type: ignore[import-not-found]
-from raftd import AsyncClient, Client, Lease, LeaseLost
+from agents import Agent, RunConfig, Runner, function_tool
+from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
+from raftd import AsyncClient, Client, KeyChange, Lease, LeaseLost, SessionAppend
 from raftd.openai_agents import RaftdSession
 
+from .conversations import HELD, LAST_KEY, Plan
 from .journal import Journal
+from .supervisor import LEASE_TTL, TIMEOUT_SECONDS
 
-LEASE_TTL = 2.0
-"""A new leader restarts a lease's timer, so only a lease shorter than a leader's life can expire."""
+CONVERSATIONS = 200
 TOOL_SECONDS = 0.4
-TIMEOUT_SECONDS = 50.0
-"""Of a call. It outlasts a pause."""
-HELD = "held/"
-"""The key with this prefix and a turn's name is deleted when the turn's lease ends."""
 
 
-@dataclass(frozen=True)
-class Plan:
-    urls: list[str]
-    journal: Journal
-    conversations: int
-    seed: int
-    end: float
-    """By the monotonic clock. No turn begins later."""
-    takes_lease: bool
-    is_fenced: bool
-
-
-def warm_up() -> None:
-    """Does the SDK's lazy imports once, before workers are forked. In each worker they could outlast a lease."""
-    asyncio.run(_converse(None, "warm-up"))
-    gc.freeze()
+def observe(plan: Plan) -> None:
+    """Records the revision of each entry and of each lease's end, until LAST_KEY is written. It follows the run, since
+    a restarted node does not have the whole history."""
+    with (
+        Client(*plan.urls, timeout=TIMEOUT_SECONDS) as client,
+        client.feed(keys=HELD, sessions="", from_revision=1) as changes,
+    ):
+        for change in changes:
+            if isinstance(change, SessionAppend):
+                plan.journal.record("appended", change.session, change.index, change.revision)
+            elif isinstance(change, KeyChange) and change.key == LAST_KEY:
+                return
+            elif isinstance(change, KeyChange) and change.value is None:
+                plan.journal.record("lease ended", change.key.removeprefix(HELD), change.revision)
 
 
 def work(plan: Plan, number: int) -> None:
@@ -56,16 +49,14 @@ async def _work(plan: Plan, number: int) -> None:
             for turn in (f"{number}.{serial}" for serial in count()):
                 if time.monotonic() > plan.end:
                     return
-                conversation = str(random.randrange(plan.conversations))
+                conversation = str(random.randrange(CONVERSATIONS))
                 # `exclusive` stops a run by the worker's own clock. With a mere claim, only the cluster can stop it.
                 uses_claim = not plan.is_fenced or random.random() < 0.5
-                try:
+                with suppress(LeaseLost):
                     async with _holding(plan, client, blocking, conversation, uses_claim) as (session, lease):
                         if lease is not None:
                             await client.put(HELD + turn, "", ends_with=lease, lease=lease)
                         await _run(plan.journal, session, turn, uses_claim)
-                except LeaseLost:
-                    plan.journal.record("lease lost", turn)
 
 
 @asynccontextmanager
@@ -110,3 +101,7 @@ async def _run(journal: Journal, session: RaftdSession, turn: str, uses_claim: b
             journal.record("rejected", turn)
         raise
     journal.record("acknowledged", session.name, turn)
+
+
+# Does the SDK's lazy imports once, before workers are forked. In each worker they could outlast a lease.
+asyncio.run(_converse(None, "warm-up"))

@@ -1,1 +1,0 @@
-"""Compactions of one conversation under cancellations and crashes."""
