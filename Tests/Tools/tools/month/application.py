@@ -2,6 +2,7 @@
 
 import os
 import socket
+import sys
 import time
 from contextlib import ExitStack
 from pathlib import Path
@@ -24,7 +25,6 @@ TOKENS = {
     "probes": "--write 'sessions/probes/*'",
     "judge": "--read '*'",
 }
-SEARCH_PATH = [REPOSITORY / "examples/chat", REPOSITORY / "clients/python/src", Path(__file__).parents[2]]
 UNLUCKY = "bob"
 """His chats are deleted by mistake."""
 START_SECONDS = LEAVE_SECONDS = 120.0
@@ -33,11 +33,11 @@ START_SECONDS = LEAVE_SECONDS = 120.0
 class Application:
     """Runs within a `with`. `python` has the requirements of examples/chat."""
 
-    def __init__(self, machines: list[Machine], folder: Path, python: Path, seed: int):
+    def __init__(self, machines: list[Machine], folder: Path, seed: int):
         self.erased = f"erin{seed:08x}"
         """The user who asks for erasure. The name is in all her messages, and in the names of her conversations."""
         self.users: list[User] = []
-        self._machines, self._folder, self._python, self._seed = machines, folder, python, seed
+        self._machines, self._folder, self._seed = machines, folder, seed
         self._urls = [machine.url for machine in machines]
         self._authority = machines[0].settings / "ca.pem"
         self._workers: list[children.Child] = []
@@ -98,13 +98,13 @@ class Application:
         """Returns its port."""
         variables = {
             "PATH": os.environ["PATH"],
-            "PYTHONPATH": os.pathsep.join(map(str, SEARCH_PATH)),
+            "PYTHONPATH": str(REPOSITORY / "examples/chat"),
             "CHAT_NODES": ",".join(self._urls),
             "CHAT_TOKEN": self._tokens["chat"],
             "CHAT_CA": str(self._authority),
         }
         with socket.create_server((LOOPBACK, 0)) as listener:
-            uvicorn = [str(self._python), "-B", "-m", "uvicorn", "--log-level=warning", f"--fd={listener.fileno()}"]
+            uvicorn = [sys.executable, "-B", "-m", "uvicorn", "--log-level=warning", f"--fd={listener.fileno()}"]
             command, log = [*uvicorn, f"{__package__}.chat_worker:app"], self._folder / f"chat{number}.log"
             self._workers.append(children.start(command, log, env=variables, pass_fds=[listener.fileno()]))
             self._stack.callback(children.kill, self._workers[-1])

@@ -14,15 +14,13 @@ from testbed import namespaces
 from testbed.links import HUB, Network
 from testbed.node import NodeFailure
 from testbed.packages import require, require_debian
-from testbed.programs import REPOSITORY, Programs
+from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder, run
-from testbed.s3 import S3Server, install_moto
+from testbed.s3 import S3Server
 
 from tools.month import installation
 from tools.month.faults import Faults
 from tools.month.machine import Machine
-
-CLIENT = REPOSITORY / "clients/python"
 
 
 def main() -> int:
@@ -38,8 +36,6 @@ def main() -> int:
 
     # Nothing can be downloaded from inside the namespaces.
     require_debian("curl", "e2fsprogs", "iproute2", "jq", "rclone")
-    python = require("dev")
-    install_moto()
     programs, folder = Programs.find(), fresh_folder("month")
     print(f"seed {options.seed}", flush=True)
     violations: list[str] = []
@@ -53,7 +49,7 @@ def main() -> int:
         faults = Faults(machines, network, bucket, options.seed)
         try:
             installation.install(machines, bucket)
-            application = stack.enter_context(Application(machines, folder, python, options.seed))
+            application = stack.enter_context(Application(machines, folder, options.seed))
             violations.extend(Month(machines, bucket, application, faults).run(options.minutes * 60))
         except NodeFailure as failure:
             violations.append(str(failure))

@@ -1,15 +1,13 @@
 """Installs the cluster with the commands of docs/operations/install.md.
 
-The machines have no apt, sshd or systemd, so those commands are emulated. scripts/prove/package runs the real ones."""
+The machines have no apt, sshd or systemd, so those commands are emulated. Tests/System/packaging has the real ones."""
 
 import re
 import shutil
 
 from testbed.node import NodeFailure
+from testbed.operations import INSTALLATION, blocks, rclone_configuration, sections
 from testbed.s3 import S3Server
-
-from tools.backup_drill.machines import rclone_configuration
-from tools.package.pages import INSTALLATION, blocks, sections
 
 from .machine import Machine
 from .services import BACKUP, NODE, setting

@@ -12,6 +12,7 @@ from pathlib import Path
 from testbed import children, manual
 from testbed.cluster import Cluster
 from testbed.node import Node, NodeFailure
+from testbed.operations import rclone_configuration
 from testbed.ports import LOOPBACK
 
 INSTALLATION = "docs/operations/install.md"
@@ -48,17 +49,6 @@ def block(text: str, pages: tuple[str, ...] = (PAGE, RUNBOOK)) -> tuple[str, str
         raise NodeFailure(f"{len(found)} blocks of {' and '.join(pages)} have `{text}`; the drill needs exactly one")
     where, _, commands = found[0].partition("\n")
     return where, commands
-
-
-def rclone_configuration(environment: dict[str, str]) -> str:
-    """The page's, with the address, credentials and region of the drill's server."""
-    (text,) = manual.blocks(INSTALLATION, "ini")
-    values = {name: environment[REMOTE + name.upper()] for name in ("endpoint", "access_key_id", "secret_access_key")}
-    for name, value in (values | {"region": "us-east-1"}).items():
-        text, count = re.subn(rf"(?m)^{name} = .*", f"{name} = {value}", text)
-        if count != 1:
-            raise NodeFailure(f"{INSTALLATION} must set rclone's {name} once")
-    return text
 
 
 class Machines:
@@ -136,7 +126,7 @@ class Machines:
         for folder in ("etc/raftd", "var/lib/raftd", "var/backups", "var/tmp"):
             (root / folder).mkdir(parents=True)
         node.data = root / "var/lib/raftd"
-        node.log = root / "raftd.log"
+        node.log = root.with_suffix(".log")
         settings = SETTINGS | {
             "node-id": node.node_id,
             "cluster-port": node.cluster_port,

@@ -6,19 +6,16 @@ from collections.abc import Iterable
 
 from testbed import manual
 from testbed.node import NodeFailure
-from testbed.programs import REPOSITORY
+from testbed.operations import INSTALLATION, Block, blocks, sections
 
-from tools.package import backup_timer
-from tools.package.machine import Machine
+from . import backup_timer
+from .machine import Machine
 
 Machines = dict[str, Machine]
-Block = tuple[str, str]
-"""The language and the text of a fenced block."""
 
 MOST_COMMANDS = 12
 MOST_RESTARTS = 1
 
-INSTALLATION = "Install a cluster"
 SECURING = "Secure a running cluster"
 LATER_BACKUPS = "Enable backups later"
 GROWING = "From one node to a cluster"
@@ -34,17 +31,6 @@ journalctl --output json _SYSTEMD_UNIT=raftd.service | jq -s 'map(._SYSTEMD_INVO
 """
 HAS_DATA = "raftctl health --wait 60s\nraftctl get greeting --stale  # hello"
 NEEDS_TOKEN = "raftctl get greeting --token-file /dev/null || echo status $?  # status 77"
-
-
-def sections(page: str) -> dict[str, str]:
-    """The texts of the page's sections of the second level, by heading."""
-    _, *parts = re.split(r"(?m)^## (.*)\n", (REPOSITORY / "docs/operations" / page).read_text())
-    return dict(zip(parts[::2], parts[1::2], strict=True))
-
-
-def blocks(text: str) -> list[Block]:
-    """The blocks that an operator types on the machines, or puts into their files."""
-    return re.findall(r"(?ms)^```(sh|json|ini)\n(.*?)^```", text)
 
 
 def step(heading: str) -> list[Block]:

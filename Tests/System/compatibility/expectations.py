@@ -22,7 +22,6 @@ EXPLANATIONS = {"corrected": "wrong_result", "added": "addition", "private": "re
 @dataclass(frozen=True)
 class Expectation:
     test: str
-    kind: str
     explanation: str
 
     @property
@@ -42,14 +41,14 @@ def load(release: str, *, own_clients: bool) -> list[Expectation]:
     document = tomllib.loads(path.read_text()) if path.exists() else {}
     try:
         return [
-            Expectation(test, kind, table[EXPLANATIONS[kind]])
+            Expectation(test, table[EXPLANATIONS[kind]])
             for kind, tables in document.items()
             for table in tables
             for test in table["tests"]
             if table.get("own_clients") or not own_clients
         ]
     except KeyError as error:
-        raise SystemExit(f"{path}: {error} is missing or unknown; {__file__} describes the format") from None
+        raise ValueError(f"{path}: {error} is missing or unknown; {__file__} describes the format") from None
 
 
 def unexpected_failures(outcomes: Outcomes, expectations: list[Expectation]) -> list[str]:

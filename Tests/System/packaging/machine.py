@@ -4,6 +4,7 @@ import os
 import subprocess
 import time
 from pathlib import Path
+from uuid import uuid4
 
 from testbed import children, manual
 from testbed.node import NodeFailure
@@ -19,7 +20,8 @@ class Machine:
         self._root, self._bridge, self._address = root, bridge, address
         self._log = root.with_suffix(".log")
         # Machines that shared a control group would end each other's services.
-        self._groups = [group / f"{root.parent.name}-{root.name}" for group in _own_groups()]
+        name = f"raftd-{root.name}-{uuid4().hex}"
+        self._groups = [group / name for group in _own_groups()]
 
     def __enter__(self) -> "Machine":
         (self._root / "etc/hostname").write_text(f"{self._root.name}\n")

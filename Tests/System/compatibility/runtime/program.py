@@ -1,4 +1,4 @@
-"""Runs the smoke tests in one runtime. Its argument is the JSON object of command.py. Exit status 1 if a test fails.
+"""Runs the smoke tests in one runtime. Its argument is a JSON object of settings. Exit status 1 if a test fails.
 
 The order of imports is under test, so the top of this file imports nothing that gevent or eventlet patches."""
 

@@ -1,4 +1,4 @@
-"""The test of the backup services in scripts/prove/package: commands for three machines, in `manual.checked`'s form."""
+"""The test of the backup services: commands for three machines, in `manual.checked`'s form."""
 
 ALL = "db1 db2 db3"
 

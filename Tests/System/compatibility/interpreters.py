@@ -2,14 +2,12 @@
 
 import fcntl
 import shutil
-import subprocess
+import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from runner.suites import SUITES
-from testbed.packages import ENVIRONMENTS
-
-REQUIREMENTS = Path(__file__).with_name("requirements.txt")
+from testbed.packages import ENVIRONMENTS, pins
+from testbed.support.commands import output_of
 
 
 @dataclass(frozen=True)
@@ -35,31 +33,21 @@ class Interpreter:
 
     def install(self) -> None:
         """Does nothing if it is installed with the current requirements."""
-        pins = [line.split()[0] for line in REQUIREMENTS.read_text().splitlines()]
-        wanted = [pin for pin in pins if pin.partition("==")[0] not in self.lacks]
+        wanted = [pin for pin in pins("runtimes") if pin.partition("==")[0] not in self.lacks]
         installed = self.home / "installed.txt"
         self.home.parent.mkdir(parents=True, exist_ok=True)
         with open(f"{self.home}.lock", "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if installed.exists() and installed.read_text().split() == wanted:
                 return
-            print(f"installing Python {self.name} with {' '.join(wanted)}", flush=True)
             shutil.rmtree(self.home, ignore_errors=True)
             if self.conda_package:
-                if not shutil.which("micromamba"):
-                    raise SystemExit(f"Python {self.name} comes from conda-forge: install micromamba, or use --short")
+                assert shutil.which("micromamba"), f"Python {self.name} comes from conda-forge: install micromamba"
                 create = ["micromamba", "create", "--yes", "--quiet", "--override-channels", "--channel=conda-forge"]
-                self._run(*create, "--no-pyc", "--prefix", self.home / "python", self.conda_package, "pip")
-            # Debian's Python has no pip of its own.
-            with_pip = self.executable if self.conda_package else SUITES["processes"].install()
-            pip: list[str | Path] = [with_pip, "-m", "pip", "--python", self.executable]
-            options = ["--quiet", "--disable-pip-version-check", "--root-user-action=ignore", "--no-compile"]
-            self._run(*pip, "install", *options, "--only-binary=:all:", "--target", self.packages, *wanted)
+                output_of(*create, "--no-pyc", "--prefix", self.home / "python", self.conda_package, seconds=1800)
+            install = [sys.executable, "-m", "uv", "pip", "install", "--python", self.executable]
+            output_of(*install, "--only-binary=:all:", "--target", self.packages, *wanted, seconds=1800)
             installed.write_text("\n".join(wanted))
-
-    def _run(self, *command: str | Path) -> None:
-        if subprocess.run(command).returncode != 0:
-            raise SystemExit(f"Python {self.name} could not be installed: see the message of {command[0]} above")
 
 
 NO_EAGER_TASKS = {"eager": "eager tasks need Python 3.12", "uvloop-eager": "eager tasks need Python 3.12"}

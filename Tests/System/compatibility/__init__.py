@@ -1,0 +1,1 @@
+"""The clients on other interpreters, and under the tests of earlier releases and of other projects."""

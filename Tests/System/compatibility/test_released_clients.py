@@ -1,0 +1,95 @@
+"""The client tests of each release since 0.5, against the current server: with the current clients, and with the
+release's own. Tests/Released/VERSION/client-tests.toml lists the tests that must fail."""
+
+import shutil
+import warnings
+from itertools import dropwhile
+
+import pytest
+from testbed.history import check_out, releases
+from testbed.programs import REPOSITORY
+
+from . import expectations, suites
+from .expectations import Expectation
+
+RELEASES = list(dropwhile(lambda release: release != "0.5", releases()))
+CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
+SHORT = {"current": ["test_client.py", "test_replace.py", "client.test.js"], "own": ["test_feed.py"]}
+MOVED_MODULES = {"raftd.langgraph._reading": "raftd.langgraph._keyed.reading"}
+"""Private modules that released fixtures patch, and their names in the current client."""
+NIGHTLY = pytest.mark.nightly(job="released-clients")
+CASES = [
+    pytest.param(release, clients, files, id=f"short-{release}-{clients}", marks=pytest.mark.extended)
+    for release in RELEASES[-2:]
+    for clients, files in SHORT.items()
+] + [
+    pytest.param(release, clients, patterns, id=f"full-{release}-{clients}-{suite}", marks=NIGHTLY)
+    for release in RELEASES
+    for clients in ("current", "own")
+    for suite, patterns in suites.SUITES.items()
+]
+
+
+def prepare(release, clients, folder):
+    checkout = check_out(release, folder / "checkout")
+    if (packages := checkout / "Tests/Testbed/testbed/packages.py").exists():
+        # It would reject .venv as soon as a pinned version has changed.
+        packages.write_text(f"{packages.read_text()}\nrequire = lambda group: Path(sys.executable)\n")
+    if clients == "current":
+        for path in CLIENT_SOURCES:
+            shutil.rmtree(checkout / path)
+            shutil.copytree(REPOSITORY / path, checkout / path)
+        for file in checkout.glob("clients/python/tests/**/*.py"):
+            for old, new in MOVED_MODULES.items():
+                file.write_text(file.read_text().replace(old, new))
+    return checkout
+
+
+def violations(checkout, files, listed):
+    outcomes = suites.run(checkout, files, checkout.with_name("tests.log"))
+    # Released tests cannot be fixed, and some depend on timing. A failure counts if it recurs in its file alone.
+    failed = expectations.unexpected_failures(outcomes, listed)
+    for file in dict.fromkeys(test.partition("::")[0] for test in failed):
+        again = suites.run(checkout, [file], checkout.with_name("retries.log"))
+        if outcomes.pop(file, None):
+            outcomes |= again
+        for test in failed:
+            if again.get(test) == "passed":
+                warnings.warn(f"{test} passed only when retried", stacklevel=1)
+                outcomes[test] = "passed"
+    failures = [f"{test} failed" for test in expectations.unexpected_failures(outcomes, listed)]
+    return failures + expectations.unmet(outcomes, listed)
+
+
+@pytest.mark.parametrize(("release", "clients", "patterns"), CASES)
+def test_exactly_the_listed_tests_fail(release, clients, patterns, tmp_path):
+    checkout = prepare(release, clients, tmp_path)
+    files = suites.find(checkout, patterns)
+    assert files
+    omitted = {file for suite in suites.SUITES.values() for file in suites.find(checkout, suite)} - set(files)
+    listed = [each for each in expectations.load(release, own_clients=clients == "own") if each.file not in omitted]
+    found = violations(checkout, files, listed)
+    assert not found, "\n".join([*found, f"See {expectations.path_of(release)}, and the logs in {tmp_path}"])
+
+
+@pytest.mark.extended
+def test_the_next_release_is_judged_even_if_its_pins_differ(tmp_path):
+    checkout = prepare("HEAD", "own", tmp_path)
+    project = checkout / "pyproject.toml"
+    project.write_text(project.read_text().replace('"anyio==', '"anyio==0.'))
+    file = "frameworks/test_planted.py"
+    (checkout / "clients/python/tests" / file).write_text("def test_good(node): pass\ndef test_bad(): assert False")
+    listed = [Expectation(f"{file}::{name}", "planted") for name in ("test_good", "test_absent")]
+    assert violations(checkout, [file, "test_json.py"], listed) == [
+        f"{file}::test_bad failed",
+        f"{file}::test_good is listed as failing (planted), but has passed",
+        f"{file}::test_absent is listed, but there is no such test",
+    ]
+
+
+@pytest.mark.extended
+def test_the_client_in_the_virtual_environment_is_rejected(tmp_path):
+    checkout = prepare("HEAD", "own", tmp_path)
+    shutil.rmtree(checkout / "clients/python/src")
+    assert suites.run(checkout, ["test_json.py"], tmp_path / "tests.log") == {"test_json.py": "failed"}
+    assert f"raftd is imported from {REPOSITORY}" in (tmp_path / "tests.log").read_text()

@@ -1,0 +1,42 @@
+"""Builds the packages, and minimal Debian systems from the package sources of this machine. Needs root."""
+
+import re
+import subprocess
+from pathlib import Path
+
+from testbed.children import LOW_PRIORITY
+from testbed.programs import REPOSITORY
+
+from .machine import NSPAWN
+
+TOOLS = ["iproute2", "mmdebstrap", "procps", "systemd-container"]
+SOURCES = [Path("/etc/apt/sources.list.d/debian.sources"), Path("/etc/apt/sources.list")]
+SUITES = {"bookworm": "3.11", "trixie": "3.13"}
+"""The systems for the portable packages, with their versions of Python."""
+# Before a command: its processes and mounts end with it, however it ends, and after ten minutes at the latest.
+CONTAINED = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "timeout", "--kill-after=10", "600"]
+
+
+def build(kind: str, output: Path, *options: str) -> None:
+    script = REPOSITORY / "scripts/package"
+    subprocess.run([*LOW_PRIORITY, script, "--only", kind, "--output", output, *options], check=True)
+
+
+def bootstrap(system: Path, suite: str, packages: Path, preparation: str, *options: str) -> None:
+    """A minimal Debian with a copy of `packages` in its root. `preparation` is a hook of mmdebstrap."""
+    own = next(path for path in SOURCES if path.exists() and path.read_text().strip())
+    sources = system.with_suffix(own.suffix)
+    sources.write_text(re.sub("|".join(SUITES), suite, own.read_text()))
+    settings = system.with_suffix(".conf")
+    settings.write_bytes(subprocess.check_output(["apt-config", "dump", "Acquire"]))
+    command = ["mmdebstrap", "--quiet", "--variant=minbase", *options, f"--aptopt={settings}", "--skip=cleanup/apt"]
+    command += [f"--customize-hook=copy-in {packages} /", f"--customize-hook={preparation}"]
+    subprocess.run([*CONTAINED, *command, suite, system, sources], check=True)
+
+
+def run_without_systemd(system: Path, script: str) -> str:
+    """Returns the output of the Bash script. Each of its commands must succeed."""
+    command = [*NSPAWN, "--private-network", f"--directory={system}", "bash", "-euxc", script]
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    assert done.returncode == 0, f"the last command failed:\n{done.stderr}"
+    return done.stdout

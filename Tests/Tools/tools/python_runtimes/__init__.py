@@ -1,1 +1,0 @@
-"""Smoke tests of the Python client on each interpreter and concurrency runtime."""
