@@ -53,7 +53,7 @@ def measure(period: str, cluster: Cluster, rate: int, action: Callable[[], None]
     begin = time.monotonic()
     action()
     end = time.monotonic()
-    cluster.wait_for("the puts that are overdue", lambda: load.samples and load.samples[-1].due >= end)
+    cluster.wait_for("the puts that are overdue", lambda: load.acknowledged and load.acknowledged[-1].began >= end)
     load.stop()
     elections = cluster.term - first_term
     latencies = load.between(begin, end)

@@ -68,7 +68,7 @@ def _puts(cluster: Cluster, times: list[float]) -> Iterator[None]:
     load.stop()
     if load.failures:
         raise NodeFailure(f"{load.failures} puts failed, see {cluster.data}")
-    times += [1000 * sample.seconds for sample in load.samples]
+    times += [1000 * sample.seconds for sample in load.acknowledged]
 
 
 def _upload(port: int, size: int, seconds: float) -> int:

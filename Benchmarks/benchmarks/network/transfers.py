@@ -10,7 +10,7 @@ from functools import partial
 from testbed.client import NoAnswer, NotSent
 from testbed.links import Link
 from testbed.node import NodeFailure, Site
-from testbed.writers import Writers
+from testbed.recorder import Writers
 
 from .stores import HANG_SECONDS, connect, put, put_request, serves_reads, wait_for
 from .trial import Figure, Trial
@@ -28,14 +28,14 @@ def overload(trial: Trial) -> list[Figure]:
     leader, _ = trial.slow_down()
     term = store.term(leader)
     large_request, small_request = put_request("large", random.randbytes(LARGE_BYTES)), put_request("small", b"value")
-    small = Writers(1, partial(connect, leader), lambda client, _: put(client, small_request), lambda: 0.1)
+    small = Writers(1, partial(connect, leader), lambda client, _: put(client, small_request), pause=0.1)
     large = Writers(LARGE_WRITERS, partial(connect, leader), lambda client, _: put(client, large_request))
     with small, large:
         time.sleep(WARM_UP_SECONDS)
         began = time.monotonic()
         time.sleep(max(8 if trial.is_short else 25, trial.link.wire_seconds(20 * LARGE_BYTES)))
         ended = time.monotonic()
-        small.ask_to_stop()
+        small.stopping.set()
     count = sum(began <= write.ended < ended for write in large.acknowledged)
     share = trial.link.wire_seconds(count * LARGE_BYTES) / (ended - began)
     slowest = max((write.seconds for write in small.acknowledged), default=math.inf)
@@ -89,7 +89,7 @@ def catch_up(trial: Trial) -> list[Figure]:
     # With loss, TCP alone may be slower than such a writer.
     count = 0 if link.loss_percent else 1
     pause = 3 * link.wire_seconds(BACKLOG_VALUE_BYTES)
-    with Writers(count, partial(connect, leader), lambda client, _: put(client, request), lambda: pause) as writers:
+    with Writers(count, partial(connect, leader), lambda client, _: put(client, request), pause) as writers:
         store.start(distant)
         seconds = _seconds_until(partial(serves_reads, distant), HANG_SECONDS + 4 * link.wire_seconds(backlog))
     size = backlog + len(writers.acknowledged) * BACKLOG_VALUE_BYTES

@@ -129,7 +129,8 @@ def delay(benches: dict[str, Bench], options: argparse.Namespace) -> Iterator[st
 def soak(benches: dict[str, Bench], options: argparse.Namespace) -> Iterator[str]:
     with benches["raftd"].started() as system, Bystanders(system.client_ports, WATCH_PAUSE_SECONDS) as others:
         result = benches["raftd"].run(system, system.client_ports, options.soak_seconds, options.replies)
-    title = f"{options.soak_seconds:g} s beside {others.writes:,} keyed writes and {others.resumptions} resumed watches"
+    writes = len(others.acknowledged)
+    title = f"{options.soak_seconds:g} s beside {writes:,} keyed writes and {others.resumptions} resumed watches"
     print(markdown_head(title, *COLUMNS), row("raftd", options.replies, result), sep="\n")
     yield from others.violations
     if not keeps_up(options.replies, result):

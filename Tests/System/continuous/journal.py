@@ -1,47 +1,29 @@
 """Clients that write every kind of data, and a journal from which the state of any revision follows."""
 
 import random
-import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
-from typing import NamedTuple
 
 from testbed.client import Access
+from testbed.recorder import Recorder
 from testbed.workload import Connection
 
 NAMES = 6
 """Of each kind, for each client."""
 
 
-class Write(NamedTuple):
-    revision: int
-    sent: float
-    acknowledged: float
-    path: str
-    """Below /v1/."""
-    value: list | str | bytes | None
-    """The messages of a log, the value of a key, or the contents of a heap. None after a delete."""
+class Journal(Recorder):
+    """Names are paths below /v1/. Values are the messages of a log, the value of a key, or the contents of a heap."""
 
-
-class Journal:
-    def __init__(self):
-        self.writes = []
+    clock = staticmethod(time.time)
 
     @property
     def last_revision(self):
         return max(write.revision for write in self.writes)
 
-    def state(self, revision):
-        """By path."""
-        writes = sorted((write for write in self.writes if write.revision <= revision), key=lambda each: each.revision)
-        values = {write.path: write.value for write in writes}
-        return {path: value for path, value in values.items() if value is not None}
-
     def revisions_at(self, moment):
         """Those that can be the last one at a Unix time. The leader's timestamps are whole milliseconds."""
-        before = [write.revision for write in self.writes if write.acknowledged < moment - 0.002]
-        after = [write.revision for write in self.writes if write.sent > moment + 0.002]
+        before = [write.revision for write in self.writes if write.ended < moment - 0.002]
+        after = [write.revision for write in self.writes if write.began > moment + 0.002]
         return range(max(before, default=0), min(after, default=1 << 62))
 
 
@@ -89,7 +71,7 @@ class Writer:
         response = self._connection.send(method, f"/v1/{target}", body).json()
         # The response to a fork has none.
         revision = response.get("revision") or self._connection.send("GET", f"/v1/{path}").json()["revision"]
-        self._journal.writes.append(Write(revision, sent, time.time(), path, value))
+        self._journal.record(path, sent, value=value, revision=revision)
         self._values[path] = value
 
     def _path(self, kind):
@@ -97,22 +79,3 @@ class Writer:
 
     def _text(self):
         return self._chance.randbytes(self._chance.randint(1, 600)).hex()
-
-
-@contextmanager
-def repeating(*steps, pause=0.02):
-    """Repeats each function on its own thread. The exit raises their errors."""
-    stopping = threading.Event()
-
-    def repeat(step):
-        while not stopping.wait(pause):
-            step()
-
-    with ThreadPoolExecutor(len(steps)) as pool:
-        threads = [pool.submit(repeat, step) for step in steps]
-        try:
-            yield
-        finally:
-            stopping.set()
-        for thread in threads:
-            thread.result()

@@ -5,12 +5,12 @@ import re
 import shutil
 import time
 from collections import defaultdict
-from contextlib import ExitStack
 
 import pytest
 from testbed import manual
 from testbed.archive import wait_archived
 from testbed.paced_load import PacedLoad
+from testbed.recorder import Background
 from testbed.s3 import S3Server
 from testbed.support.backups import files
 from testbed.support.commands import output_of
@@ -21,8 +21,6 @@ from testbed.support.tokens import new_caller, require_tokens
 from testbed.support.waiting import eventually
 from testbed.workload import Connection
 
-from .journal import repeating
-
 RUNBOOK = "docs/operations/runbook.md"
 RATE = 1000
 MOST_LOST_SECONDS = 15
@@ -31,16 +29,8 @@ MOST_LOST_SECONDS = 15
 class NumberedLoad(PacedLoad):
     """Each put has its own key."""
 
-    def __init__(self, ports):
-        super().__init__(ports, RATE, connections=48)
-        self.acknowledged = {}
-        """The time of each response, by path."""
-
     async def write(self, client, count):
-        response = await client.request("PUT", f"/v1/kv/PLAIN-{count}", self.value)
-        if response.status in (200, 201):
-            self.acknowledged[f"kv/PLAIN-{count}"] = time.monotonic()
-        return response
+        return await client.request("PUT", f"/v1/kv/PLAIN-{count}", self.value)
 
 
 @pytest.mark.nightly(job="continuous")
@@ -57,11 +47,8 @@ def test_the_loss_of_all_machines_loses_only_seconds(raftctl, cluster, cleanup, 
     shipper = raftctl.follow(interval=None)
     wait_restorable(cluster.nodes[0])
 
-    load = NumberedLoad([node.client_port for node in cluster.nodes])
     began = time.monotonic()
-    load.start()
-    with ExitStack() as stack:
-        stack.callback(load.stop)
+    with NumberedLoad([node.client_port for node in cluster.nodes], RATE, connections=48) as load:
         count = random.randint(40 * RATE, 50 * RATE)
         eventually(f"{count} writes", lambda: len(load.acknowledged) >= count, 600)
         shipper.close()
@@ -75,7 +62,7 @@ def test_the_loss_of_all_machines_loses_only_seconds(raftctl, cluster, cleanup, 
 
     raftctl.restore(cluster.nodes[0], "--latest")
     restored = raftctl.contents()
-    lost = [at for path, at in load.acknowledged.items() if restored.get(path) != load.value.decode()]
+    lost = [put.ended for put in load.acknowledged if restored.get(f"kv/PLAIN-{put.name}") != put.value.decode()]
     seconds = ended - min(lost, default=ended)
     print(f"{len(load.acknowledged) / (ended - began):.0f} writes a second; lost {len(lost)}, of {seconds:.1f} s")
     assert seconds <= MOST_LOST_SECONDS
@@ -153,7 +140,7 @@ def test_the_runbook_brings_back_deleted_chats(raftctl, started_cluster, tmp_pat
     assert archived > 0.9 * sum(len(message) for chat in messages.values() for message in chat)
 
     users = Users(Connection(cluster.nodes, admin.access), messages, active + bystanders, random)
-    with repeating(users.step):
+    with Background().repeating(users.step, pause=0.02):
         for name in before:
             delete(name)
         raftctl("session", "delete", "--prefix", "chats/acme/", RAFTCTL_TOKEN=janitor.access.token)

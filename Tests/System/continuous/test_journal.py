@@ -24,7 +24,7 @@ from testbed.support.heaps import expect
 from testbed.support.nodes import start
 from testbed.support.waiting import eventually
 
-from .journal import Journal, Writer, repeating
+from .journal import Journal, Writer
 
 FAULTS = [fault for fault in Fault if fault is not Fault.TRICKLE]
 WRITERS = 3
@@ -52,7 +52,7 @@ class Trial:
         nodes = self.cluster.nodes
         writers = [Writer(nodes, f"w{number}", self.journal, self.random.random()) for number in range(WRITERS)]
         faults = [self.kill_leader, self.kill_shipper, self.purge] + ([self.disturb_store] if self.bucket else [])
-        with repeating(*(writer.step for writer in writers), pause=0.05):
+        with self.journal.repeating(*(writer.step for writer in writers), pause=0.05):
             for number in range(rounds):
                 for fault in self.random.sample(faults, len(faults)):
                     self.wait_for_writes(self.random.randint(20, 80))
@@ -118,7 +118,7 @@ class Trial:
         if self.random.random() < 0.5:
             revision = self.random.randint(self.first, self.journal.last_revision)
             return ["--revision", revision], [revision]
-        moment = round(self.random.uniform(self.journal.writes[0].acknowledged, self.journal.writes[-1].sent), 3)
+        moment = round(self.random.uniform(self.journal.writes[0].ended, self.journal.writes[-1].began), 3)
         return ["--at", rfc3339(moment)], self.journal.revisions_at(moment)
 
     def check_export(self, words, revisions):
@@ -159,7 +159,7 @@ class Trial:
         """The logs and keys, and the heaps, of the revision that a replay reports."""
         revision = int(re.search(f"replayed the log to {MOMENT}", result.errors)[1])
         assert revision in revisions
-        state = self.journal.state(revision)
+        state = {path: value for path, value in self.journal.state(revision).items() if value is not None}
         heaps = {path.removeprefix("heaps/"): state.pop(path) for path in list(state) if path.startswith("heaps/")}
         return state, heaps
 

@@ -4,13 +4,13 @@ import json
 
 import pytest
 from testbed.client import Access
+from testbed.linearizability.load import Load
 from testbed.support.callers import api, peer, refusal
 from testbed.support.commands import output_of
 from testbed.support.nodes import grow, roles, start
 from testbed.support.secure import Authority
 from testbed.support.tokens import require_tokens
 from testbed.support.waiting import eventually, wait_logged, wait_voters
-from tools.promises.load import Load
 
 
 def post(via, change, **document):
@@ -152,12 +152,11 @@ def test_curl_grows_one_node_to_five_and_back_under_load(programs, started_clust
     joined = cluster.nodes[:1]
     load = Load(cluster, joined, clients=4, rate=100, seed=1)
     load.use(Access(ca))
-    load.start()
-    cleanup.callback(load.stop)
+    cleanup.enter_context(load)
 
     def wait_writes():
-        count = load.acknowledged + 20
-        eventually("more acknowledged writes", lambda: load.acknowledged >= count)
+        count = len(load.acknowledged) + 20
+        eventually("more acknowledged writes", lambda: len(load.acknowledged) >= count)
 
     wait_writes()
     for node in cluster.nodes[1:]:

@@ -6,9 +6,9 @@ from functools import partial
 import pytest
 from testbed.links import Link
 from testbed.members import transfer
+from testbed.recorder import Writers
 from testbed.support.nodes import STEADY, roles
 from testbed.support.waiting import eventually
-from testbed.writers import Writers
 
 pytestmark = [pytest.mark.nightly(job="leader-placement"), pytest.mark.root, pytest.mark.debian("iproute2")]
 

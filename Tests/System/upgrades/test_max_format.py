@@ -1,4 +1,4 @@
-"""--max-format on real nodes. scripts/prove/rollback runs it with the binaries of the last release."""
+"""--max-format on real nodes. test_rollback.py runs it with the binaries of the last release."""
 
 import json
 

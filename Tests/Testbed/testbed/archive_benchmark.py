@@ -123,7 +123,9 @@ class ArchiveBenchmark:
                 sizes.append((time.monotonic(), gauge(node, ARCHIVED)))
                 time.sleep(0.1)
         end = time.monotonic()
-        self._cluster.wait_for("the appends that are overdue", lambda: load.samples and load.samples[-1].due >= end)
+        self._cluster.wait_for(
+            "the appends that are overdue", lambda: load.acknowledged and load.acknowledged[-1].began >= end
+        )
         load.stop()
         writing.result()
         self._figures["time per new transcript (125 ms unless overloaded)", ""] = (end - began) / bulk.created

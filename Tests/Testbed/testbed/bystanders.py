@@ -2,69 +2,51 @@
 
 import http.client
 import json
-import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import closing
+from functools import partial
 
 from .client import Client
 from .node import NodeFailure
 from .ports import LOOPBACK
+from .recorder import Recorder
 
 LOG = "bystander"
 WRITE_PAUSE_SECONDS = 0.01
 TIMEOUT_SECONDS = 60.0
 
 
-class Bystanders:
+class Bystanders(Recorder):
     """They run within a `with`, each at one of three ports. One watch stays connected. The other disconnects for
     `pause_seconds` whenever it has caught up. Both must report each write once and in order."""
 
+    stop_seconds = TIMEOUT_SECONDS
+
     def __init__(self, ports: list[int], pause_seconds: float):
-        self.writes = 0
+        watches = partial(self._watch, ports[1], None), partial(self._watch, ports[2], pause_seconds)
+        super().__init__(self._write, *watches)
         self.resumptions = 0
-        self.violations: list[str] = []
         self._client = Client(ports[0], TIMEOUT_SECONDS)
-        self._stopping = threading.Event()
-        jobs = {
-            "the keyed writer": self._write,
-            "the open watch": lambda: self._watch(ports[1], None),
-            "the resuming watch": lambda: self._watch(ports[2], pause_seconds),
-        }
-        self._threads = [threading.Thread(target=self._run, args=job, daemon=True) for job in jobs.items()]
-
-    def __enter__(self) -> "Bystanders":
         self._first_revision = self._append("first")
-        for thread in self._threads:
-            thread.start()
-        return self
 
-    def __exit__(self, *_: object) -> None:
-        self._stopping.set()
-        for thread in self._threads:
-            thread.join(0 if self.violations else TIMEOUT_SECONDS)
-            if thread.is_alive() and not self.violations:
-                self.violations.append("the last keyed write did not reach both watches")
-
-    def _run(self, name: str, job: Callable[[], None]) -> None:
-        try:
-            job()
-        except Exception as error:
-            self.violations.append(f"{name}: {error!r}")
+    def check(self) -> None:
+        """Does not raise, so that a benchmark can print its figures first."""
+        self.violations = [f"a bystander: {error!r}" for error in self.errors]
 
     def _write(self) -> None:
         with self._client:
-            while not self._stopping.wait(WRITE_PAUSE_SECONDS):
+            while not self.stopping.wait(WRITE_PAUSE_SECONDS):
                 self._append("next")
             self._append("last")
 
     def _append(self, data: str) -> int:
-        headers = {"Content-Type": "application/json", "Idempotency-Key": f"{LOG}-{self.writes}"}
+        headers = {"Content-Type": "application/json", "Idempotency-Key": f"{LOG}-{len(self.acknowledged)}"}
         body = json.dumps({"append": [{"data": data}]}).encode()
+        began = self.clock()
         response = self._client.request("POST", f"/v1/sessions/{LOG}", body, headers)
         if response.status != 200:
             raise NodeFailure(f"{response.status} {response.text}")
-        self.writes += 1
-        return response.json()["revision"]
+        return self.record(LOG, began, revision=response.json()["revision"]).revision
 
     def _watch(self, port: int, pause_seconds: float | None) -> None:
         headers: dict[str, str] = {}
@@ -79,9 +61,9 @@ class Bystanders:
                         return
                     count += 1
                     headers["Last-Event-ID"] = event_id
-                    if pause_seconds is not None and count >= self.writes:
+                    if pause_seconds is not None and count >= len(self.acknowledged):
                         break
-            self._stopping.wait(pause_seconds)
+            self.stopping.wait(pause_seconds)
             self.resumptions += 1
 
 

@@ -3,7 +3,9 @@
 The links carry IP packets (relay.c), so slow start, shared queues and retransmissions are those of the kernel's TCP.
 No namespace has a route to the outside."""
 
+import argparse
 import ctypes
+import math
 import mmap
 import os
 import shutil
@@ -17,7 +19,7 @@ from typing import Any
 
 from . import children
 from .cluster import Cluster
-from .namespaces import DEVICE, Namespace
+from .namespaces import DEVICE, Namespace, obstacle
 from .node import Site
 from .programs import Programs
 
@@ -55,6 +57,19 @@ class Link:
             self.jitter_ms and f"{self.jitter_ms:g} ms jitter",
         ]
         return ", ".join(part for part in parts if part)
+
+
+def parse_link(text: str) -> Link:
+    """The value of an option --links RTT,MBIT."""
+    try:
+        rtt_ms, mbit = map(float, text.split(","))
+    except ValueError:
+        raise argparse.ArgumentTypeError(f"{text} is not two numbers, such as 30,50") from None
+    if not (0 <= rtt_ms < math.inf and 0 < mbit < math.inf):
+        raise argparse.ArgumentTypeError(f"{text} needs a round trip of 0 or more, and a positive rate")
+    if reason := obstacle():
+        raise argparse.ArgumentTypeError(reason)
+    return Link(rtt_ms, mbit)
 
 
 class _SharedLink(ctypes.Structure):

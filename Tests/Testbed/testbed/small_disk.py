@@ -4,8 +4,13 @@ import errno
 import os
 import subprocess
 import threading
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import BinaryIO
+
+from .cluster import Cluster
+from .programs import Programs
 
 FILLER = "filler"
 
@@ -90,3 +95,15 @@ class SmallDisk:
                 if error.errno != errno.ENOSPC:
                     raise
                 return
+
+
+@contextmanager
+def on_small_disks(folder: Path, mebibytes: int, flags: list[str]) -> Iterator[tuple[Cluster, dict[str, SmallDisk]]]:
+    """Three nodes that are ready, and their disks by node id."""
+    flags = ["--segment-size=1MiB", "--max-value-size=64KiB", *flags]
+    with ExitStack() as stack:
+        disks = {f"node{n}": stack.enter_context(SmallDisk(folder / f"disk{n}", mebibytes)) for n in (1, 2, 3)}
+        paths = [disk.path for disk in disks.values()]
+        with Cluster.on_free_ports(Programs.find(), folder, flags, folders=paths) as cluster:
+            cluster.start()
+            yield cluster, disks

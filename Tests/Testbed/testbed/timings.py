@@ -1,6 +1,4 @@
-"""The option --untimed, with which a scenario judges only events and counts."""
-
-import argparse
+"""Timeouts for runs on a busy machine, which judge only events and counts."""
 
 HANG_SECONDS = 120.0
 """Ends the wait for an event that never happens."""
@@ -9,11 +7,3 @@ PATIENT_FLAGS = ["--election-timeout-min=2000", "--election-timeout-max=3000"]
 STEADY_SECONDS = 7.0
 STEADY_FLAGS = ["--election-timeout-min=6000", f"--election-timeout-max={1000 * STEADY_SECONDS:.0f}"]
 """A stall of 5 s causes no election. For nodes whose failure nobody has to detect."""
-
-
-def add_untimed(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--untimed", action="store_true", help="for a busy machine: long election timeouts and waits")
-
-
-def election_flags(options: argparse.Namespace) -> list[str]:
-    return PATIENT_FLAGS if options.untimed else []

@@ -1,10 +1,8 @@
 """Writes of every kind, and a model of what the cluster has acknowledged."""
 
 import base64
-import itertools
 import json
 import random
-import threading
 import time
 import uuid
 from collections.abc import Iterator
@@ -12,6 +10,7 @@ from dataclasses import dataclass, field
 
 from .client import Access, Answer, Client, NoAnswer, NotSent
 from .node import Node, NodeFailure
+from .recorder import Recorder
 
 RETRY_SECONDS = 120.0
 LEASE_SECONDS = 3600
@@ -105,53 +104,30 @@ class Model:
         self.values[path] = value
 
 
-class BackgroundWriter:
+class BackgroundWriter(Recorder):
     """Inside a `with`, repeats a step that adds a key and overwrites one heap."""
 
     HEAP = "/v1/heaps/busy"
 
     def __init__(self, connection: Connection):
-        self.acknowledged = 0
-        """The number of the last complete step."""
+        super().__init__()
         self._connection = connection
-        self._stopping = threading.Event()
-        self._failure: NodeFailure | None = None
-        self._thread = threading.Thread(target=self._run, daemon=True)
-
-    def __enter__(self) -> "BackgroundWriter":
-        self._step(1)
-        self._thread.start()
-        return self
-
-    def __exit__(self, kind: object, *_: object) -> None:
-        self._stopping.set()
-        if kind is None:
-            self._thread.join()
-            if self._failure is not None:
-                raise self._failure
+        self._step()
+        self.repeating(self._step, pause=0.1)
 
     def differences(self, connection: Connection, steps: int) -> Iterator[str]:
         """The keys of the first `steps` must exist, and the heap must be of the last of them or a later one."""
-        for step in range(1, steps + 1):
-            if connection.read(f"/v1/kv/busy/{step}") != b"%d" % step:
-                yield f"/v1/kv/busy/{step} differs"
-        versions = [self._contents(step) for step in range(steps, self.acknowledged + 1)]
+        yield from (f"{path} differs" for path in self.lost(connection.read, steps))
+        versions = [self._contents(step) for step in range(steps, len(self.acknowledged) + 1)]
         if connection.read(self.HEAP) not in versions:
             yield f"{self.HEAP} has no version from {steps} on"
 
-    def _run(self) -> None:
-        try:
-            for step in itertools.count(2):
-                if self._stopping.wait(0.1):
-                    return
-                self._step(step)
-        except NodeFailure as failure:
-            self._failure = failure
-
-    def _step(self, step: int) -> None:
+    def _step(self) -> None:
+        began = self.clock()
+        step = len(self.acknowledged) + 1
         self._connection.send("PUT", f"/v1/kv/busy/{step}", b"%d" % step)
         self._connection.send("PUT", self.HEAP, self._contents(step))
-        self.acknowledged = step
+        self.record(f"/v1/kv/busy/{step}", began, value=b"%d" % step, revision=step)
 
     @staticmethod
     def _contents(step: int) -> bytes:

@@ -14,14 +14,13 @@ from functools import partial
 
 from testbed.cluster import Cluster
 from testbed.figures import table
+from testbed.linearizability.load import Load
 from testbed.members import join, leave, transfer
 from testbed.node import Node
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder, run
 from testbed.terms import doubled_terms, elections
-from testbed.timings import STEADY_FLAGS, STEADY_SECONDS, add_untimed
-
-from tools.promises.load import Load
+from testbed.timings import STEADY_FLAGS, STEADY_SECONDS
 
 CLIENTS = 16
 RATE = 400
@@ -44,8 +43,7 @@ class Growth:
         """The violations."""
         nodes = self.cluster.nodes
         self.cluster.start(nodes[:1])
-        self.load.start()
-        try:
+        with self.load:
             time.sleep(self.seconds)
             self.note("1", "", 0, 0)
             for count in (3, 5):
@@ -54,8 +52,6 @@ class Growth:
             for count in (3, 1):
                 while len(self.cluster.running) > count:
                     self.remove_one(count)
-        finally:
-            self.load.stop()
         print(table(self.rows))
         return self.violations + self.load.verify() + doubled_terms([node.log for node in nodes])
 
@@ -113,7 +109,7 @@ def main() -> int:
 
 def parse() -> argparse.Namespace:
     parser = Arguments(__doc__)
-    add_untimed(parser)
+    parser.add_argument("--untimed", action="store_true", help="for a busy machine: long election timeouts and waits")
     parser.add_argument("--seconds", type=float, default=3, metavar="S", help="of load after each change (default: 3)")
     parser.add_argument(
         "--seed", type=int, default=1, metavar="S", help="decides who leaves, and the load (default: 1)"

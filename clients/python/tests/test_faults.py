@@ -5,7 +5,7 @@ from operator import ge
 from random import Random
 
 import pytest
-from load import PREFIX, SESSION, Load
+from load import SYNC_KEY, Load
 from raftd import Client, Unavailable
 from testbed.cluster import Cluster
 from testbed.ports import free_ports
@@ -35,17 +35,13 @@ def test_nothing_is_lost_doubled_or_out_of_order(cluster: Cluster, urls: list[st
             go_on(cluster, load)
             node.send_signal(signal.SIGCONT)
             cluster.wait_ready()
-        load.finish()
+    load.verify()
 
-    acknowledged = sorted((event for writer in load.writers for event in writer.events), key=lambda each: each.revision)
-    assert load.seen == [acknowledged, acknowledged]
-    entries = {index: code for writer in load.writers for index, code in writer.entries.items()}
+    # The check detects a lost write.
     with Client(*urls) as client:
-        assert {entry.index: entry.code for entry in client.session(SESSION).entries()} == entries
-        for writer in load.writers:
-            found = client.get(PREFIX + writer.name)
-            assert found is not None
-            assert found.revision == writer.events[-1].revision
+        client.delete(SYNC_KEY)
+    with pytest.raises(AssertionError, match=f"{SYNC_KEY} differs"):
+        load.verify()
 
 
 @pytest.mark.extended

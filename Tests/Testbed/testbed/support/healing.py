@@ -1,12 +1,14 @@
 """Lost disks, the health status that reports them, and a load whose acknowledged writes must outlive them."""
 
 import json
-from contextlib import ExitStack, contextmanager, suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from functools import partial
-from itertools import count
+from itertools import cycle
 
-from testbed.client import Access, Client, NoAnswer, NotSent
-from testbed.writers import Writers
+from testbed.client import Access, Answer, Client, NoAnswer, NotSent
+from testbed.node import Node
+from testbed.recorder import Recorder
 
 from .callers import api
 from .heaps import noise
@@ -16,6 +18,7 @@ HEAP_BYTES = 32 << 10
 ENTRY_BYTES = 2000
 """Enough for the archiver to take a conversation."""
 PAUSE_SECONDS = 0.2
+KINDS = ("key", "entry", "heap")
 
 
 def wipe(*nodes):
@@ -82,69 +85,62 @@ def until_served(get, target):
     return eventually(f"a response for {target}", attempt)
 
 
-class Workload:
-    """Puts keys, appends to conversations and uploads heaps, in turn. Each write's data follows from its name."""
+class Workload(Recorder):
+    """Puts keys, appends to conversations and uploads heaps, in turn. It records a hash of each value."""
 
-    def __init__(self, token=None):
+    def __init__(self, token: str | None = None):
+        super().__init__()
         self._token = token
-        self._prefixes = (f"load{number}" for number in count())
-        self._writers = {}
-        """By prefix, which is also the name of the writer's conversation."""
-
-    @property
-    def acknowledged(self):
-        return sum(len(writers.acknowledged) for writers in self._writers.values())
+        self._prefixes: list[str] = []
+        """Of each client's writes, and the name of its conversation."""
 
     @contextmanager
-    def running(self, nodes):
+    def running(self, nodes: list[Node]) -> Iterator[None]:
         """One client for each node. Each has a write of every kind acknowledged before the body runs."""
-        with ExitStack() as stack:
-            for node, prefix in zip(nodes, self._prefixes, strict=False):
-                connect = partial(Client, node.client_port, 30, node.site.host, Access(node.authorities, self._token))
-                writers = Writers(1, connect, partial(self._send, prefix), lambda: PAUSE_SECONDS)
-                self._writers[prefix] = stack.enter_context(writers)
-            for writers in list(self._writers.values())[-len(nodes) :]:
-                eventually("writes", lambda each=writers: len({_kind(w.name) for w in each.acknowledged}) == 3)
+        clients = {f"load{number}": node for number, node in enumerate(nodes, len(self._prefixes))}
+        self._prefixes += clients
+        self.jobs = [partial(self._write, prefix, node) for prefix, node in clients.items()]
+        wanted = {f"{prefix}-{kind}" for prefix in clients for kind in KINDS}
+        with self:
+            eventually("writes", lambda: wanted <= {write.name.rpartition("-")[0] for write in self.acknowledged})
             yield
 
-    def verify(self, node):
+    def verify(self, node: Node) -> None:
         """The node must return every acknowledged write, and each conversation in order and without duplicates."""
         with api(node, self._token).connection() as client:
-            self._verify(partial(until_served, client.get))
+            read = partial(until_served, client.get)
+            found: dict[str, str] = {}
+            for prefix in self._prefixes:
+                keys = _single_page(read(f"/v1/kv?prefix={prefix}-&values=true&limit=1000"))
+                found |= {entry["key"]: entry["value"] for entry in keys}
+                entries = _single_page(read(f"/v1/sessions/{prefix}/entries?limit=1000"))
+                messages = {entry["data"].rstrip("."): entry["data"] for entry in entries}
+                assert len(messages) == len(entries)
+                order = [write.name for write in self.acknowledged if write.name in messages]
+                assert [name for name in messages if name in order] == order
+                found |= messages
+            lost = self.lost(lambda name: hash(read(f"/v1/heaps/{name}").body if "heap" in name else found.get(name)))
+        assert lost == []
 
-    def _verify(self, read):
-        for prefix, writers in self._writers.items():
-            names = {kind: [] for kind in _KINDS}
-            for write in writers.acknowledged:
-                names[_kind(write.name)].append(f"{prefix}-{write.name}")
-            keys = _single_page(read(f"/v1/kv?prefix={prefix}-&values=true&limit=1000"))
-            values = {entry["key"]: entry["value"] for entry in keys}
-            assert [name for name in names["key"] if values.get(name) != name] == []
-            entries = [entry["data"] for entry in _single_page(read(f"/v1/sessions/{prefix}/entries?limit=1000"))]
-            expected = [_message(name) for name in names["entry"]]
-            assert len(entries) == len(set(entries))
-            assert [entry for entry in entries if entry in expected] == expected
-            assert [name for name in names["heap"] if read(f"/v1/heaps/{name}").body != noise(name, HEAP_BYTES)] == []
-
-    def _send(self, prefix, client, write):
-        name = f"{prefix}-{write}"
-        if _kind(write) == "key":
-            return client.put(f"/v1/kv/{name}", name.encode())
-        if _kind(write) == "heap":
-            return client.put(f"/v1/heaps/{name}", noise(name, HEAP_BYTES))
-        body = json.dumps({"append": [{"data": _message(name)}]}).encode()
-        return client.request("POST", f"/v1/sessions/{prefix}", body, {"Content-Type": "application/json"})
-
-
-_KINDS = ("key", "entry", "heap")
-
-
-def _kind(write):
-    return _KINDS[int(write.rpartition("-")[2]) % len(_KINDS)]
+    def _write(self, prefix: str, node: Node) -> None:
+        with Client(node.client_port, 30, node.site.host, Access(node.authorities, self._token)) as client:
+            for number, kind in enumerate(cycle(KINDS)):
+                name = f"{prefix}-{kind}-{number}"
+                if kind == "key":
+                    self.attempt(name, partial(client.put, f"/v1/kv/{name}", name.encode()), hash(name))
+                elif kind == "heap":
+                    contents = noise(name, HEAP_BYTES)
+                    self.attempt(name, partial(client.put, f"/v1/heaps/{name}", contents), hash(contents))
+                else:
+                    message = name.ljust(ENTRY_BYTES, ".")
+                    self.attempt(name, partial(_append, client, prefix, message), hash(message))
+                if self.stopping.wait(PAUSE_SECONDS):
+                    return
 
 
-def _message(name):
-    return name.ljust(ENTRY_BYTES, ".")
+def _append(client: Client, log: str, message: str) -> Answer:
+    body = json.dumps({"append": [{"data": message}]}).encode()
+    return client.request("POST", f"/v1/sessions/{log}", body, {"Content-Type": "application/json"})
 
 
 def _single_page(answer):

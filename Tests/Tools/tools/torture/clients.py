@@ -5,12 +5,12 @@ import random
 import time
 from dataclasses import dataclass
 
+from testbed.linearizability.answers import WrongAnswer, heard_in, result_of
+from testbed.linearizability.history import REFUSED, UNKNOWN, History, now
+from testbed.linearizability.requests import Request
 from testbed.loop_client import LoopClient
 
-from .answers import WrongAnswer, heard_in, result_of
-from .history import REFUSED, UNKNOWN, History, now
 from .operations import KEYED_SHARE, Operations
-from .requests import Request
 from .resources import Resources
 
 TIMEOUT_SECONDS = 2.5

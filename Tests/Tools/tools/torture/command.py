@@ -12,11 +12,11 @@ import random
 import shutil
 from pathlib import Path
 
+from testbed.links import parse_link
 from testbed.node import NodeFailure
 from testbed.programs import Programs, find_simulator
 from testbed.running import Arguments, fresh_folder, run
 
-from tools.slow_links import add_links
 from tools.torture import summary
 from tools.torture.network import has_disks, has_network, seclude
 from tools.torture.state import State
@@ -93,7 +93,8 @@ def parse() -> argparse.Namespace:
         "--state", type=Path, metavar="FILE", help="where progress is kept (default: a temporary folder)"
     )
     parser.add_argument("--rate", type=float, default=700, metavar="R", help="operations a second (default: 700)")
-    add_links(parser)
+    text = "the round trip in ms and the rate in Mbit/s between the nodes; needs root (default: no limit)"
+    parser.add_argument("--links", type=parse_link, metavar="RTT,MBIT", help=text)
     return parser.parse_args()
 
 

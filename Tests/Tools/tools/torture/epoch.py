@@ -5,12 +5,12 @@ import time
 from dataclasses import dataclass
 from itertools import count
 
+from testbed.comparison import compare_contents, compare_hashes
 from testbed.node import NodeFailure
 from testbed.terms import doubled_terms
 
 from .availability import Availability
 from .clients_process import ClientsProcess
-from .comparison import compare_contents, compare_hashes
 from .faults import End, Faults
 from .links import Links
 from .machines import Machines

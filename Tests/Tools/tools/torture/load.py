@@ -13,10 +13,11 @@ from itertools import pairwise, repeat
 from pathlib import Path
 from typing import Any
 
-from tools.torture.answers import WrongAnswer
+from testbed.linearizability.answers import WrongAnswer
+from testbed.linearizability.history import REFUSED, UNKNOWN, History
+from testbed.linearizability.requests import Request, entries, list_of, put, tags
+
 from tools.torture.clients import Place, TortureClient
-from tools.torture.history import REFUSED, UNKNOWN, History
-from tools.torture.requests import Request, entries, list_of, put, tags
 from tools.torture.watchers import TortureWatcher
 
 WATCHED = ["", "t"]

@@ -3,7 +3,8 @@
 import random
 import time
 
-from .requests import Request, delete, get, list_of, put, transaction
+from testbed.linearizability.requests import Request, delete, get, list_of, put, transaction
+
 from .resources import Resources
 
 MIX = {

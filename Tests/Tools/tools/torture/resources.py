@@ -3,7 +3,19 @@
 import random
 import time
 
-from .requests import Request, append, clear, drop, entries, fork, latest, merge, replace, tags, trim
+from testbed.linearizability.requests import (
+    Request,
+    append,
+    clear,
+    drop,
+    entries,
+    fork,
+    latest,
+    merge,
+    replace,
+    tags,
+    trim,
+)
 
 MIX = {
     "append": 40,

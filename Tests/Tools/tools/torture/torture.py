@@ -6,6 +6,7 @@ from pathlib import Path
 
 from testbed.archive import ARCHIVED, gauge
 from testbed.cluster import Cluster
+from testbed.comparison import agreement
 from testbed.links import Link
 from testbed.node import NodeFailure
 from testbed.programs import Programs
@@ -15,7 +16,6 @@ from testbed.terms import elections
 from . import summary
 from .availability import Availability
 from .clients_process import ClientsProcess
-from .comparison import agreement
 from .epoch import Epoch
 from .faults import Faults
 from .judge import Judge

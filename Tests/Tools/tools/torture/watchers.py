@@ -9,8 +9,9 @@ from contextlib import closing, suppress
 from http.client import HTTPConnection, HTTPException
 from urllib.parse import quote
 
+from testbed.linearizability.history import History, now
+
 from .clients import Place
-from .history import History, now
 
 TIMEOUT_SECONDS = 3.0
 # After that long a watcher moves on of its own accord.

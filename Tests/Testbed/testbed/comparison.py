@@ -2,9 +2,9 @@
 
 from urllib.parse import quote
 
-from testbed.cluster import Cluster
-from testbed.node import Node, NodeFailure
-from testbed.timings import HANG_SECONDS
+from .cluster import Cluster
+from .node import Node, NodeFailure
+from .timings import HANG_SECONDS
 
 
 def contents(node: Node) -> dict[str, tuple[str, int]]:

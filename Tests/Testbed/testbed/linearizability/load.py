@@ -6,16 +6,18 @@ import threading
 import time
 from collections import Counter
 from dataclasses import replace
+from functools import partial
 
 from testbed.client import Access, Client, NoAnswer, NotSent
 from testbed.cluster import Cluster
+from testbed.comparison import compare_contents
 from testbed.node import Node
 from testbed.programs import find_simulator
+from testbed.recorder import Recorder
 
-from tools.torture.answers import WrongAnswer, result_of
-from tools.torture.comparison import compare_contents
-from tools.torture.history import REFUSED, UNKNOWN, History, now
-from tools.torture.requests import Request, get, list_of, put
+from .answers import WrongAnswer, result_of
+from .history import REFUSED, UNKNOWN, History, now
+from .requests import Request, get, list_of, put
 
 KEYS_PER_CLIENT = 25
 SHARE_OF_READS = 0.1
@@ -23,11 +25,12 @@ SHARE_OF_MOVES = 0.05
 TIMEOUT_SECONDS = 30.0
 
 
-class Load:
+class Load(Recorder):
     """Each client is a thread that writes and reads its own keys through random nodes, one request at a time."""
 
     def __init__(self, cluster: Cluster, nodes: list[Node], clients: int, rate: float, seed: int, padding: int = 0):
         """`rate` is in requests per second, of all clients together. `padding` bytes are added to each value."""
+        super().__init__(*(partial(self._run, number) for number in range(clients)))
         self.failures: Counter[str] = Counter()
         """Requests that were rejected or whose outcome is unknown, by error code or reason."""
         self._access = Access()
@@ -43,12 +46,6 @@ class Load:
         self._written_at: dict[int, float] = {}
         self._longest_gap = 0.0
         self._lock = threading.Lock()
-        self._stopping = threading.Event()
-        self._threads: list[threading.Thread] = []
-
-    @property
-    def acknowledged(self) -> int:
-        return len(self._history.written)
 
     @property
     def reads(self) -> int:
@@ -57,20 +54,11 @@ class Load:
     @property
     def summary(self) -> str:
         unknown, refused = (self._history.outcomes[f"put: {outcome}"] for outcome in ("unknown", "refused"))
-        return f"{self.acknowledged} writes acknowledged, {unknown} unknown, {refused} rejected"
+        return f"{len(self.acknowledged)} writes acknowledged, {unknown} unknown, {refused} rejected"
 
     def start(self) -> None:
-        self._stopping.clear()
         self._written_at.clear()
-        self._threads = [threading.Thread(target=self._run, args=(n,), daemon=True) for n in range(len(self._dice))]
-        for thread in self._threads:
-            thread.start()
-
-    def stop(self) -> None:
-        """Waits for the requests in flight."""
-        self._stopping.set()
-        for thread in self._threads:
-            thread.join()
+        super().start()
 
     def use(self, access: Access) -> None:
         """Returns once no request with the previous access is in flight."""
@@ -92,9 +80,8 @@ class Load:
         # A node that has caught up must serve from its own state what a linearizable read would.
         everything = list_of("", None, 1000)
         with nodes[0].client(nodes[0].client_port, TIMEOUT_SECONDS) as client:
-            if not self._send(
-                len(self._dice), client, replace(everything, path=f"{everything.path}&consistency=stale")
-            ):
+            stale = replace(everything, path=f"{everything.path}&consistency=stale")
+            if not self._send(len(self._dice), client, stale):
                 self._violations.append(f"{nodes[0].node_id} does not list its keys")
         self._history.flush()
         check = subprocess.run([self._simulator, "check-history", self._history.path], capture_output=True, text=True)
@@ -105,7 +92,7 @@ class Load:
         dice = self._dice[number]
         client = self._connect(dice)
         due = time.monotonic()
-        while not self._stopping.wait(max(0, due - time.monotonic())):
+        while not self.stopping.wait(max(0, due - time.monotonic())):
             key = f"client{number}/{dice.randrange(KEYS_PER_CLIENT)}"
             request = get(key) if dice.random() < SHARE_OF_READS else put(key, f"{number}.{now()}{self._padding}")
             client.access = self._accesses[number] = self._access
@@ -138,7 +125,7 @@ class Load:
                 # Replaced rather than changed, so that a reader needs no lock.
                 self.failures = self.failures + Counter([reason])
             elif request.is_write:
-                moment = time.monotonic()
+                moment = self.record(request.path, start / 1e6).ended
                 self._longest_gap = max(self._longest_gap, moment - self._written_at.get(number, moment))
                 self._written_at[number] = moment
         return not reason

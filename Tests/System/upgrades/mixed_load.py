@@ -2,7 +2,6 @@
 
 import random
 import threading
-from collections import Counter
 from collections.abc import Callable
 from functools import partial
 from hashlib import sha256
@@ -12,6 +11,7 @@ from testbed.client import Answer, Client, NoAnswer, NotSent
 from testbed.cluster import Cluster
 from testbed.etcd_server import call, every_key, to_json
 from testbed.node import Node
+from testbed.recorder import Background
 
 from .etcd_watcher import Change, EtcdWatcher
 
@@ -40,8 +40,6 @@ class MixedClient:
         """The SHA-256 of each acknowledged upload, by path."""
         self.counter = Change(0, f"etcd/{node.node_id}/counter".encode(), b"0")
         self.counter_may_be_ahead = False
-        self.keep_alives = 0
-        self.failures: Counter[str] = Counter()
         self.violations: list[str] = []
 
     def run(self, stopping: threading.Event) -> None:
@@ -56,8 +54,7 @@ class MixedClient:
     def _try(self, step: Callable[[], None]) -> bool:
         try:
             step()
-        except Failed as failure:
-            self.failures[str(failure)] += 1
+        except Failed:
             return False
         return True
 
@@ -94,7 +91,6 @@ class MixedClient:
             raise self._failure("lease/keepalive", 503, str(response))
         if int(response["result"].get("TTL", 0)) != LEASE_SECONDS:
             self.violations.append(f"a keep-alive at {self.node.node_id} got {response}")
-        self.keep_alives += 1
 
     def _upload(self) -> None:
         path = f"/v1/heaps/{self.node.node_id}-{self.begun}"
@@ -122,35 +118,37 @@ class MixedClient:
 
 
 class MixedLoad:
-    """All clients and watchers, each on a thread. The cluster must serve etcd's API already."""
+    """All clients and watchers, each on a thread. They run inside a `with`."""
 
     def __init__(self, cluster: Cluster, seed: int):
         self.cluster = cluster
+        # A new cluster rejects this load until each node knows that all have confirmed their release.
+        cluster.wait_upgraded(timeout=30)
         first = cluster.nodes[0]
         self.call = partial(call, first.client_port, host=first.site.host)
         self.call("lease/grant", ID=LEASE, TTL=LEASE_SECONDS)
         revision = int(self.call("kv/put", key=LEASED_KEY, lease=LEASE)["header"]["revision"])
         self.clients = [MixedClient(node, seed) for node in cluster.nodes]
         self.watchers = [EtcdWatcher(node, revision) for node in cluster.nodes]
-        self.stop_clients, self.stop_watchers = threading.Event(), threading.Event()
-        self.client_threads = [_start(client.run, self.stop_clients) for client in self.clients]
-        self.watcher_threads = [_start(watcher.run, self.stop_watchers) for watcher in self.watchers]
+        self._writing = Background()
+        self._writing.jobs = [partial(client.run, self._writing.stopping) for client in self.clients]
+        self._watching = Background()
+        self._watching.jobs = [partial(watcher.run, self._watching.stopping) for watcher in self.watchers]
+
+    def __enter__(self) -> "MixedLoad":
+        self._writing.start()
+        self._watching.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._watching.stopping.set()
+        self._writing.stop()
 
     @property
     def violations(self) -> list[str]:
         """What clients and watchers have seen so far."""
         of_clients = [text for client in self.clients for text in client.violations]
         return of_clients + [text for watcher in self.watchers for text in watcher.violations]
-
-    @property
-    def summary(self) -> str:
-        failures = sum((client.failures for client in self.clients), Counter[str]())
-        return (
-            f"{sum(len(client.writes) for client in self.clients)} etcd writes, "
-            f"{sum(client.keep_alives for client in self.clients)} keep-alives and "
-            f"{sum(len(client.uploads) for client in self.clients)} uploads acknowledged, none lost; "
-            f"each watch got {len(self.watchers[0].changes)} revisions without a gap; failed requests: {dict(failures)}"
-        )
 
     def wait_served(self, phase: str) -> None:
         """Until every node has served a new round and its watch has caught up, or there is a violation."""
@@ -169,17 +167,14 @@ class MixedLoad:
 
     def finish(self) -> list[str]:
         """Call it when all other load has stopped. Checks every node, and deletes its keys; the violations."""
-        self.stop_clients.set()
-        for thread in self.client_threads:
-            thread.join()
+        self._writing.stop()
         self._keep_alive()
         self.cluster.wait_caught_up()
         self._wait_watched(int(self.call("kv/range", key=LEASED_KEY)["header"]["revision"]))
-        self.stop_watchers.set()
+        self._watching.stopping.set()
         violations = [text for node in self.cluster.nodes for text in self._lost_keys(node)]
         self.call("kv/deleterange", key=b"etcd/", range_end=b"etcd0")
-        for thread in self.watcher_threads:
-            thread.join()
+        self._watching.stop()
         violations += [text for node in self.cluster.nodes for text in self._lost_uploads(node)]
         writes = {write for client in self.clients for write in client.writes}
         for watcher in self.watchers:
@@ -217,9 +212,3 @@ class MixedLoad:
         with node.client(node.client_port, 30) as connection:
             lost = [path for path, digest in uploads.items() if sha256(connection.get(path).body).digest() != digest]
         return [f"{node.node_id} does not serve the upload {path}" for path in lost]
-
-
-def _start(run: Callable[[threading.Event], None], stopping: threading.Event) -> threading.Thread:
-    thread = threading.Thread(target=run, args=(stopping,), daemon=True)
-    thread.start()
-    return thread

@@ -1,0 +1,1 @@
+"""Histories of requests for `raftsim check-history`."""

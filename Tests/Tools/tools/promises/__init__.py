@@ -1,1 +1,0 @@
-"""Loads that check that every acknowledged write is kept."""
