@@ -26,7 +26,8 @@ def write_and_delete(node):
 
 
 @pytest.mark.smoke
-def test_a_purge_erases_only_deleted_data(raftctl, node):
+def test_a_purge_erases_only_deleted_data(raftctl, started_node):
+    node = started_node("--sweep-interval=300")
     assert api(node).put("kept", "value").status == 201
     write_and_delete(node)
     raftctl.connect(node)

@@ -46,7 +46,6 @@ def test_another_nodes_id_or_address_is_a_conflict(new_cluster):
     assert len(first.status(timeout=60)["peers"]) == 1
 
 
-@pytest.mark.smoke
 def test_leadership_moves_where_it_is_asked(steady_cluster):
     _, (target, _) = roles(steady_cluster)
     other = next(node for node in steady_cluster.nodes if node is not target)

@@ -1,6 +1,6 @@
-"""Usage: langgraph_threads.py URL (keys | logs | mixed | migrated)
+"""Usage, in Tests: python -m System.page.langgraph_threads URL (keys | logs | mixed | migrated)
 
-Writes threads with the real saver, in the Python client's environment.
+Writes threads with the real saver.
 """
 
 import sys

@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import expect
 from testbed.cluster import Cluster
 from testbed.node import Node
-from testbed.programs import Programs
+from testbed.programs import REPOSITORY, Programs
 from testbed.timings import STEADY_FLAGS
 
 from .transcripts import QUESTION
@@ -28,8 +28,8 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
 
 
 def write_threads(node: Node, layout: str) -> None:
-    command = [sys.executable, "-B", Path(__file__).with_name("langgraph_threads.py"), node.url, layout]
-    subprocess.run(command, check=True)
+    command = [sys.executable, "-Bm", f"{__package__}.langgraph_threads", node.url, layout]
+    subprocess.run(command, cwd=REPOSITORY / "Tests", check=True)
 
 
 @pytest.mark.parametrize(

@@ -95,7 +95,6 @@ def test_refusals_are_json_with_a_code(started_node):
     assert len(client.get("key").body) == 1024
 
 
-@pytest.mark.smoke
 def test_what_was_written_survives_restarts(node):
     client = api(node)
     for number in range(50):

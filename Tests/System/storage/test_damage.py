@@ -22,7 +22,6 @@ def overwrite(path, offset, data):
         file.write(data)
 
 
-@pytest.mark.smoke
 def test_a_torn_last_batch_is_cut(node, segments):
     end = len(segments[-1].read_bytes().rstrip(b"\0"))
     overwrite(segments[-1], end - 51, bytes(51))
