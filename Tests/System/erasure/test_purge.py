@@ -26,12 +26,14 @@ def write_and_delete(node):
 
 
 @pytest.mark.smoke
-def test_a_purge_erases_only_deleted_data(raftctl, started_node):
-    node = started_node("--sweep-interval=300")
+def test_a_purge_erases_only_deleted_data(node_clock, raftctl, started_node):
+    """A purge waits for timers of several seconds. Requests still time out only after 12 s."""
+    node = started_node("--election-timeout-min=15000", "--election-timeout-max=20000")
     assert api(node).put("kept", "value").status == 201
     write_and_delete(node)
     raftctl.connect(node)
-    raftctl("purge", "--wait=2m")
+    with node_clock.at_speed(5):
+        raftctl("purge", "--wait=2m")
     assert in_files(node) == {}
     assert api(node).get("kept").text == "value"
 
