@@ -5,7 +5,7 @@ import Testing
 
 @testable import API
 
-/// `/openapi.json`; `scripts/prove/openapi-check` holds the server against it.
+/// `/openapi.json`; `Tests/System/openapi` holds the server against it.
 @Suite struct OpenAPITests {
     private func document() throws -> JSONObject {
         let response = OpenAPI.response

@@ -2,6 +2,7 @@ import ArgumentParser
 import HTTP
 import Reactor
 import Testing
+import Tiers
 
 @testable import raftctl
 
@@ -63,7 +64,7 @@ import Testing
         #expect(status(result) == ToolExit.outcomeUnknown)
     }
 
-    @Test func whatANodeSaysLaterIsToldWithADoubt() throws {
+    @Test(.slow) func whatANodeSaysLaterIsToldWithADoubt() throws {
         let (result, _) = try send(
             write, effect: .once, timeoutSeconds: 4,
             to: [
@@ -75,7 +76,7 @@ import Testing
         #expect(message(result)?.contains("no leader in term 7") == true)
     }
 
-    @Test func withoutALeaderNothingHappened() throws {
+    @Test(.slow) func withoutALeaderNothingHappened() throws {
         let (result, asked) = try send(
             write, effect: .once, timeoutSeconds: 4, to: [.refusal(.serviceUnavailable, "unavailable")])
         #expect(status(result) == ToolExit.unavailable)

@@ -2,6 +2,7 @@ import Bytes
 import CLibSSL
 import Glibc
 import Testing
+import Tiers
 
 @testable import TLS
 
@@ -89,7 +90,7 @@ import Testing
         #expect(conversation.clientError?.isRefusalByPeer == true, "the alert arrives")
     }
 
-    @Test func sessionsLeaveNothingBehind() async {
+    @Test(.slow) func sessionsLeaveNothingBehind() async {
         await #expect(processExitsWith: .success) {
             func talk(_ times: Int) throws {
                 let client = try TLSContext.client(trusting: Identities.authority.get(), key: Identities.client.get())

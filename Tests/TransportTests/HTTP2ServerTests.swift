@@ -1,5 +1,6 @@
 import HTTP
 import Testing
+import Tiers
 import Transport
 
 /// Each client sends fixed frames and never opens a window. The exchange returns when the server closes.
@@ -36,14 +37,14 @@ import Transport
         return received
     }
 
-    @Test func aBodyThatStallsGets408AndOtherStreamsAreServed() throws {
+    @Test(.slow) func aBodyThatStallsGets408AndOtherStreamsAreServed() throws {
         let received = try exchange(Self.head(1, flags: 4) + Self.head(3, flags: 5)) { _, handle in
             handle.respond(HTTPResponse(.ok, body: Array("served".utf8)))
         }
         #expect(received.contains("request_timeout") && received.contains("served"))
     }
 
-    @Test func aWriterWaitsForTheWindowAndIsToldOfAStall() throws {
+    @Test(.slow) func aWriterWaitsForTheWindowAndIsToldOfAStall() throws {
         var written = 0
         var events: [ResponseStream.Event] = []
         _ = try exchange(Self.head(1, flags: 5)) { _, handle in

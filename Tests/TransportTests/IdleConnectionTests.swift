@@ -1,6 +1,7 @@
 import HTTP
 import Reactor
 import Testing
+import Tiers
 import Transport
 
 /// A client cannot know what became of a request on a connection that is closed just then.
@@ -8,7 +9,7 @@ import Transport
 struct IdleConnectionTests {
     private static let idleMilliseconds: UInt64 = 1_000
 
-    @Test("they stay open while others end, since a proxy uses up its pool one by one")
+    @Test("they stay open while others end, since a proxy uses up its pool one by one", .slow)
     func pool() throws {
         let bench = try TestBench()
         var events: [String] = []

@@ -13,7 +13,10 @@ struct ProgressTimeoutTests {
             connection = $0
             $0.write(Array("HTTP/1.1 200 OK\r\nContent-Length: 100000\r\n\r\n".utf8))
         }
+        var (lastDrip, longestGap): (UInt64, UInt64) = (bench.loop.nowNanoseconds, 0)
         let drip = Timer(on: bench.loop) {
+            let now = bench.loop.nowNanoseconds
+            (lastDrip, longestGap) = (now, max(longestGap, now - lastDrip))
             guard let connection, sent < 100_000 else { return }
             let count = reports < 15 ? 1 : 100_000 - sent
             connection.write(Array(repeating: 0x78, count: count))
@@ -24,10 +27,8 @@ struct ProgressTimeoutTests {
         client.progress = ProgressTimeouts(roundTrips: 0)
         client.progress?.onSlowTransfer = { reports += $0.isCongested ? 0 : 1 }
         // A stall of this process is no silence of the server.
-        var lastChecked = -1
         client.progress?.timeoutExtension = {
-            defer { lastChecked = sent }
-            return sent == lastChecked || sent == 0 ? 60_000 : 0
+            max(longestGap, bench.loop.nowNanoseconds - lastDrip) > 200_000_000 ? 60_000 : 0
         }
         client.send(HTTPClientRequest(.get, "/"), timeoutMilliseconds: 1_000) {
             result = String(summary($0).prefix(5))

@@ -1,7 +1,7 @@
 """Usage: scripts/measure/network [--parts PART...] [--rtt MS] [--mbit RATE] [--tls] [--nodes 3|5] [--short] [OPTION...]
 
 raftd and etcd with their default settings, by turns on the same slow links between network namespaces. Needs root.
-Prints a Markdown table, in which R is the round trip; docs/internals/testing.md describes the parts. Without --etcd,
+Prints a Markdown table, in which R is the round trip; docs/internals/system-tests.md has the parts. Without --etcd,
 the first run downloads etcd as scripts/measure/peers does. Exit status 1 if raftd misses a goal. With --loss, the only
 goal is that all work completes.
 """

@@ -2,6 +2,7 @@ import Glibc
 import Reactor
 import Replica
 import Testing
+import Tiers
 
 @testable import Node
 
@@ -44,7 +45,7 @@ struct LeaderProbeTests {
         #expect(process.accepted == acceptsBefore)
     }
 
-    @Test func aProcessThatLivesHoldsTheConnection() throws {
+    @Test(.slow) func aProcessThatLivesHoldsTheConnection() throws {
         let process = try ListeningProcess(on: loop)
         // The timeout ends the probe, but must outlast a stall while it connects.
         let results = try dial("127.0.0.1", process.port, timeoutMilliseconds: 3_500, completion: process.close)

@@ -85,6 +85,7 @@ def test_the_rules_pass_their_unit_tests():
     output_of("promtool", "test", "rules", TESTS, seconds=600)
 
 
+@pytest.mark.ci
 def test_the_metrics_are_well_formed_and_include_all_that_are_used(cluster):
     documents = [node.get("/metrics").text for node in cluster.nodes]
     for document in documents:

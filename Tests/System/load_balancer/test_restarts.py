@@ -15,7 +15,7 @@ from testbed.timings import PATIENT_FLAGS
 @pytest.mark.parametrize(
     ("clients", "rounds", "is_untimed"),
     [
-        pytest.param(8, 1, True, id="short", marks=pytest.mark.extended),
+        pytest.param(8, 1, True, id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
         pytest.param(32, 2, False, id="full", marks=pytest.mark.nightly(job="restarts")),
     ],
 )

@@ -1,4 +1,4 @@
-"""Third-party MCP clients."""
+"""The official MCP SDK and fastmcp use every tool through every transport, also with TLS and tokens."""
 
 import pytest
 from testbed.packages import require

@@ -12,7 +12,7 @@ from testbed.timings import STEADY_FLAGS
 @pytest.mark.parametrize(
     ("phases", "examples"),
     [
-        pytest.param("fuzzing", 5, id="short", marks=pytest.mark.extended),
+        pytest.param("fuzzing", 5, id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
         pytest.param("coverage,fuzzing,stateful", 1000, id="full", marks=pytest.mark.nightly(job="openapi")),
     ],
 )

@@ -1,4 +1,4 @@
-"""The screenshots in the documentation: `scripts/prove/page pictures.py` takes them."""
+"""The screenshots in the documentation: `pytest Tests/System/page/pictures.py` takes them."""
 
 import threading
 

@@ -1,4 +1,4 @@
-"""Screenshots of every view, light and dark, wide and narrow: `scripts/prove/page tour.py --tour=FOLDER` takes them."""
+"""Screenshots of every view, light and dark, wide and narrow: `pytest Tests/System/page/tour.py --tour=FOLDER`."""
 
 import base64
 import json

@@ -24,7 +24,7 @@ RELOADED = "new connections use new certificates"
 @pytest.mark.parametrize(
     ("seconds", "flags"),
     [
-        pytest.param(3, PATIENT_FLAGS, id="short", marks=pytest.mark.extended),
+        pytest.param(3, PATIENT_FLAGS, id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
         pytest.param(20, [], id="full", marks=pytest.mark.nightly(job="close")),
     ],
 )

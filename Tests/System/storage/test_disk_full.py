@@ -21,7 +21,7 @@ RESUME_SECONDS = 15.0
 @pytest.mark.parametrize(
     ("seconds", "is_timed"),
     [
-        pytest.param(5, False, id="short", marks=pytest.mark.extended),
+        pytest.param(5, False, id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
         pytest.param(10, True, id="full", marks=pytest.mark.nightly(job="disk-full")),
     ],
 )

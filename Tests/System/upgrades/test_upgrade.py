@@ -32,7 +32,7 @@ def five_seeds(release, name, marks):
 pytestmark = pytest.mark.parametrize(
     "plan",
     [
-        pytest.param(Plan(None, is_timed=False), id="short", marks=pytest.mark.extended),
+        pytest.param(Plan(None, is_timed=False), id="short", marks=[pytest.mark.extended, pytest.mark.ci]),
         pytest.param(
             Plan(LAST_RELEASE, is_timed=False),
             id="release",

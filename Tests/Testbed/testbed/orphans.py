@@ -30,7 +30,7 @@ def main(command: list[str]) -> int:
     child = subprocess.Popen(command, process_group=None if is_foreground else 0)
     while child.poll() is None and not received:
         reap({child.pid})
-        time.sleep(0.25)
+        time.sleep(0.05)
     if received:
         with suppress(ProcessLookupError, subprocess.TimeoutExpired):
             if not is_foreground:
@@ -52,8 +52,9 @@ def adopt() -> None:
 
 def reap(spared: set[int]) -> None:
     """Reaps the children that have exited, as init would: tests wait until such a process is gone."""
-    for pid in _children() - spared:
-        os.waitpid(pid, os.WNOHANG)
+    with suppress(ChildProcessError):
+        while (ended := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)) and ended.si_pid not in spared:
+            os.waitpid(ended.si_pid, 0)
 
 
 def kill(grace_seconds: float) -> list[str]:

@@ -38,7 +38,7 @@ def pytest_itemcollected(item: pytest.Function) -> None:
         item.add_marker("extended")
     if nightly := item.get_closest_marker("nightly"):
         # noxfile.py finds the jobs in the sources.
-        if nightly.kwargs and f'nightly(job="{nightly.kwargs.get("job")}"' not in item.path.read_text():
+        if f'nightly(job="{nightly.kwargs.get("job")}"' not in item.path.read_text():
             raise pytest.UsageError(f'{item.nodeid} is in no job: write nightly(job="NAME") in its file')
         item.add_marker(pytest.mark.timeout(NIGHTLY_HANG_SECONDS))
 

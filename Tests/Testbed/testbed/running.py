@@ -43,6 +43,6 @@ def run(main: Callable[[], int]) -> None:
     try:
         sys.exit(main())
     except NodeFailure as failure:
-        sys.exit(f"{Path(sys.argv[0]).name}: {failure}")
+        sys.exit(f"error: {failure}")
     except KeyboardInterrupt:
         sys.exit(130)

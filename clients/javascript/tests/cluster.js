@@ -1,4 +1,4 @@
-// Nodes for the tests of one file. scripts/prove/javascript names programs and ports, and ends what is started here.
+// Nodes for the tests of one file. Tests/System/javascript names programs and ports, and ends what is started here.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -8,7 +8,7 @@ import { env } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "raftd";
 
-if (!env.TEST_PORTS) throw new Error("run these tests with scripts/prove/javascript");
+if (!env.TEST_PORTS) throw new Error("run these tests with scripts/test Tests/System/javascript");
 const ports = env.TEST_PORTS.split(" ");
 const peers = [0, 1, 2].map((number) => `n${number}@127.0.0.1:${ports[number]}`);
 
