@@ -19,7 +19,8 @@ class Build:
         """Builds incrementally. Returns the folder of the binaries."""
         # SwiftPM plans the build again whenever the environment differs.
         variables = {name: text for name, text in os.environ.items() if not name.startswith(("PYTEST_", "RAFTD_"))}
-        for command in (["scripts/setup"], ["swift", "build", *self.options, *(["--build-tests"] * with_tests)]):
+        tests = ["--build-tests"] if with_tests else []
+        for command in (["scripts/setup"], ["swift", "build", *self.options, *tests]):
             if subprocess.run(command, cwd=REPOSITORY, env=variables).returncode != 0:
                 raise SystemExit(f"`{' '.join(command)}` failed")
         self._is_built = True
@@ -31,14 +32,18 @@ class Build:
 
 
 def _separate(name: str, configuration: str, compiler_flags: str) -> Build:
-    options = f"-c {configuration} --scratch-path .build/{name} -debug-info-format none --disable-index-store".split()
+    options = f"-c {configuration} --scratch-path .build/{name} -debug-info-format none".split()
     options += [word for flag in compiler_flags.split() for word in ("-Xswiftc", flag)]
     return Build(options, REPOSITORY / ".build" / name / configuration)
 
 
 PLAIN = Build([], REPOSITORY / ".build/debug")
-DEBUG = _separate("tests", "debug", "-wmo -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo")
-"""Unoptimized like PLAIN, but built sooner: one compiler run per target, and nothing for debuggers and editors."""
+DEBUG = _separate(
+    "tests",
+    "debug",
+    "-wmo -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo -index-ignore-system-modules",
+)
+"""Unoptimized like PLAIN, but built sooner: one compiler run per target, and no debug information."""
 OPTIMIZED = _separate(
     "optimized",
     "release",
