@@ -1,15 +1,18 @@
-"""Runs `swift test`, and reduces its two lines per test to a progress count."""
+"""Runs `swift test`, and shows only its progress and its failures. The whole output is kept in a log."""
 
 import os
+import re
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from pathlib import Path
 
 from .builds import Build
 from .programs import REPOSITORY
 
 HANG_SECONDS = 3600
-STARTED, PASSED, SKIPPED = "◇", "✔", "➜"
+STARTED, PASSED, SKIPPED, FAILED = "◇", "✔", "➜", "✘"
+PROBLEM = re.compile(r"Fatal error|^(error|warning|timeout): |^\*\*\* ")
 
 
 def run(build: Build, tier: str, report: str, filters: Sequence[str]) -> bool:
@@ -17,18 +20,33 @@ def run(build: Build, tier: str, report: str, filters: Sequence[str]) -> bool:
     command = ["timeout", "--foreground", "--verbose", str(HANG_SECONDS), "swift", "test", *build.options, *filters]
     command += ["--skip-build", "--xunit-output", report]
     variables = os.environ | {"NO_COLOR": "1", "RAFTD_TEST_TIER": "extended" if filters else tier}
-    passed = 0
+    log = Path(report).with_suffix(".log")
     with subprocess.Popen(
         command, cwd=REPOSITORY, env=variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace"
     ) as tests:
-        for line in tests.stdout or ():
-            if line.startswith(f"{PASSED} Test") and "Test run with" not in line:
-                passed += 1
-                if passed % 200 == 0:
-                    print(f"{passed} Swift tests have passed", flush=True)
-            elif "Test run with" in line or not line.startswith((STARTED, PASSED, SKIPPED)):
-                print(line, end="", flush=True)
+        passed = show(tests.stdout or (), log)
+    if tests.returncode != 0:
+        print(f"The whole output, with the seeds of random tests, is in {log}")
     # SwiftPM reserves the name for XCTest's report.
     with suppress(FileNotFoundError):
         os.replace(report.removesuffix(".xml") + "-swift-testing.xml", report)
     return tests.returncode == 0 and passed > 0
+
+
+def show(lines: Iterable[str], log: Path) -> int:
+    """Returns the number of tests that passed. A line without a symbol continues the previous one."""
+    passed, is_shown = 0, False
+    with log.open("w", buffering=1) as file:
+        for line in lines:
+            file.write(line)
+            if line.startswith((STARTED, PASSED, SKIPPED)):
+                is_shown = False
+            elif line.startswith(FAILED) or PROBLEM.search(line):
+                is_shown = True
+            if is_shown or line.startswith(f"{PASSED} Test run with"):
+                print(line, end="", flush=True)
+            elif line.startswith(f"{PASSED} Test"):
+                passed += 1
+                if passed % 200 == 0:
+                    print(f"{passed} Swift tests have passed", flush=True)
+    return passed

@@ -12,6 +12,7 @@ from testbed.programs import REPOSITORY
 from testbed.summary import summarize
 from testbed.support.commands import output_of, run
 from testbed.support.waiting import eventually
+from testbed.swift_tests import show
 
 TESTS = """
 def test_good():
@@ -50,6 +51,14 @@ def test_a_swift_failure_names_its_filter(tmp_path):
     report = tmp_path / "quick-swift.xml"
     report.write_text('<a><testcase classname="RaftTests.Votes" name="twice()"><failure/></testcase></a>')
     assert summarize(report)[0].endswith(r"rerun: scripts/test --filter 'Votes/twice\(\)'")
+
+
+def test_only_the_failures_of_swift_tests_are_shown(tmp_path, capsys):
+    failure, crash = "✘ Test b() recorded an issue\n↳ seed 7\n", "a.swift:1: Fatal error: no\nThread 0\n"
+    output = f"◇ Test a() started.\nprinted by a\n{failure}✔ Test a() passed\n{crash}"
+    assert show(output.splitlines(keepends=True), tmp_path / "output") == 1
+    assert capsys.readouterr().out == failure + crash
+    assert (tmp_path / "output").read_text() == output
 
 
 def test_a_nightly_test_needs_a_job(tmp_path):

@@ -3,7 +3,7 @@
 
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Client, WriterLost } from "../../../clients/javascript/src/index.js";
+import { Client, WriterLost } from "../../../../clients/javascript/src/index.js";
 
 const [role, ...urls] = process.argv.slice(2);
 const session = new Client(...urls, { token: process.env.TOKEN }).session("reply");
