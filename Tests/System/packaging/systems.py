@@ -18,8 +18,9 @@ CONTAINED = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "time
 
 
 def build(kind: str, output: Path, *options: str) -> None:
-    script = REPOSITORY / "scripts/package"
-    subprocess.run([*LOW_PRIORITY, script, "--only", kind, "--output", output, *options], check=True)
+    """Builds the binaries that ship, even if RAFTD_BIN_DIR names others."""
+    script = ["env", "-u", "RAFTD_BIN_DIR", str(REPOSITORY / "scripts/package")]
+    subprocess.run([*LOW_PRIORITY, *script, "--only", kind, "--output", output, *options], check=True)
 
 
 def bootstrap(system: Path, suite: str, packages: Path, preparation: str, *options: str) -> None:

@@ -116,8 +116,8 @@ class Workload(Recorder):
                 entries = _single_page(read(f"/v1/sessions/{prefix}/entries?limit=1000"))
                 messages = {entry["data"].rstrip("."): entry["data"] for entry in entries}
                 assert len(messages) == len(entries)
-                order = [write.name for write in self.acknowledged if write.name in messages]
-                assert [name for name in messages if name in order] == order
+                order = [write.name for write in self.acknowledged if write.name.startswith(f"{prefix}-entry-")]
+                assert [name for name in messages if name in order] == order, set(order) - messages.keys()
                 found |= messages
             lost = self.lost(lambda name: hash(read(f"/v1/heaps/{name}").body if "heap" in name else found.get(name)))
         assert lost == []

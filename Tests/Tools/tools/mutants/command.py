@@ -5,6 +5,7 @@ Exit status 1 if one survives, or its patch does not apply or build. Goes on whe
 """
 
 import argparse
+import fcntl
 import subprocess
 import time
 from pathlib import Path
@@ -63,7 +64,11 @@ def check(mutants: list[Mutant]) -> int:
 def try_out(commit: str, mutants: list[Mutant], work: Path, state_path: Path) -> int:
     began = time.monotonic()
     subprocess.run([REPOSITORY / "scripts" / "setup"], check=True)
-    results = Trial(commit, mutants, Workshop(work), State.load(state_path), state_path).run()
+    work.mkdir(parents=True, exist_ok=True)
+    with open(work / "lock", "w") as lock:
+        # Concurrent runs would patch the same copy.
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        results = Trial(commit, mutants, Workshop(work), State.load(state_path), state_path).run()
     width = max(len(mutant.name) for mutant in mutants)
     print()
     for mutant, result in zip(mutants, results, strict=True):
