@@ -34,7 +34,7 @@ TOOL_JOBS = {
     "fuzz": ("prove/fuzz --all --seconds 600", "prove/fuzz --all --seconds 2", None),
     "sanitizers": ("check address thread", "check --short address thread", None),
     "coverage": ("prove/sim-coverage", "prove/sim-coverage --runs 20", None),
-    "instructions": ("measure/instructions", None, None),
+    "instructions": ("measure/instructions --build tests", None, OPTIMIZED),
     "crash-points": ("prove/crash-points", "prove/crash-points --every 10", OPTIMIZED),
     "seeds": ("prove/sim --runs 1000", "prove/sim --seed 31 --runs 100", OPTIMIZED),
     "month": ("prove/month", "prove/month --minutes 0 --seed 1", OPTIMIZED),

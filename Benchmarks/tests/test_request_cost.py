@@ -24,8 +24,9 @@ def request(line, body=""):
 
 
 PUT = request("PUT /v1/kv/key", VALUE)
-APPEND = request("POST /v1/sessions/log", json.dumps({"append": [{"data": VALUE}]}))
-ENTRIES = "GET /v1/sessions/log/entries?fields=index,id,data,timestamp"
+# The simulator models the logs under chat/.
+APPEND = request("POST /v1/sessions/chat%2Flog", json.dumps({"append": [{"data": VALUE}]}))
+ENTRIES = "GET /v1/sessions/chat%2Flog/entries?fields=index,id,data,timestamp"
 BATCHES = {
     "put": [PUT],
     "linearizable read": [request("GET /v1/kv/key")],

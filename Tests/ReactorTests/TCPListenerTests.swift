@@ -37,7 +37,8 @@ extension ReactorTests {
             #expect(accepted == 1)
         }
 
-        @Test func aListenerThatRefusesNewConnectionsCompletesAHandshakeThatHasBegun() throws {
+        @Test(.enabled(if: geteuid() == 0, "some kernels let only root attach a filter to a TCP socket"))
+        func aListenerThatRefusesNewConnectionsCompletesAHandshakeThatHasBegun() throws {
             var events: [String] = []
             try onLoop { loop in
                 var listener: TCPListener?

@@ -7,7 +7,7 @@ import Testing
         .deletingLastPathComponent().appending(path: "Scripts")
 
     private static func names() throws -> [String] {
-        try FileManager.default.contentsOfDirectory(atPath: folder.path()).filter { $0.hasSuffix(".txt") }.sorted()
+        try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".txt") }.sorted()
     }
 
     @Test func thereAreScripts() throws {

@@ -120,9 +120,11 @@ import Testing
         let path = folder.at("cluster-n1")
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         let user = geteuid()
+        // The parent is checked first, and may belong to root.
+        let rejected = user == 0 ? path : folder.path
         #expect(
             throws: StartFailure(
-                "\(path) belongs to user \(user), but raftd runs as 4711: run it as that user, or choose another --data-dir",
+                "\(rejected) belongs to user \(user), but raftd runs as 4711: run it as that user, or choose another --data-dir",
                 status: .failure)
         ) { try DataFolder(making: path, as: 4711) }
     }

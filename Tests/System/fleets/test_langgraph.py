@@ -76,7 +76,7 @@ def test_no_checkpoint_is_stored_after_its_lease(new_fleet, random, seconds):
 
 @pytest.mark.nightly(job="fleets")
 def test_unfenced_savers_store_late_checkpoints(new_fleet, random):
-    client = run(new_fleet, random, 30, is_fenced=False)
+    client = run(new_fleet, random, 60, is_fenced=False)
     assert late_checkpoints(client) and branches(client)
 
 

@@ -1,9 +1,10 @@
 """The builds that tests run on (docs/decisions/0032-build-time.md)."""
 
 import os
-import subprocess
+import sys
 from dataclasses import dataclass
 from pathlib import Path
+from subprocess import PIPE, STDOUT, Popen
 
 from .programs import REPOSITORY
 
@@ -21,7 +22,11 @@ class Build:
         variables = {name: text for name, text in os.environ.items() if not name.startswith(("PYTEST_", "RAFTD_"))}
         tests = ["--build-tests"] if with_tests else []
         for command in (["scripts/setup"], ["swift", "build", *self.options, *tests]):
-            if subprocess.run(command, cwd=REPOSITORY, env=variables).returncode != 0:
+            with Popen(command, cwd=REPOSITORY, env=variables, stdout=PIPE, stderr=STDOUT, errors="replace") as build:
+                for line in build.stdout or ():
+                    if not line.startswith("remark: Incremental compilation has been disabled"):
+                        print(line, end="", file=sys.stderr)
+            if build.returncode != 0:
                 raise SystemExit(f"`{' '.join(command)}` failed")
         self._is_built = True
         return self.folder

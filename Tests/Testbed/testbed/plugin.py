@@ -58,7 +58,9 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 def pytest_runtest_setup(item: pytest.Item) -> None:
     item.user_properties.append(("rerun", _rerun_command(item)))
     if _has_marker(item, "root") and os.geteuid() != 0:
-        pytest.skip("needs root, to mount a file system or create a namespace")
+        # A nightly job that ran nothing must not pass.
+        end = pytest.fail if _has_marker(item, "nightly") else pytest.skip
+        end("needs root, to mount a file system or create a namespace")
     os.environ["RAFTD_SEGMENT_SIZE"] = SEGMENT_SIZE
     if _has_marker(item, "default_segments", "nightly"):
         del os.environ["RAFTD_SEGMENT_SIZE"]

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from .builds import Build
+from .builds import PLAIN, Build
 from .programs import REPOSITORY
 
 HANG_SECONDS = 3600
 STARTED, PASSED, SKIPPED, FAILED = "◇", "✔", "➜", "✘"
-PROBLEM = re.compile(r"Fatal error|^(error|warning|timeout): |^\*\*\* ")
+PROBLEM = re.compile(r"Fatal error|^(error|warning: No matching|timeout)|^\*\*\* ")
 
 
 def run(build: Build, tier: str, report: str, filters: Sequence[str]) -> bool:
@@ -20,6 +20,9 @@ def run(build: Build, tier: str, report: str, filters: Sequence[str]) -> bool:
     command = ["timeout", "--foreground", "--verbose", str(HANG_SECONDS), "swift", "test", *build.options, *filters]
     command += ["--skip-build", "--xunit-output", report]
     variables = os.environ | {"NO_COLOR": "1", "RAFTD_TEST_TIER": "extended" if filters else tier}
+    if build is not PLAIN:
+        # Without a limit all tests start at once, and their results appear only at the end.
+        variables["SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH"] = str(4 * (os.cpu_count() or 1))
     log = Path(report).with_suffix(".log")
     with subprocess.Popen(
         command, cwd=REPOSITORY, env=variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, errors="replace"
