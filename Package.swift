@@ -1,7 +1,7 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// Decisions 0006 and 0032 in docs/decisions have the measurement behind each unsafe flag.
+// Decisions 0006 and 0032 in docs/decisions have the measurement behind each unsafe flag and environment variable.
 
 let common: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
@@ -187,6 +187,16 @@ extension Target {
         .testTarget(
             name: name, dependencies: dependencies + ["Tiers"], path: path, exclude: exclude, swiftSettings: common)
     }
+}
+
+// These targets wait until a core is idle, instead of delaying the longest chain of targets. The binaries then link
+// code that they do not use, so `scripts/build` asks for this only when it has no options.
+if Context.environment["RAFTD_BUILD_ORDER"] != nil {
+    let waiting: [String: [Target.Dependency]] = [
+        "HTTP": ["Raft", "Etcd"], "TLS": ["HTTP"], "HTTP2": ["HTTP"], "Replay": ["EtcdAPI", "MCP"],
+        "EtcdImport": ["EtcdAPI", "MCP"],
+    ]
+    for target in package.targets { target.dependencies += waiting[target.name] ?? [] }
 }
 
 // SwiftPM builds one product or everything. RAFTD_TARGETS="raftd raftctl" keeps these targets and their dependencies.
