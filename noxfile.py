@@ -4,6 +4,7 @@ import re
 import shutil
 import sys
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
@@ -51,11 +52,11 @@ TOOL_JOBS = {
 
 
 def add(tier: str, part: str, run: Callable[[nox.Session], object]) -> None:
-    nox.session(name=f"{tier}-{part}", tags=[tier], default=tier == "quick")(lambda session: run(session))
+    nox.session(name=f"{tier}-{part}", tags=[tier], default=False)(lambda session: run(session))
 
 
-def report(session: nox.Session) -> str:
-    return f".build/test-logs/{session.name}.xml"
+def report(name: str) -> str:
+    return f".build/test-logs/{name}.xml"
 
 
 def binaries(build: Build | None) -> dict[str, str]:
@@ -67,21 +68,36 @@ def files_with(text: str) -> list[str]:
     return sorted(str(path) for path, source in TESTS.items() if text in source)
 
 
-def pytest(session: nox.Session, build: Build | None, *arguments: str) -> None:
-    command = [sys.executable, "-Pm", "pytest", f"--junit-xml={report(session)}", *arguments]
+def pytest(session: nox.Session, build: Build | None, *arguments: str, name: str = "") -> None:
+    command = [sys.executable, "-Pm", "pytest", f"--junit-xml={report(name or session.name)}", *arguments]
     session.run(*command, env=binaries(build), log=False)
 
 
 def swift(build: Build, tier: str, session: nox.Session) -> None:
     build.make(with_tests=True)
-    if not swift_tests.run(build, tier, report(session), session.posargs):
+    built_swift(build, tier, session)
+
+
+def built_swift(build: Build, tier: str, session: nox.Session) -> None:
+    if not swift_tests.run(build, tier, report(f"{tier}-swift"), session.posargs):
         session.error("Swift tests failed")
 
 
-def smoke(build: Build, session: nox.Session) -> None:
+def smoke(build: Build, tier: str, session: nox.Session) -> None:
     folder = memory_backed_folder()
-    pytest(session, build, "-q", "-n6", "-m", "smoke", f"--basetemp={folder}", *files_with("mark.smoke"))
+    arguments = ["-q", "-n6", "-m", "smoke", f"--basetemp={folder}", *files_with("mark.smoke")]
+    pytest(session, build, *arguments, name=f"{tier}-smoke")
     shutil.rmtree(folder)
+
+
+@nox.session
+def quick(session: nox.Session) -> None:
+    """Both parts of the quick tier at once, since most Swift tests share the main thread."""
+    DEBUG.make(with_tests=True)
+    with ThreadPoolExecutor() as pool:
+        swift_part = pool.submit(built_swift, DEBUG, "quick", session)
+        smoke(DEBUG, "quick", session)
+        swift_part.result()
 
 
 def suite(tier: str, part: str, session: nox.Session) -> None:
@@ -99,7 +115,7 @@ def tool(command: str, build: Build | None, session: nox.Session) -> None:
 
 for tier, unoptimized in [("quick", DEBUG), ("plain", PLAIN)]:
     add(tier, "swift", partial(swift, unoptimized, tier))
-    add(tier, "smoke", partial(smoke, unoptimized))
+    add(tier, "smoke", partial(smoke, unoptimized, tier))
 for tier in MARKERS:
     add(tier, "build", lambda _: OPTIMIZED.make(with_tests=True))
     add(tier, "swift", partial(swift, OPTIMIZED, tier))
