@@ -310,13 +310,18 @@ import Testing
         open(world, "2025-11-25")
         change(world, .subscribe(Self.id, uri: Array("heap:///h".utf8)))
         let first = world.get("/mcp", [Self.stream, Self.session()])
-        var second: Reply?
-        world.when({ first.isWhole }) { [self] in
-            tag(world, "h")
-            let last = eventIDs(first.body).last ?? ""
-            second = world.get("/mcp", [Self.stream, Self.session(), HTTPHeader("Last-Event-ID", last)])
+        var (current, last) = (first, String?.none)
+        // On a busy machine, a stream may reach its lifetime before its first event.
+        func resume(until isDone: () -> Bool) -> Bool {
+            guard current.isWhole else { return false }
+            last = eventIDs(current.body).last ?? last
+            if isDone() { return true }
+            let position = last.map { [HTTPHeader("Last-Event-ID", $0)] } ?? []
+            current = world.get("/mcp", [Self.stream, Self.session()] + position)
+            return false
         }
-        world.when({ second.map { changes($0).count } == 1 }) {}
+        world.when({ resume { last != nil } }) { [self] in tag(world, "h") }
+        world.when({ resume { changes(current).count == 1 } }) {}
         try world.run()
         #expect(first.text.hasSuffix("retry: 100\n\n"))
     }
