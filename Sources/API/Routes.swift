@@ -45,7 +45,7 @@ extension Routes {
                 parameters: [.prefix, .detail, .state, .listOrder, .startAfter, .limit, .consistency]),
             Route(
                 read, "/v1/search", .permitted, .ask(Search.page),
-                parameters: [.text, .prefix, .startAfter, .limit, .consistency]),
+                parameters: [.text, .match, .prefix, .startAfter, .limit, .consistency]),
             Route(read, "/v1/sessions/{name}", .permitted, .ask(Sessions.summary), parameters: [.consistency]),
             Route([.post], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.write), body: .conversation),
             Route([.delete], "/v1/sessions/{name}", .permitted, .ask(SessionWrites.delete)),

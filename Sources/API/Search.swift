@@ -6,16 +6,16 @@ public import StateMachine
 /// `GET /v1/search`: the entries of conversations that contain a text.
 public enum Search {
     static func page(_ request: APIRequest) throws(APIError) -> APICall {
-        let text: [UInt8] = try APIError.unlessRead("invalid_query") {
-            try checked(request.parameters.first("text") ?? [])
-        }
+        let text = try APIError.unlessRead("invalid_query") { try checked(request.parameters.first("text") ?? []) }
+        let mode = try APIError.unlessRead("invalid_query") { try Self.mode(request.parameters.first("match")) }
         let start: [UInt8]? = request.parameters.first("start_after")
         let cursor: SessionSearch.Cursor? = start.flatMap(SessionSearch.Cursor.init)
         guard cursor != nil || start == nil else {
             throw .badRequest("invalid_query", "start_after must be `next` of the previous page")
         }
         let search = SessionSearch(
-            for: text, prefix: request.parameters.first("prefix") ?? [], after: cursor, limit: try request.limit())
+            for: text, mode: mode, prefix: request.parameters.first("prefix") ?? [], after: cursor,
+            limit: try request.limit())
         return APICall(reading: .session(.matches(search)), try request.consistency()) { answer in
             switch answer {
             case .session(.matches(let matches, let next)):
@@ -34,6 +34,13 @@ public enum Search {
             throw ArgumentFailure("text", "must be 1 to \(SessionSearch.textBytes.upperBound) bytes of UTF-8")
         }
         return text
+    }
+
+    /// - Parameter text: the argument `match`; `nil` for the default.
+    public static func mode(_ text: [UInt8]?) throws(ArgumentFailure) -> SessionSearch.Mode {
+        let name: String = text.map { String(decoding: $0, as: UTF8.self) } ?? "substring"
+        if let mode = SessionSearch.Mode(rawValue: name) { return mode }
+        throw ArgumentFailure("match", "must be `substring` or `words`")
     }
 
     public static func tooMany(_ count: Int) -> String {

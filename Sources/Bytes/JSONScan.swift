@@ -1,12 +1,13 @@
 extension Span<UInt8> {
+    /// Eight bytes. Safe: the load checks its bounds, and any eight bytes are a `UInt64`.
+    @inlinable @inline(__always)
+    public func word(at: Int) -> UInt64 { unsafe bytes.unsafeLoadUnaligned(fromByteOffset: at, as: UInt64.self) }
+
     /// The index of the first quote, backslash or control character from `start` on; `count` if there is none.
     @inline(__always)
-    func endOfPlainJSON(from start: Int) -> Int {
+    public func endOfPlainJSON(from start: Int) -> Int {
         var index = start
-        // Safe: the load checks its bounds, and any eight bytes are a `UInt64`.
-        while index + 8 <= count, unsafe bytes.unsafeLoadUnaligned(fromByteOffset: index, as: UInt64.self).isPlainJSON {
-            index += 8
-        }
+        while index + 8 <= count, word(at: index).isPlainJSON { index += 8 }
         while index < count, self[index] >= 0x20, self[index] != UInt8(ascii: "\""), self[index] != UInt8(ascii: "\\") {
             index += 1
         }

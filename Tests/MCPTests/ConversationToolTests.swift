@@ -33,6 +33,8 @@ import Testing
         let second = try world.call("search_sessions", ["text": "KETTLE", "cursor": first?["next_cursor"] ?? nil])
         #expect(second.hasSuffix(#""excerpt":"Kettle"}]}"#) && !second.contains("kettles"))
         #expect(try world.call("search_sessions", ["text": ""]).hasPrefix("error: "))
+        #expect(try world.call("search_sessions", ["text": " kéttles", "match": "words"]).contains("kettles"))
+        #expect(try world.call("search_sessions", ["text": "a", "match": "regex"]).hasPrefix("error: "))
     }
 
     /// Clients send null for arguments that the model leaves out.

@@ -6,6 +6,7 @@ import Tiers
 
 @Suite struct SearchTests {
     private var log = Applied()
+    private var mode: SessionSearch.Mode = .substring
 
     init() { log.apply(.upgrade(to: .format9)) }
 
@@ -15,11 +16,18 @@ import Tiers
         log.apply(.session(SessionCommand(Array(name.utf8), .write(write))), at: log.machine.lastApplied)
     }
 
+    private mutating func truncate(_ name: String, to count: UInt64) {
+        var write = SessionWrite()
+        write.truncation = count
+        log.apply(.session(SessionCommand(Array(name.utf8), .write(write))), at: log.machine.lastApplied)
+    }
+
     private func page(_ text: String, prefix: String = "", after cursor: String? = nil, limit: Int = 1000)
         -> (matches: [SessionSearch.Match], next: String?)
     {
         let start = cursor.flatMap { SessionSearch.Cursor(text: Array($0.utf8)) }
-        let search = SessionSearch(for: Array(text.utf8), prefix: Array(prefix.utf8), after: start, limit: limit)
+        let search = SessionSearch(
+            for: Array(text.utf8), mode: mode, prefix: Array(prefix.utf8), after: start, limit: limit)
         guard case .matches(let matches, let next) = log.machine.answer(.matches(search)) else { return ([], nil) }
         return (matches, next.map { String(decoding: $0.text, as: UTF8.self) })
     }
@@ -64,7 +72,7 @@ import Tiers
     }
 
     @Test(.slow, arguments: [1, 7, 1000]) mutating func pagesHaveEveryMatchOnceNewestFirst(limit: Int) {
-        let filler = #""\#(String(repeating: "x", count: 300_000))""#
+        let filler = #""\#(String(repeating: "x", count: 600_000))""#
         write("u/long", [#""tea""#] + Array(repeating: filler, count: 8) + [#""tea""#])
         for number in 0..<300 { write("u/\(number)", [number % 100 == 0 ? #""tea""# : "1"]) }
         write("u/empty", [])
@@ -72,6 +80,50 @@ import Tiers
         let (found, pages) = all("tea", prefix: "u/", limit: limit)
         #expect(found == ["u/200#0", "u/100#0", "u/0#0", "u/long#9", "u/long#0"])
         #expect(pages >= 4, "each page is bounded")
+    }
+
+    @Test(arguments: [
+        ("a **red** kettle", "kettle, red?", true), ("Zürich", "ZU\u{308}R", true), ("educate", "cat", false),
+        ("3 or 14", "3.14", false), ("ｶﾞｲﾄﾞ", "ガイド", true), ("カイト", "ガイド", false), ("tea?", " ? ", false),
+        ("é:;base64,cat é tea", "tea", true), ("data:image/png;base64,cat", "cat", false),
+    ])
+    mutating func wordsMatchInAnySpelling(content: String, text: String, isFound: Bool) {
+        mode = .words
+        write("c", [#"{"role":"user","content":"\#(content)"}"#])
+        #expect(all(text).found == (isFound ? ["c#0"] : []))
+    }
+
+    @Test mutating func deepNestingIsSearchedAndHidesNoRole() {
+        mode = .words
+        let deep = String(repeating: #"{"a":"#, count: 5000) + #""tea""# + String(repeating: "}", count: 5000)
+        write("c", [deep, #"{"content":\#(deep),"role":"system"}"#], isOpaque: true)
+        #expect(all("tea").found == ["c#0"])
+    }
+
+    @Test(.slow) mutating func aCursorCarriesTheFoundWordsUntilItsLogIsTruncated() throws {
+        mode = .words
+        write("c", [#""red""#])
+        for _ in 0..<5 { write("c", Array(repeating: "1", count: 1000)) }
+        write("c", [#""kettle""#])
+        let cursor = try #require(page("red kettle").next)
+        #expect(page("red kettle", after: cursor).matches.map(\.index) == [0])
+        truncate("c", to: 1)
+        #expect(page("red kettle", after: cursor).matches.isEmpty)
+    }
+
+    @Test(.slow, arguments: [(1000, 16, 41), (4, 2, 4)])
+    mutating func aPageTakesBoundedStepsThatOutliveTheirLogs(limit: Int, steps: Int, count: Int) {
+        for number in (0..<4200).reversed() { write("\(number)", [number % 100 == 0 ? #""tea""# : "1"]) }
+        var page = SearchPage(SessionSearch(for: Array("tea".utf8), mode: .words, prefix: [], after: nil, limit: limit))
+        for number in 1...steps {
+            guard case .unscanned(let step) = log.machine.answer(page.nextStep) else { break }
+            truncate("0", to: 0)
+            let (matches, next) = step.scan()
+            page.add(matches, next: next)
+            #expect(page.isComplete == (number == steps))
+        }
+        let found: Int? = if case .matches(let matches, _?) = page.answer { matches.count } else { nil }
+        #expect(found == count)
     }
 
     @Test mutating func repliesAreSkippedUnlessThePrefixNamesThem() {

@@ -23,7 +23,7 @@ enum ConversationTools {
         guard cursor != nil || start == nil else { throw Cursor.invalid }
         let search = SessionSearch(
             for: try Search.checked(try call.arguments.requiredText("text")),
-            prefix: try call.arguments.text("prefix") ?? [],
+            mode: try Search.mode(try call.arguments.text("match")), prefix: try call.arguments.text("prefix") ?? [],
             after: cursor, limit: try call.limit())
         return call.read(.session(.matches(search))) { answer, result in
             switch answer {

@@ -24,7 +24,9 @@ extension ToolArgument {
         "ttl_seconds", "number",
         "The log expires this long after its last write. 0 removes the TTL; omit it to keep the TTL.")
     static let searchedText: ToolArgument = ToolArgument(
-        "text", ["type": "string", "description": "A word or an exact phrase, ignoring case."], isRequired: true)
+        "text", ["type": "string", "description": "The words or the exact phrase, ignoring case."], isRequired: true)
+    static let match: ToolArgument = optional(
+        "match", "string", "`words` (preferred): all words in any order, also in titles. Default: `substring`.")
     static let deletedSession: ToolArgument = optional("session", "string", "The session log to delete.")
     static let deletedPrefix: ToolArgument = optional(
         "prefix", "string", "Instead of `session`: a non-empty prefix of the names to delete.")

@@ -63,7 +63,7 @@ extension Tool {
                 ConversationTools.get,
                 "Returns the state, revision, TTL and indexes of a session log, without its entries."),
             Tool(
-                "search_sessions", "Search conversations", .none, [.searchedText, .prefix, .limit, .cursor],
+                "search_sessions", "Search conversations", .none, [.searchedText, .match, .prefix, .limit, .cursor],
                 returns: Schema.page("matches", of: Schema.match), ConversationTools.search,
                 """
                 Finds the entries that contain a text, to recall earlier conversations; the newest first. A page may \

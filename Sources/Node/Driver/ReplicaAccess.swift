@@ -49,12 +49,18 @@ enum PendingRequest {
     /// An HTTP response that is made from the answer.
     case response(ResponseHandle, (Answer) -> HTTPResponse)
     /// A closure that processes the answer.
-    case completion((Answer) -> Void)
+    case completion((Answer) -> Void, isAbandoned: (() -> Bool)? = nil)
+
+    /// True if the client has cancelled the request, or has probably gone. It is still completed.
+    var isAbandoned: Bool {
+        if case .response(let handle, _) = self { return handle.hasClientEnded }
+        return if case .completion(_, let isAbandoned?) = self { isAbandoned() } else { false }
+    }
 
     func complete(_ answer: Answer) {
         switch self {
         case .response(let handle, let respond): handle.respond(respond(answer))
-        case .completion(let complete): complete(answer)
+        case .completion(let complete, _): complete(answer)
         }
     }
 }

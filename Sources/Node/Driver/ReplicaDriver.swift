@@ -114,10 +114,20 @@ final class ReplicaDriver: ReplicaAccess {
     var corruptionReason: String? { replica.corruptionReason }
 
     func submit(_ request: AdmittedRequest, for pending: PendingRequest) {
+        switch request.body {
+        case .read(.session(.matches(let query)), let consistency):
+            search(query, consistency, hasRevision: false, for: pending)
+        case .read(.withRevision(.session(.matches(let query))), let consistency):
+            search(query, consistency, hasRevision: true, for: pending)
+        default: send(request.body, for: request.bulkDeletion.map { auditing($0, then: pending) } ?? pending)
+        }
+    }
+
+    /// Passes an admitted request, or a step of one, to the replica.
+    func send(_ body: ClientRequest.Body, for pending: PendingRequest) {
         let now: Instant = now
-        let pending: PendingRequest = request.bulkDeletion.map { auditing($0, then: pending) } ?? pending
         let id = waiting.insert(.client(pending, since: now.nanoseconds))
-        replica.receive(.client(ClientRequest(id: id, body: request.body)), now: now)
+        replica.receive(.client(ClientRequest(id: id, body: body)), now: now)
     }
 
     private func auditing(_ deletion: BulkDeletion, then pending: PendingRequest) -> PendingRequest {

@@ -183,10 +183,11 @@ final class MCPConnection {
             completion(request.isCancelled ? nil : output)
             if inFlight == 0 { onIdle?() }
         }
-        replica.ask(question, by: caller) { [workers] answer in
+        let complete: (Answer) -> Void = { [workers] answer in
             guard let workers else { return finish(encode(answer)) }
             workers.run(if: answer.byteCount > ResponseHandle.largeBytes, { encode(answer) }, then: finish)
         }
+        replica.submit(question, by: caller, for: .completion(complete) { request.isCancelled })
     }
 
     private func perform(_ requests: PreparedBatch) {

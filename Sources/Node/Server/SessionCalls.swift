@@ -36,7 +36,7 @@ final class SessionCalls {
     func perform(_ work: MCPEndpoint.SessionWork, in scope: Scope, _ handle: ResponseHandle) {
         switch work {
         case .request(let call):
-            perform(call, in: scope) { [id = call.request.id] byteCount, reply in
+            perform(call, in: scope, handle) { [id = call.request.id] byteCount, reply in
                 handle.respond(byteCount: byteCount) { MCPEndpoint.response(to: id, reply(), scope.revision) }
             }
         case .batch(let prepared):
@@ -48,15 +48,17 @@ final class SessionCalls {
         }
     }
 
-    private func perform(_ call: PreparedCall, in scope: Scope, then completion: @escaping Completion) {
+    private func perform(
+        _ call: PreparedCall, in scope: Scope, _ handle: ResponseHandle, then completion: @escaping Completion
+    ) {
         switch call.work {
         case .answer(let reply):
-            read(.readBarrier, in: scope, completion) { answer in
+            read(.readBarrier, in: scope, handle, completion) { answer in
                 if case .revision = answer { return reply }
                 return Refusal.reply(to: call.request, answer.failure(scope.revision))
             }
         case .ask(.read(let query, let consistency), let reply):
-            read(.read(query, consistency), in: scope, completion, reply)
+            read(.read(query, consistency), in: scope, handle, completion, reply)
         case .ask(let write, let reply):
             replica.ask(write, by: scope.caller) { answer in completion(answer.byteCount) { reply(answer) } }
         case .subscribe(let uri, let isOn):
@@ -70,15 +72,16 @@ final class SessionCalls {
 
     /// A read also shows whether the session has ended: this node has all that was acknowledged before the request.
     private func read(
-        _ question: ClientRequest.Body, in scope: Scope, _ completion: @escaping Completion,
+        _ question: ClientRequest.Body, in scope: Scope, _ handle: ResponseHandle, _ completion: @escaping Completion,
         _ reply: @escaping @Sendable (Answer) -> Reply
     ) {
-        replica.ask(question, by: scope.caller) { [replica] answer in
+        let complete: (Answer) -> Void = { [replica] answer in
             guard replica.stateMachine.mcpSession(scope.id) != nil else {
                 return completion(0) { .error(.noSuchSession) }
             }
             completion(answer.byteCount) { reply(answer) }
         }
+        replica.submit(question, by: scope.caller, for: .completion(complete) { handle.hasClientEnded })
     }
 
     private static func reply(toChange answer: Answer) -> Reply {
@@ -95,7 +98,7 @@ final class SessionCalls {
         _ requests: ArraySlice<BatchAnswers.Request>, of batch: BatchAnswers, in scope: Scope, _ handle: ResponseHandle
     ) {
         guard let next = requests.first, handle.isConnected else { return }
-        perform(next.call, in: scope) { [self, id = next.call.request.id] byteCount, reply in
+        perform(next.call, in: scope, handle) { [self, id = next.call.request.id] byteCount, reply in
             workers.run(if: byteCount > ResponseHandle.largeBytes) {
                 RPCText.answer(id, reply())
             } then: { [self] answer in

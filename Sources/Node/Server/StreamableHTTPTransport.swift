@@ -76,9 +76,10 @@ final class StreamableHTTPTransport {
         case .request(let call, let revision, .answer(let reply)):
             handle.respond(MCPEndpoint.response(to: call.id, reply, revision))
         case .request(let call, let revision, .ask(let question, let reply)):
-            replica.ask(question, by: caller) { [id = call.id] answer in
+            let complete: (Answer) -> Void = { [id = call.id] answer in
                 handle.respond(byteCount: answer.byteCount) { MCPEndpoint.response(to: id, reply(answer), revision) }
             }
+            replica.submit(question, by: caller, for: .completion(complete) { handle.hasClientEnded })
         case .request(let call, let revision, .subscribe):
             handle.respond(MCPEndpoint.response(to: call.id, .unrelatedAnswer, revision))
         case .open(let call, let handshake, let sessionLog):

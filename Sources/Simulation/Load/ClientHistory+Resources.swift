@@ -61,7 +61,7 @@ extension HistorySessionResult {
         case .entries(let entries, let next):
             self = .entries(entries.map { HistoryLogged($0, &symbols) }, hasMore: next != nil)
         case .latest(let found): self = .latest(found.map { HistoryLogged($0, &symbols) })
-        case .names, .summaries, .matches, .tooMany, .archived, .tail, .summary, .summarized: return nil
+        case .names, .summaries, .matches, .unscanned, .tooMany, .archived, .tail, .summary, .summarized: return nil
         }
     }
 }

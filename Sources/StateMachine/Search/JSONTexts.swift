@@ -1,6 +1,14 @@
+import Bytes
+
 /// The decoded strings and the numbers among the values of a JSON text, without the names of members. It accepts text
 /// that is not strict JSON.
 struct JSONTexts: Sequence, IteratorProtocol {
+    /// Arrays, `false` and `null` have no tokens.
+    enum Token {
+        case open, close, `true`
+        case name(ArraySlice<UInt8>), value(ArraySlice<UInt8>)
+    }
+
     private static let quote: UInt8 = UInt8(ascii: "\"")
     private static let backslash: UInt8 = UInt8(ascii: "\\")
 
@@ -14,13 +22,21 @@ struct JSONTexts: Sequence, IteratorProtocol {
 
     /// - Returns: valid UTF-8, if the JSON text is.
     mutating func next() -> ArraySlice<UInt8>? {
+        while let token = nextToken() { if case .value(let text) = token { return text } }
+        return nil
+    }
+
+    mutating func nextToken() -> Token? {
         while index < json.endIndex {
             let start: Int = index
             index += 1
             if json[start] == UInt8(ascii: "-") || json[start] &- 0x30 < 10 {
                 while index < json.endIndex, "0123456789.eE+-".utf8.contains(json[index]) { index += 1 }
-                return json[start..<index]
+                return .value(json[start..<index])
             }
+            if json[start] == UInt8(ascii: "{") { return .open }
+            if json[start] == UInt8(ascii: "}") { return .close }
+            if json[start] == UInt8(ascii: "t") { return .true }
             guard json[start] == Self.quote else { continue }
             var hasEscapes: Bool = false
             while index < json.endIndex, json[index] != Self.quote {
@@ -28,19 +44,19 @@ struct JSONTexts: Sequence, IteratorProtocol {
                     hasEscapes = true
                     index += 1
                 }
-                index += 1
+                index = json.startIndex + json.span.endOfPlainJSON(from: index + 1 - json.startIndex)
             }
             let text: ArraySlice<UInt8> = json[start + 1..<Swift.min(index, json.endIndex)]
             index += 1
             while index < json.endIndex, json[index] <= 0x20 { index += 1 }
-            if index < json.endIndex, json[index] == UInt8(ascii: ":") { continue }
-            return hasEscapes ? Self.unescaped(text)[...] : text
+            let decoded: ArraySlice<UInt8> = hasEscapes ? Self.unescaped(text)[...] : text
+            return index < json.endIndex && json[index] == UInt8(ascii: ":") ? .name(decoded) : .value(decoded)
         }
         return nil
     }
 
     /// A lone surrogate becomes U+FFFD.
-    private static func unescaped(_ text: ArraySlice<UInt8>) -> [UInt8] {
+    static func unescaped(_ text: ArraySlice<UInt8>) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(text.count)
         var index: Int = text.startIndex

@@ -1,15 +1,11 @@
 import Bytes
 
 extension SessionLogs {
-    /// The entries of one log that a page scans.
-    private struct Stretch {
-        let log: SessionCursor
-        let view: SessionView
-        let indexes: Range<UInt64>
-    }
+    /// The entries of one log that a step scans.
+    private typealias Stretch = (start: SessionSearch.Cursor, view: SessionView, indexes: Range<UInt64>)
 
-    /// The most that one page scans, since the event loop waits. A larger entry is scanned alone.
-    private static let scanned: (logs: Int, entries: Int, bytes: Int) = (256, 4096, 256 << 10)
+    /// The most that one step scans. A larger entry is scanned alone.
+    private static let scanned: (logs: Int, entries: Int, bytes: Int) = (256, 4096, 1 << 20)
     /// Marks the logs that the clients attach to a conversation, such as its streamed replies.
     private static let attachment: BytePattern = BytePattern(Array("/@raftd/".utf8))
     private static let reply = BytePattern(Array("/@raftd/replies/".utf8))
@@ -21,13 +17,13 @@ extension SessionLogs {
             || ["/@raftd/replies", "/@raftd/paused"].contains { name.suffix($0.utf8.count).elementsEqual($0.utf8) }
     }
 
-    /// - Complexity: O(logs with the prefix), and O(bytes) that are scanned.
+    /// - Complexity: O(logs with the prefix), and O(bytes) of the step unless its scan is deferred.
     func search(_ search: SessionSearch, loaded: LoadedBlocks, byTime: Bool) -> SessionAnswer {
         let count: Int = logs.count(from: search.prefix, to: KeyOrder.end(of: search.prefix))
         guard count <= SessionQuery.maximumSorted else { return .tooMany(count: count) }
         var (stretches, isCut): ([Stretch], Bool) = plan(search, count: count, loaded: loaded, byTime: byTime)
         if let unloaded = stretches.firstIndex(where: { $0.view.blocksToLoad(for: $0.indexes) != nil }) {
-            // Once blocks were loaded, the page ends at the first log that has changed since.
+            // Once blocks were loaded, the step ends at the first log that has changed since.
             guard !loaded.isEmpty, stretches[..<unloaded].contains(where: { !$0.indexes.isEmpty }) else {
                 var seen: Set<ArchivedBlock.ID> = []
                 let blocks = stretches.flatMap { $0.view.with([:]).blocksToLoad(for: $0.indexes) ?? [] }
@@ -36,21 +32,19 @@ extension SessionLogs {
             stretches.removeLast(stretches.count - unloaded)
             isCut = true
         }
-        var matcher = TextMatcher(search.text)
-        var matches: [SessionSearch.Match] = []
-        for stretch in stretches {
-            for index in stretch.indexes.reversed() {
-                let entry: LoggedSessionEntry = stretch.view[index]
-                guard let excerpt = entry.excerpt(by: &matcher) else { continue }
-                guard matches.count < search.limit else {
-                    return .matches(matches, next: SessionSearch.Cursor(log: stretch.log, end: index + 1))
-                }
-                matches.append(
-                    .init(session: stretch.log.name, index: index, timestamp: entry.timestamp, excerpt: excerpt))
-            }
+        let parts: [SearchStep.Part] = stretches.map { start, view, indexes in
+            let reachesTitle: Bool = indexes.lowerBound == view.indexes.lowerBound && start.end > indexes.lowerBound
+            // The words of a truncated or replaced log may be gone.
+            let found: UInt64 = view.epoch > start.log.revision ? 0 : start.found
+            return SearchStep.Part(
+                cursor: SessionSearch.Cursor(log: start.log, end: indexes.lowerBound, found: found),
+                entries: indexes.reversed().map { view[$0] },
+                header: search.mode == .words && reachesTitle ? view.log.header : nil)
         }
-        let next = stretches.last.map { SessionSearch.Cursor(log: $0.log, end: $0.indexes.lowerBound) }
-        return .matches(matches, next: isCut ? next : nil)
+        let step: SearchStep = SearchStep(search: search, parts: parts, isCut: isCut)
+        if search.defersScan { return .unscanned(step) }
+        let (matches, next) = step.scan()
+        return .matches(matches, next: next)
     }
 
     /// - Returns: also whether more may follow.
@@ -65,16 +59,19 @@ extension SessionLogs {
         var stretches: [Stretch] = []
         var (entries, bytes): (Int, Int) = (Self.scanned.entries, Self.scanned.bytes)
         let searchesAttachments: Bool = Self.attachment.isIn(search.prefix[...])
-        for place in places {
+        for var place in places {
             guard let view = view(place.log.name, loaded: loaded) else { continue }
-            let end: UInt64 = !searchesAttachments && Self.isAttachment(place.log.name) ? 0 : place.end
-            let indexes: Range<UInt64> = view.page(before: end, PageFill(limit: max(1, entries), maxBytes: bytes))
+            if !searchesAttachments, Self.isAttachment(place.log.name) { place.end = 0 }
+            let indexes: Range<UInt64> = view.page(before: place.end, PageFill(limit: max(1, entries), maxBytes: bytes))
             let size: Int = view.byteCount(of: indexes)
             guard size <= bytes && entries > 0 || entries == Self.scanned.entries else { return (stretches, true) }
-            stretches.append(Stretch(log: place.log, view: view, indexes: indexes))
+            stretches.append(Stretch(start: place, view: view, indexes: indexes))
             guard indexes.lowerBound == view.indexes.lowerBound else { return (stretches, true) }
             entries -= indexes.count
             bytes -= size
+            guard search.mode == .words, place.end > indexes.lowerBound else { continue }
+            entries -= 1
+            bytes -= view.log.header?.state.byteCount ?? 0
         }
         return (stretches, later.count == Self.scanned.logs)
     }
@@ -88,19 +85,5 @@ extension SessionView {
         }
         let resident: Range<UInt64> = range.clamped(to: log.firstResident..<log.next)
         return resident.reduce(archived.reduce(0) { $0 + $1.byteCount }) { $0 + log[$1].count }
-    }
-}
-
-extension LoggedSessionEntry {
-    /// Of the first value that matches.
-    fileprivate func excerpt(by matcher: inout TextMatcher) -> [UInt8]? {
-        let entry: SessionEntry = entry
-        // Opaque data is usually JSON that is not strict.
-        let isPlain: Bool = entry.message.map { $0.isOpaque && !"{[\"".utf8.contains($0.data.first ?? 0) } ?? false
-        if let found = matcher.excerpt(of: isPlain ? entry.message?.data ?? [] : entry.code) { return found }
-        for text in JSONTexts(isPlain ? [] : entry.message?.data ?? entry.meta ?? []) {
-            if let found = matcher.excerpt(of: text) { return found }
-        }
-        return nil
     }
 }

@@ -1,79 +1,72 @@
 import Bytes
 
-/// Finds a text in UTF-8, in any case: Unicode's full case mappings apply, so `STRASSE` finds `Straße`.
+/// Finds the terms of a search in UTF-8: its words, or its whole text. A set of terms has one bit for each.
 struct TextMatcher {
+    typealias Texts = (first: ArraySlice<UInt8>, rest: JSONTexts?)
+
     /// The bytes around a match in an excerpt.
     private static let context: (before: Int, after: Int) = (60, 100)
+    private static let escapes: [BytePattern] = [#"\u"#, #"\\"#, #"\/"#].map { BytePattern(Array($0.utf8)) }
 
-    /// The folded text.
-    private var pattern: [UInt8] = []
-    /// The failure function of Knuth, Morris and Pratt.
-    private var borders: [Int] = []
-    /// The folded bytes of the scalars beyond ASCII that have occurred. Looked up.
-    private var folded: [UInt32: [UInt8]] = [:]
+    private var folder: TextFolder
+    private let terms: [BytePattern]
 
-    /// - Precondition: `text` is valid UTF-8.
-    init(_ text: [UInt8]) {
-        pattern = String(decoding: text, as: UTF8.self).unicodeScalars.flatMap(Self.fold)
-        var length: Int = 0
-        for (index, byte) in pattern.enumerated() {
-            while length > 0, pattern[length] != byte { length = borders[length - 1] }
-            if index > 0, pattern[length] == byte { length += 1 }
-            borders.append(length)
+    init(_ text: [UInt8], _ mode: SessionSearch.Mode) {
+        folder = TextFolder(mode)
+        folder.fold(text[...])
+        terms = (mode == .words ? Self.words(of: folder.folded) : [folder.folded]).prefix(64).map(BytePattern.init)
+    }
+
+    var allTerms: UInt64 { ~(UInt64.max << terms.count) }
+
+    /// The `required` terms that occur in the texts. If all do, also the surroundings of one.
+    /// - Complexity: O(terms × bytes).
+    mutating func find(in texts: Texts, required: UInt64) -> (UInt64, excerpt: [UInt8]?) {
+        var found: UInt64 = 0
+        var first: (text: ArraySlice<UInt8>, end: Int, length: Int)?
+        var rest: JSONTexts? = texts.rest
+        for text in sequence(first: texts.first, next: { _ in found == required ? nil : rest?.next() }) {
+            folder.fold(text)
+            for (bit, term) in terms.enumerated() where (required & ~found) >> bit & 1 == 1 {
+                guard let end = term.end(in: folder.folded[...], where: mayStart) else { continue }
+                found |= 1 << bit
+                first = first ?? (text, end, term.bytes.count)
+            }
+        }
+        guard found == required, let (text, end, length) = first else { return (found, nil) }
+        return (found, Self.excerpt(of: text, end: folder.fold(text, upTo: end), length: length))
+    }
+
+    /// False if no value of the JSON text has one of these words. This is much faster than parsing it.
+    mutating func mayFind(_ words: UInt64, in json: ArraySlice<UInt8>?) -> Bool {
+        guard let json, !Self.escapes.contains(where: { $0.isIn(json) }) else { return true }
+        folder.fold(json)
+        return terms.indices.contains { words >> $0 & 1 == 1 && terms[$0].isIn(folder.folded[...]) }
+    }
+
+    /// False inside a word of digits, Latin, Greek or Cyrillic. Many other scripts have no spaces, or attach articles.
+    private func mayStart(at offset: Int) -> Bool {
+        guard folder.mode == .words, offset > 0 else { return true }
+        let leads: [UInt8] = [
+            folder.folded[offset], folder.folded[offset - (folder.folded[offset - 1] < 0x80 ? 1 : 2)],
+        ]
+        return !leads.allSatisfy { 0x30...0x39 ~= $0 || 0x61...0x7A ~= $0 || 0xC3...0xD4 ~= $0 }
+    }
+
+    /// Punctuation counts inside a word, as in `3.14`, but not around it.
+    private static func words(of text: [UInt8]) -> [[UInt8]] {
+        let isInner: (UInt8) -> Bool = { !"'.:_-".utf8.contains($0) }
+        return text.split { $0 <= 0x20 || "\",;!?()[]*`".utf8.contains($0) }.compactMap { word in
+            word.lastIndex(where: isInner).map { Array(word[...$0].drop { !isInner($0) }) }
         }
     }
 
-    /// The first match with its surroundings; `nil` without one.
-    /// - Precondition: `text` is valid UTF-8.
-    /// - Complexity: O(text).
-    mutating func excerpt(of text: ArraySlice<UInt8>) -> [UInt8]? {
-        guard !pattern.isEmpty, let end = endOfMatch(in: text.span) else { return nil }
-        var lower: Int = text.startIndex + max(0, end - pattern.count - Self.context.before)
-        var upper: Int = min(text.endIndex, text.startIndex + end + Self.context.after)
+    private static func excerpt(of text: ArraySlice<UInt8>, end: Int, length: Int) -> [UInt8] {
+        var lower: Int = text.startIndex + max(0, end - length - context.before)
+        var upper: Int = min(text.endIndex, text.startIndex + end + context.after)
         while lower > text.startIndex, UTF8.isContinuation(text[lower]) { lower -= 1 }
         while upper < text.endIndex, UTF8.isContinuation(text[upper]) { upper += 1 }
         let ellipsis: [UInt8] = Array("…".utf8)
         return (lower > text.startIndex ? ellipsis : []) + text[lower..<upper] + (upper < text.endIndex ? ellipsis : [])
-    }
-
-    private mutating func endOfMatch(in text: Span<UInt8>) -> Int? {
-        let (pattern, borders): ([UInt8], [Int]) = (pattern, borders)
-        var length: Int = 0
-        func completes(_ byte: UInt8) -> Bool {
-            while length > 0, pattern[length] != byte { length = borders[length - 1] }
-            if pattern[length] == byte { length += 1 }
-            return length == pattern.count
-        }
-        var index: Int = 0
-        while index < text.count {
-            let lead: UInt8 = text[index]
-            index += 1
-            if lead < 0x80 {
-                if completes(lead &- 0x41 < 26 ? lead | 0x20 : lead) { return index }
-                continue
-            }
-            var value: UInt32 = UInt32(lead) & (0x7F >> UInt32((~lead).leadingZeroBitCount))
-            while index < text.count, UTF8.isContinuation(text[index]) {
-                value = value &<< 6 | UInt32(text[index] & 0x3F)
-                index += 1
-            }
-            for byte in foldedBytes(of: value) where completes(byte) { return index }
-        }
-        return nil
-    }
-
-    private mutating func foldedBytes(of value: UInt32) -> [UInt8] {
-        if let known = folded[value] { return known }
-        let bytes: [UInt8] = Unicode.Scalar(value).map(Self.fold) ?? []
-        folded[value] = bytes
-        return bytes
-    }
-
-    /// The dot that `İ` keeps in lower case is dropped, so that it matches `i`.
-    private static func fold(_ scalar: Unicode.Scalar) -> [UInt8] {
-        guard scalar.properties.isCased else { return Array(scalar.utf8) }
-        let upper = scalar.properties.lowercaseMapping.unicodeScalars.flatMap(
-            \.properties.uppercaseMapping.unicodeScalars)
-        return upper.filter { $0 != "\u{307}" }.flatMap(\.properties.lowercaseMapping.utf8)
     }
 }

@@ -40,6 +40,8 @@ public enum SessionAnswer: Sendable, Equatable {
     case entries([LoggedSessionEntry], next: UInt64?)
     /// A page may have none before the end.
     indirect case matches([SessionSearch.Match], next: SessionSearch.Cursor?)
+    /// The entries for the next step of a ``SearchPage``. No client gets this.
+    indirect case unscanned(SearchStep)
     /// Ascending; `nil` when there is no such log.
     case tail([LoggedSessionEntry]?)
     /// `nil` when there is none.

@@ -9,8 +9,11 @@ struct SearchCommand: ClusterCommand {
         commandName: "search", abstract: "Finds a text in conversations, ignoring case, the newest first.",
         discussion: "JSON output has one object per line. Exit status 2 if nothing matches.")
 
-    @Argument(help: "A word or an exact phrase.")
+    @Argument(help: "An exact phrase, or the words for --match words.")
     var text: String
+
+    @Option(help: ArgumentHelp("substring, or words: all words in any order, ignoring accents.", valueName: "mode"))
+    var match: String = "substring"
 
     @Option(help: ArgumentHelp("Only the session logs whose names begin with this text.", valueName: "text"))
     var prefix: String = ""
@@ -22,13 +25,16 @@ struct SearchCommand: ClusterCommand {
 
     func validate() throws {
         guard !text.isEmpty else { throw ValidationError("the text cannot be empty") }
+        guard ["substring", "words"].contains(match) else { throw ValidationError("--match takes substring or words") }
         guard limit ?? 1 > 0 else { throw ValidationError("--limit must be at least 1") }
     }
 
     func run(on client: ClusterClient) throws {
         let query: String =
             "text=\(RequestTarget.percentEncoded(text.utf8))&prefix=\(RequestTarget.percentEncoded(prefix.utf8))"
-        let list = PagedList(target: "/v1/search?\(query)", member: "matches", isStale: false)
+        // Nodes before release 0.8 reject the parameter.
+        let mode: String = match == "words" ? "&match=words" : ""
+        let list = PagedList(target: "/v1/search?\(query)\(mode)", member: "matches", isStale: false)
         let outcome: PagedList.Outcome = try list.show(
             on: client, limit: limit ?? .max, as: cluster.output, columns: ["SESSION", "INDEX", "TIME", "EXCERPT"]
         ) { match in

@@ -162,12 +162,7 @@ final class StubReplica: ReplicaAccess {
     func submit(_ request: AdmittedRequest, for pending: PendingRequest) {
         let question = request.body
         asked.append(question)
-        let complete = { (answer: Answer) in
-            switch pending {
-            case .response(let handle, let respond): handle.respond(respond(answer))
-            case .completion(let complete): complete(answer)
-            }
-        }
+        let complete = pending.complete
         guard !holdsAnswers else { return held.append((question, complete)) }
         loop?.defer { [self] in complete(answer ?? result(of: question)) }
     }

@@ -59,6 +59,7 @@ async def searches(bench: Bench, count: int) -> None:
     chat: dict[str, object] = {"append": [{"data": {"content": "Чайник\n" * 70}}] * 20}
     await bench.client.http(with_json("POST", f"/v1/sessions/{bench.name}{at}", chat) for at in range(count))
     await bench.client.http([get(f"/v1/search?prefix={bench.name}&text=absent")] * 20)
+    await bench.client.http([get(f"/v1/search?prefix={bench.name}&text=not%20there&match=words")] * 20)
     await send(bench, [tool("search_sessions", prefix=bench.name, text="чайник", limit=1000)] * 20)
 
 
