@@ -172,6 +172,7 @@ const OPTIONS = {
   foldSessionSummary: FUNCTION,
   limit: ["an integer from 1 to 1000", (value) => Number.isInteger(value) && value >= 1 && value <= 1000],
   last: nullable(["an integer of at least 0", (value) => Number.isInteger(value) && value >= 0]),
+  match: nullable(['"substring" or "words"', (value) => value === "substring" || value === "words"]),
   order: nullable(['"name" or "changed"', (value) => value === "name" || value === "changed"]),
   state: nullable(BOOLEAN),
 };

@@ -54,18 +54,19 @@ export class UserData {
 
   /**
    * Up to `limit` entries (50 by default) that contain this text, ignoring case, from the most recently changed
-   * conversation on. It is paged like `conversations`. Subagents are omitted.
-   * @param {string} text @param {CallOptions & { limit?: number, after?: string | null }} options
+   * conversation on. It is paged like `conversations`. Subagents are omitted. `match` is as in `searchSessions`.
+   * @param {string} text
+   * @param {CallOptions & { match?: import("./search.js").MatchMode, limit?: number, after?: string | null }} options
    * @returns {Promise<{ matches: import("./search.js").Match[], next: string | null }>}
    */
   async search(text, options = {}) {
-    checkOptions(options, "limit", "after");
-    const { limit = 50, signal } = options;
+    checkOptions(options, "limit", "after", "match");
+    const { limit = 50 } = options;
     /** @type {import("./search.js").Match[]} */
     const matches = [];
     let next = options.after ?? null;
     do {
-      const page = await this.#client._searchPage(text, this.#prefix, limit - matches.length, next, { signal });
+      const page = await this.#client._searchPage(text, this.#prefix, limit - matches.length, next, options);
       for (const match of page.matches) {
         const session = this.#idOf(match.session);
         if (session !== null) matches.push({ ...match, session });

@@ -231,23 +231,24 @@ export class Client {
 
   /**
    * The entries that contain this text, ignoring case. The most recently changed log comes first, and in it the newest
-   * entry.
-   * @param {string} text @param {CallOptions} [options]
+   * entry. For a search box, pass `match: "words"`: it finds all words in any order in messages and titles, and ignores
+   * accents, images, system prompts and reasoning.
+   * @param {string} text @param {CallOptions & { match?: import("./search.js").MatchMode }} [options]
    * @returns {AsyncGenerator<import("./search.js").Match, void>}
    */
   searchSessions(text, prefix = "", options) {
-    checkOptions(options);
-    return this.#transport.items(searchRequest(text, prefix), matchesOf, options);
+    checkOptions(options, "match");
+    return this.#transport.items(searchRequest(text, prefix, options?.match), matchesOf, options);
   }
 
   /**
    * Not part of the public API.
    * @param {string} text @param {string} prefix @param {number} limit @param {string | null} after
-   * @param {CallOptions} options
+   * @param {CallOptions & { match?: import("./search.js").MatchMode }} options
    */
   async _searchPage(text, prefix, limit, after, options) {
-    const request = searchRequest(text, prefix, { limit, start_after: after ?? undefined });
-    const { json } = await this.#transport.call(request, options);
+    const request = searchRequest(text, prefix, options.match, { limit, start_after: after ?? undefined });
+    const { json } = await this.#transport.call(request, { signal: options.signal });
     return { matches: matchesOf(json), next: /** @type {string | null} */ (json.next) };
   }
 

@@ -8,14 +8,18 @@ import { dateOf } from "./entries.js";
  * @typedef {{ session: string, index: number, timestamp: Date | null, excerpt: string }} Match
  */
 
+/** @typedef {"substring" | "words"} MatchMode */
+
 /**
- * @param {string} text @param {string} prefix @param {{ limit?: number, start_after?: string }} page
+ * @param {string} text @param {string} prefix @param {MatchMode | null | undefined} match
+ * @param {{ limit?: number, start_after?: string }} page
  * @returns {import("./transport.js").Request}
  */
-export function searchRequest(text, prefix, page = {}) {
+export function searchRequest(text, prefix, match, page = {}) {
   check("text", text, TEXT);
   check("prefix", prefix, OPTIONAL_PREFIX);
-  const query = { text, prefix, ...page };
+  // Nodes before release 0.8 reject the parameter.
+  const query = { text, prefix, match: match === "words" ? match : undefined, ...page };
   return { subject: `search sessions/${prefix}*`, path: "/v1/search", query, expects: ["matches", "next"] };
 }
 

@@ -65,6 +65,9 @@ test("a user's conversations are listed and deleted with its own token", async (
   const rest = await ada.search("USER", { after: found.next });
   const matches = [found, rest].map((page) => page.matches.map(({ session, excerpt }) => `${session} ${excerpt}`));
   assert.deepEqual([matches, rest.next], [[["a/1 user", "c user"], ["b user"]], null]);
+  const titled = await ada.search("tríp ", { match: "words" });
+  assert.deepEqual(titled.matches.map(({ session, excerpt }) => [session, excerpt]), [["a/1", "Trip"]]);
+  assert.deepEqual((await ada.search("user", { match: "words" })).matches, []);
   await assert.rejects(own.user(neighbour).search("user"), Forbidden);
   await ada.delete();
   assert.deepEqual(await own.listSubkeys({ projectKey, sessionId: "b" }), []);

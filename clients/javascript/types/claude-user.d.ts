@@ -24,11 +24,13 @@ export class UserData {
     }>;
     /**
      * Up to `limit` entries (50 by default) that contain this text, ignoring case, from the most recently changed
-     * conversation on. It is paged like `conversations`. Subagents are omitted.
-     * @param {string} text @param {CallOptions & { limit?: number, after?: string | null }} options
+     * conversation on. It is paged like `conversations`. Subagents are omitted. `match` is as in `searchSessions`.
+     * @param {string} text
+     * @param {CallOptions & { match?: import("./search.js").MatchMode, limit?: number, after?: string | null }} options
      * @returns {Promise<{ matches: import("./search.js").Match[], next: string | null }>}
      */
     search(text: string, options?: import("./transport.js").CallOptions & {
+        match?: import("./search.js").MatchMode | undefined;
         limit?: number | undefined;
         after?: string | null | undefined;
     }): Promise<{

@@ -125,17 +125,22 @@ export class Client {
     }, void, any>;
     /**
      * The entries that contain this text, ignoring case. The most recently changed log comes first, and in it the newest
-     * entry.
-     * @param {string} text @param {CallOptions} [options]
+     * entry. For a search box, pass `match: "words"`: it finds all words in any order in messages and titles, and ignores
+     * accents, images, system prompts and reasoning.
+     * @param {string} text @param {CallOptions & { match?: import("./search.js").MatchMode }} [options]
      * @returns {AsyncGenerator<import("./search.js").Match, void>}
      */
-    searchSessions(text: string, prefix?: string, options?: import("./transport.js").CallOptions | undefined): AsyncGenerator<import("./search.js").Match, void>;
+    searchSessions(text: string, prefix?: string, options?: (import("./transport.js").CallOptions & {
+        match?: import("./search.js").MatchMode | undefined;
+    }) | undefined): AsyncGenerator<import("./search.js").Match, void>;
     /**
      * Not part of the public API.
      * @param {string} text @param {string} prefix @param {number} limit @param {string | null} after
-     * @param {CallOptions} options
+     * @param {CallOptions & { match?: import("./search.js").MatchMode }} options
      */
-    _searchPage(text: string, prefix: string, limit: number, after: string | null, options: CallOptions): Promise<{
+    _searchPage(text: string, prefix: string, limit: number, after: string | null, options: CallOptions & {
+        match?: import("./search.js").MatchMode;
+    }): Promise<{
         matches: import("./search.js").Match[];
         next: string | null;
     }>;

@@ -2,9 +2,12 @@
 
 from dataclasses import dataclass
 from datetime import datetime
+from typing import Literal, get_args
 
 from ._messages import Answer, Call, Page, Request, query
 from ._sessions import time_of
+
+MatchMode = Literal["substring", "words"]
 
 
 @dataclass(frozen=True)
@@ -14,13 +17,18 @@ class Match:
     session: str
     """The name of the log. In a user's `search`, the id that the adapter takes."""
     index: int
+    """For a match in the title, the log's first index."""
     timestamp: datetime | None
     excerpt: str
     """The match, with the text around it."""
 
 
-def page(text: str, prefix: str, limit: int, after: str | None) -> Call[tuple[list[Match], str | None]]:
+def page(
+    text: str, prefix: str, match: MatchMode, limit: int, after: str | None
+) -> Call[tuple[list[Match], str | None]]:
     """The matches, which may be none, and the `after` of the next page."""
+    if match not in get_args(MatchMode):
+        raise ValueError(f'match must be "substring" or "words", not {match!r}')
 
     def read(answer: Answer) -> tuple[list[Match], str | None]:
         document = answer.json()
@@ -30,15 +38,17 @@ def page(text: str, prefix: str, limit: int, after: str | None) -> Call[tuple[li
         ]
         return found, document["next"]
 
-    path = "/v1/search" + query(text=text, prefix=prefix, limit=limit, start_after=after)
+    # Nodes before release 0.8 reject the parameter.
+    mode = None if match == "substring" else match
+    path = "/v1/search" + query(text=text, prefix=prefix, match=mode, limit=limit, start_after=after)
     return Call(Request(f"search sessions {prefix}*", "GET", path), read)
 
 
-def matches(text: str, prefix: str, after: str | None = None) -> Call[Page[Match]]:
-    call = page(text, prefix, 100, after)
+def matches(text: str, prefix: str, match: MatchMode, after: str | None = None) -> Call[Page[Match]]:
+    call = page(text, prefix, match, 100, after)
 
     def read(answer: Answer) -> Page[Match]:
         found, following = call.read(answer)
-        return Page(found, None if following is None else matches(text, prefix, following))
+        return Page(found, None if following is None else matches(text, prefix, match, following))
 
     return Call(call.request, read)

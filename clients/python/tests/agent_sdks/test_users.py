@@ -98,6 +98,8 @@ def test_a_user_is_listed_and_deleted_with_its_own_token(closed, adapter):
             rest = await ada.data.search("hELLO", after=found.next)
             assert [each.session for each in found.matches + rest.matches] == [ids[0], *ids[:0:-1]]
             assert (len(found.matches), rest.next, rest.matches[0].excerpt) == (3, None, "Hello")
+            for text, expected in {"héllo trip ": [ids[0]], "user": []}.items():
+                assert [each.session for each in (await ada.data.search(text, match="words")).matches] == expected
             with pytest.raises(Forbidden):
                 await adapter(own, NEIGHBOUR).data.search("Hello")
             await ada.data.delete()

@@ -10,7 +10,7 @@ from .. import _search as search
 from .. import _sessions as sessions
 from .._arguments import check
 from .._async.client import AsyncClient
-from .._search import Match
+from .._search import Match, MatchMode
 from .conversations import escaped, unescaped
 
 TITLE = "title"
@@ -88,14 +88,17 @@ class UserData:
             if after is None or len(found) == limit:
                 return ConversationPage(found, after)
 
-    async def search(self, text: str, *, limit: int = 50, after: str | None = None) -> MatchPage:
+    async def search(
+        self, text: str, *, match: MatchMode = "substring", limit: int = 50, after: str | None = None
+    ) -> MatchPage:
         """Up to `limit` entries that contain this text, ignoring case, from the most recently changed conversation
-        on. `after` is the `next` of the previous page. Subagents are omitted."""
+        on. `after` is the `next` of the previous page. Subagents are omitted. For a search box, pass `match="words"`,
+        as in `search_sessions`."""
         check(text=text)
         _check_page(limit, after)
         found: list[Match] = []
         while True:
-            call = search.page(text, self._layout.logs, limit - len(found), after)
+            call = search.page(text, self._layout.logs, match, limit - len(found), after)
             matches, after = await self._client._transport.call(call)
             found += [replace(each, session=id) for each in matches if (id := self._id_of(each.session)) is not None]
             if after is None or len(found) == limit:

@@ -25,7 +25,7 @@ from .._keys import KeyValue, lifetime
 from .._lease import Claim, Lease
 from .._leases import Holder, Terms, this_process
 from .._purge import purge
-from .._search import Match, matches
+from .._search import Match, MatchMode, matches
 from .._sessions import Order, SessionInfo
 from .._transactions import Condition, Operation, TransactionResult
 from .heaps import Heap, Heaps
@@ -255,11 +255,12 @@ class Client:
         check(prefix=prefix, state=state)
         return self._transport.items(attachments.visible_details(prefix, order, state))
 
-    def search_sessions(self, text: str, prefix: str = "") -> Iterator[Match]:
+    def search_sessions(self, text: str, prefix: str = "", *, match: MatchMode = "substring") -> Iterator[Match]:
         """Iterates over the entries that contain this text, ignoring case. The most recently changed log comes
-        first, and in it the newest entry."""
+        first, and in it the newest entry. For a search box, pass `match="words"`: it finds all words in any order in
+        messages and titles, and ignores accents, images, system prompts and reasoning."""
         check(text=text, prefix=prefix)
-        return self._transport.items(matches(text, prefix))
+        return self._transport.items(matches(text, prefix, match))
 
     def delete_sessions(
         self, prefix: str, *, lease: Claim | str | None = None, idempotency_key: str | None = None
