@@ -15,7 +15,7 @@ client = raftd.AsyncClient(*os.environ["CHAT_NODES"].split(","))
 
 async def list_chats(user: str, text: str) -> list[dict[str, Any]]:
     if text:
-        found = {match.session: match.excerpt async for match in client.search_sessions(text, user)}
+        found = {each.session: each.excerpt async for each in client.search_sessions(text, user, match="words")}
         return [{"id": name.removeprefix(user), "title": excerpt} for name, excerpt in found.items()]
     logs = client.session_details(user, order="changed", state=True)
     return [{"id": log.name.removeprefix(user), **(log.state or {})} async for log in logs]

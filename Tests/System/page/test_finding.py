@@ -65,10 +65,14 @@ def test_search_finds_names_titles_and_messages(world: World, filler: Filler) ->
     page.get_by_label("Search conversations").fill(sought.lower())
     page.keyboard.press("Enter")
     expect(page.locator("main")).to_contain_text("Found in 3 of 4 sessions.")
-    expect(page.locator("td.title")).to_have_text(["sought/deep", "sought/@raftd/title", f"sought/{sought}"])
+    expect(page.locator("td.title")).to_have_text(["sought/@raftd/title", "sought/deep", f"sought/{sought}"])
     expect(page.locator("mark")).to_have_text(sought)
     page.get_by_role("link", name="#2").click()
     expect(page.locator(".turn .prose")).to_have_text([f"Is {sought} cold?"])
+    page.go_back()
+    page.get_by_label("Search conversations").fill("cóld tromso")
+    page.keyboard.press("Enter")
+    expect(page.locator("mark")).to_have_text("cold?")
 
 
 def test_large_folders_are_counted_and_searched_in_part(world: World, filler: Filler) -> None:

@@ -25,7 +25,7 @@ function findView(parameters, signal) {
   const search = new Search(kind, (kind === "thread" ? searchThreads : searchSessions)(prefix, text, signal), signal);
   const within = prefix ? [link(to(store, { prefix }), shownName(prefix))] : [];
   const steps = trail(link(to(store), `All ${store}`), ...within, "Search");
-  const hint = el("p", { class: "detail soft" }, "Messages, names and titles match, ignoring case.");
+  const hint = el("p", { class: "detail soft" }, "Finds all words in messages, names and titles, ignoring case and accents.");
   if (text) search.advance();
   return { tab: "sessions", elements: [steps, findForm({ prefix, in: store }, text), hint, ...search.elements] };
 }
@@ -87,7 +87,7 @@ class Search {
 
 const ATTACHMENT_NAME = /\/@raftd\/(replies(\/|$)|paused$)/;
 
-/** The node searches the entries, and then the page the names and titles.
+/** The node searches entries and titles. The page adds names, and the titles that the node could not search.
     @type {(prefix: string, text: string, signal: AbortSignal) => AsyncGenerator<SearchStep>} */
 async function* searchSessions(prefix, text, signal) {
   const found = new Set();
@@ -102,7 +102,7 @@ async function* searchSessions(prefix, text, signal) {
   for await (const { items, isLast } of pages(ROWS)) {
     // Like the node, it skips replies and paused runs.
     for (const { name, state, changed_at: changed } of items.filter(({ name }) => !ATTACHMENT_NAME.test(name))) {
-      const isNew = !found.has(name) && hasInAnyCase([name, decodeName(name), titleOf(state) ?? ""], text);
+      const isNew = !found.has(name) && hasWords([name, decodeName(name), titleOf(state) ?? ""], text);
       yield { isDone: true, cells: isNew ? matchCells(name, state, changed, null) : undefined };
     }
     if (isLast) return;
@@ -112,7 +112,7 @@ async function* searchSessions(prefix, text, signal) {
 /** The newest match of each log, which it adds to `found`.
     @type {(scope: string, text: string, found: Set<string>, signal: AbortSignal) => AsyncGenerator<SearchStep>} */
 async function* searchEntries(scope, text, found, signal) {
-  const pages = pagesOf(`v1/search?text=${encodeURIComponent(text)}&${scope}`, (answer) => answer.matches, signal);
+  const pages = pagesOf(`v1/search?match=words&text=${encodeURIComponent(text)}&${scope}`, (answer) => answer.matches, signal);
   for await (const { items, isLast } of pages(ROWS)) {
     const newest = items.filter(({ session }) => !found.has(session) && found.add(session));
     // Together, so that a page costs neither a round trip nor a layout for each row.
@@ -120,10 +120,11 @@ async function* searchEntries(scope, text, found, signal) {
     for (const [place, { session, index, excerpt }] of newest.entries()) {
       const summary = summaries[place];
       // A log's filter matches the JSON text of messages, and the plain code of steps.
-      const exact = inAnyCase(text).exec(excerpt)?.[0] ?? "";
-      const contains = summary?.latest?.output_heap ? exact : inJSON(exact);
+      const exact = firstHit(excerpt, text)?.[0] ?? "";
+      const contains = summary?.latest?.output_heap ? exact : JSON.stringify(exact).slice(1, -1);
+      const isTitle = titleOf(summary?.state)?.includes(excerpt.replace(/^…|…$/g, "").trim());
       const match = [link(to("log", { session, contains }), `#${index}`), " ", marked(excerpt, text)];
-      yield { cells: matchCells(session, summary?.state, summary?.changed_at, match) };
+      yield { cells: matchCells(session, summary?.state, summary?.changed_at, !isTitle && match) };
     }
     if (isLast) return;
     yield {};
@@ -149,9 +150,10 @@ async function* searchThread(id, text, signal) {
   const checkpoint = await readCheckpoint(id, await readThreadHead(id, signal), signal);
   const { messages, isCut } = await readThreadMessages(checkpoint, LARGE_BYTES);
   if (isCut) yield { remark: `Only the first ${bytes(LARGE_BYTES)} of a thread are searched.` };
-  const match = messages.find((data) => inAnyCase(inJSON(text)).test(asText([data], 0)));
-  if (!match && !hasInAnyCase([decodeName(id, THREAD_KEPT)], text)) return yield { isDone: true };
-  const about = [el("p", {}, el("bdi", {}, firstQuestion(messages))), match && excerpt(match, text)];
+  const texts = messages.flatMap(visibleTexts);
+  const match = hasWords(texts, text) && texts.find((each) => firstHit(each, text));
+  if (!match && !hasWords([decodeName(id, THREAD_KEPT)], text)) return yield { isDone: true };
+  const about = [el("p", {}, el("bdi", {}, firstQuestion(messages))), match && marked(match, text)];
   yield { isDone: true, cells: [threadLink(id), about, checkpoint.time && age(checkpoint.time)] };
 }
 
@@ -166,26 +168,40 @@ async function* skippingFailure(name, steps) {
   }
 }
 
-/** @type {(text: string) => string} */
-const inJSON = (text) => JSON.stringify(text).slice(1, -1);
+/** An approximation of the node's folding. @type {(text: string) => string} */
+const plainText = (text) => text.normalize("NFKD").toUpperCase().replace(/[\u0300-\u036f]/g, "").replace(/[‘’]/g, "'");
 
-/** @type {(names: string[], text: string) => boolean} */
-const hasInAnyCase = (names, text) => names.some((name) => name.toLowerCase().includes(text.toLowerCase()));
+/** @type {(text: string) => string[]} */
+const searchWords = (text) => plainText(text).split(/\p{P}*(?:^|\s|$)\p{P}*/u).filter(Boolean);
+
+/** @type {(texts: string[], sought: string) => boolean} */
+function hasWords(texts, sought) {
+  const [all, words] = [plainText(texts.join(" ")), searchWords(sought)];
+  return words.length > 0 && words.every((word) => all.includes(word));
+}
 
 /** @type {(text: string) => RegExp} */
 const inAnyCase = (text) => new RegExp(text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"), "iu");
 
-/** The match in the text of a message if it is there, else in its JSON.
-    @type {(data: any, sought: string) => HTMLElement} */
-function excerpt(data, sought) {
-  const spoken = messageOf(data).parts.find((part) => inAnyCase(sought).test(part.text ?? ""))?.text;
-  return spoken ? marked(spoken, sought) : marked(asText(data, 0), inJSON(sought));
+/** The whole phrase, or else the first of its words. @type {(text: string, sought: string) => RegExpMatchArray} */
+function firstHit(text, sought) {
+  const words = searchWords(sought);
+  const isHit = ([token]) => words.some((word) => plainText(token).includes(word));
+  return inAnyCase(sought.trim()).exec(text) ?? [...text.matchAll(/[^\s…]+/g)].find(isHit);
+}
+
+/** Without system prompts, reasoning and images. @type {(data: any) => string[]} */
+function visibleTexts(data) {
+  const { role, parts } = messageOf(data);
+  const shown = role === "other" ? [] : parts.flatMap((part) => part.parts ?? part);
+  const isVisible = ({ title }) => !/^(Image|Stored)|thinking$|^reasoning/i.test(title);
+  return shown.filter(isVisible).map((part) => part.text ?? asText(part.value, 0));
 }
 
 /** The match with its surroundings.
     @type {(text: string, sought: string) => HTMLElement} */
 function marked(text, sought) {
-  const found = inAnyCase(sought).exec(text);
+  const found = firstHit(text, sought);
   const [match, place] = [found?.[0] ?? "", found?.index ?? 0];
   const start = cut(text, Math.max(0, place - 40)).length;
   return el("bdi", { class: "soft" }, start > 0 && "…", glimpse(text.slice(start, place)),
