@@ -120,7 +120,7 @@ async def check_failure(framework: Framework) -> None:
     parts, end = await shown(framework.replies.reply("r1"))
     assert end == {"status": "failed", "reason": "ConnectionError"} and "secret" not in str(parts)
     with pytest.raises(ValueError, match="the framework writes"):
-        await framework.replies.reply("r2").start(append=["question"])
+        await framework.replies.reply("r2").start(set={"title": "question"})
 
 
 CHECKS = [check_reruns, check_stop, check_interrupted_tools, check_failure]

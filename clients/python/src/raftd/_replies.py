@@ -3,11 +3,12 @@
 | log | contents |
 | --- | --- |
 | `CHAT` | the conversation. Its state has `reply`, the id of the reply in progress |
-| `CHAT/@raftd/replies` | holds `reply` instead, if an agent framework owns `CHAT` |
+| `CHAT/@raftd/replies` | holds `reply` instead, if an agent framework owns `CHAT`, and the pending messages |
 | `CHAT/@raftd/replies/ID` | text as strings, activity as objects, and last a custom message with the id `message` |
 
-The state of a reply's log has `timeout`, `keep_partial`, the `leases` that a stop releases, a framework's `mark`, and
-`rejected` if the conversation did not accept the message. The reason of a stopped log is `STATUS` or `STATUS: REASON`.
+The state of a reply's log has `timeout`, `keep_partial`, the `leases` that a stop releases, a framework's `mark` and
+`notes`, and `rejected` if the conversation did not accept the message.
+The reason of a stopped log is `STATUS` or `STATUS: REASON`.
 """
 
 from collections.abc import Iterable

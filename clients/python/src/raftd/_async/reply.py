@@ -5,7 +5,7 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppres
 from dataclasses import replace
 from functools import partial
 from types import MappingProxyType, TracebackType
-from typing import Any, ClassVar, Literal, Self, TypeVar
+from typing import Any, ClassVar, Literal, Self
 
 from .. import _changes as changes
 from .. import _replies as replies
@@ -21,11 +21,6 @@ from .reply_log import ReplyLog
 from .tasks import running_if_cancellable
 from .watch import AsyncWatch
 from .writer import AsyncWriter
-
-T = TypeVar("T")
-
-POINTER_TTL = 86400.0
-"""Of the log that holds the pointer for a framework's conversation."""
 
 
 class AsyncReply:
@@ -79,18 +74,24 @@ class AsyncReply:
         seconds after its last write.
 
         With `keep_partial`, a reply that does not complete is stored too, with its `status` and `reason`. If no worker
-        has held the reply for `timeout` seconds, the next reader ends it as failed. An adapter's reply takes `keys`,
-        `timeout` and `log_ttl`."""
+        has held the reply for `timeout` seconds, the next reader ends it as failed.
+
+        With an adapter, the question and an incomplete text are `pending` until a job passes them to the framework, or
+        until `ttl` expires. `truncate`, `set`, `unset` and the conditions are not available there."""
         check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl, keep_partial=keep_partial)
         check(if_revision=if_revision, if_exists=if_exists, timeout=timeout, log_ttl=log_ttl)
         if not timeout > 0:
             raise ValueError(f"timeout must be more than 0, not {timeout}")
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         question = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
-        if not self._log.stores_message:
-            if replace(question, keys=()).body != b"{}" or if_revision is not None or if_exists or keep_partial:
-                raise ValueError(f"reply {self.name}: the framework writes the conversation. Pass the question to it.")
-            question.ttl = max(log_ttl, POINTER_TTL)
+        if framework := self._log.framework:
+            if truncate is not None or question.set or question.unset or if_revision is not None or if_exists:
+                raise ValueError(
+                    f"reply {self.name}: the framework writes the conversation, so start() cannot edit or check it. "
+                    "Omit truncate, set, unset, if_revision and if_exists."
+                )
+            question.append = [framework.entry(self.id, each) for each in question.append]
+            question.ttl = framework.ttl if ttl is UNSET else ttl
         state = {"timeout": float(min(timeout, log_ttl)), "keep_partial": keep_partial}
         await self._log.start(question, state, log_ttl, if_revision, if_exists)
 
@@ -158,18 +159,18 @@ class AsyncReply:
         await self._writer._set({"leases": list(self._fenced)})
 
     @asynccontextmanager
-    async def _framework_run(self, position: T, lease: Lease | None) -> AsyncIterator[T]:
-        """For adapters: fences the lease, and yields the conversation's `position` before the first attempt."""
+    async def _framework_run(self, position: Any, lease: Lease | None) -> AsyncIterator[dict[str, Any]]:
+        """For adapters: fences the lease, records the first attempt's `position`, and yields the log's earlier state."""
         if self._run == "finished":
             raise RuntimeError(f"reply {self.name}: it has had its run. Start another reply for the next one.")
         if self._run == "begun":
             await self._writer.truncate()
         self._run = "begun"
         info = await self._log.log.info()
-        first = ((info and info.state) or {}).get("mark", position)
+        state = (info and info.state) or {}
         self._fenced += [] if lease is None else [(lease.name, lease.token)]
-        await self._writer._set({"mark": first, "leases": list(self._fenced)})
-        yield first
+        await self._writer._set({"mark": state.get("mark", position), "leases": list(self._fenced)})
+        yield state
         self._run = "finished"
 
     @property

@@ -13,10 +13,12 @@ from .. import _leases as leases
 from .. import _replies as replies
 from .. import _session_writes as writes
 from .._errors import InvalidRequest, LogClosed, LogHasWriter, SessionChanged
+from .._lease import Lease
+from .._pending import EMPTY_LOG_TTL, Framework, partial_entry
 from .._replies import POINTER, ReplyInfo, ReplyStatus
 from .._session_views import SessionContents
 from .._session_writes import Message, Write, closure
-from .._sessions import SessionInfo
+from .._sessions import UNSET, SessionInfo, Unset
 from . import staging
 from .logs import Retries
 
@@ -25,12 +27,12 @@ if TYPE_CHECKING:
 
 
 class ReplyLog:
-    def __init__(self, chat: "AsyncSession", conversation: str, id: str):
+    def __init__(self, chat: "AsyncSession", conversation: str, id: str, framework: Framework | None):
         """`chat` holds the pointer. It is the log named `conversation`, unless a framework owns that."""
         self.chat = chat
         self.id = id
         self.log = chat._sibling(replies.log_name(conversation, id))
-        self.stores_message = chat.name == conversation
+        self.framework = framework
         self._conversation = conversation
         self._transport = chat._transport
 
@@ -52,15 +54,30 @@ class ReplyLog:
                 if info is None:
                     await self.log.write(set=state, ttl=ttl, if_revision=0)
                 revision = await self._supersede(chat)
-                await staging.write(self._transport, self.chat.name, question, None, revision)
+                write = question
+                if self.framework:
+                    may_have_pending = bool(question.append or state["keep_partial"] or (await self._head()).entries)
+                    write = replace(question, ttl=_pointer_ttl(question.ttl, ttl, may_have_pending))
+                await staging.write(self._transport, self.chat.name, write, None, revision)
                 return
             await retries.pause()
+
+    async def write_if_current(self, write: Write, lease: Lease) -> None:
+        """Writes to the log that holds the pointer. Raises SessionChanged if the reply has ended."""
+        subject = f"write to session {self.chat.name}"
+        retries = Retries(self._transport, subject)
+        while replies.pointer_of((chat := await self._head()).state) == self.id:
+            with suppress(SessionChanged):
+                await staging.write(self._transport, self.chat.name, write, lease, chat.revision)
+                return
+            await retries.pause()
+        raise writes.changed(subject, chat.revision or None)
 
     async def _supersede(self, chat: SessionContents) -> int:
         """Ends the previous reply. Returns the conversation's revision, if nothing but that has changed it."""
         if (id := replies.pointer_of(chat.state)) is None:
             return chat.revision
-        await ReplyLog(self.chat, self._conversation, id).end("superseded", None)
+        await ReplyLog(self.chat, self._conversation, id, self.framework).end("superseded", None)
         after = await self._head()
         added = after.next_index - chat.next_index
         has_same_entries = after.epoch == chat.epoch and (added == 0 or [added, id] == [1, _last_id(after)])
@@ -93,23 +110,21 @@ class ReplyLog:
             if info is not None and info.closed is None:
                 return replies.outcome_of(info)
             with suppress(SessionChanged):
-                return await self._store(info, chat.revision)
+                return await self._store(info, chat)
             await retries.pause()
         return replies.outcome_of(await self.log.info() if chat.revision else None)
 
     async def is_current(self) -> bool:
         return replies.pointer_of((await self._head()).state) == self.id
 
-    async def _store(self, info: SessionInfo | None, revision: int) -> ReplyInfo:
+    async def _store(self, info: SessionInfo | None, chat: SessionContents) -> ReplyInfo:
         outcome = replies.outcome_of(info)
         state = (info and info.state) or {}
         if info is not None and outcome.status != "complete":
             await self._fence(state.get("leases", []))
-        is_kept = outcome.status == "complete" or (state.get("keep_partial") and "rejected" not in state)
-        if self.stores_message and is_kept and (contents := await self.log.read()):
-            message = Message(replies.message_of(outcome, contents.entries), self.id)
+        if message := await self._message(outcome, bool(state.get("keep_partial")) and "rejected" not in state):
             try:
-                await self.chat.write(append=[message], unset=POINTER, if_revision=revision)
+                await self.chat.write(append=[message], unset=POINTER, if_revision=chat.revision)
                 return outcome
             except (InvalidRequest, LogClosed, LogHasWriter) as error:
                 if error.outcome_unknown:
@@ -118,8 +133,18 @@ class ReplyLog:
                 rejection = f"the conversation rejected the message ({getattr(error, 'code', type(error).__name__)})"
                 await self.log.write(set={"rejected": rejection}, if_exists=True)
                 outcome = replies.outcome_of(await self.log.info())
-        await self.chat.write(unset=POINTER, if_revision=revision)
+        ttl = max(EMPTY_LOG_TTL, (info and info.ttl) or 0.0) if self.framework and not chat.entries else UNSET
+        await self.chat.write(unset=POINTER, ttl=ttl, if_revision=chat.revision)
         return outcome
+
+    async def _message(self, outcome: ReplyInfo, keeps_partial: bool) -> Message | None:
+        is_kept = not self.framework if outcome.status == "complete" else keeps_partial
+        if not is_kept or (contents := await self.log.read()) is None:
+            return None
+        message = replies.message_of(outcome, contents.entries)
+        if self.framework:
+            return partial_entry(self.id, message) if message["content"].strip() else None
+        return Message(message, self.id)
 
     async def _fence(self, held: list[tuple[str, int]]) -> None:
         writer = await self._transport.call(leases.holder(self.log.name, None, 0.0))
@@ -128,6 +153,13 @@ class ReplyLog:
 
     async def _head(self) -> SessionContents:
         return await self.chat.read(last=1, empty_if_absent=True)
+
+
+def _pointer_ttl(conversation: float | None | Unset, reply: float, may_have_pending: bool) -> float | None:
+    """The pointer must outlive the reply, and a pending message must last as long as the conversation."""
+    if not may_have_pending:
+        return max(reply, EMPTY_LOG_TTL)
+    return max(reply, conversation) if isinstance(conversation, int | float) else None
 
 
 def _last_id(chat: SessionContents) -> str | None:

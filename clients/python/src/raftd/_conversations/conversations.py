@@ -19,6 +19,7 @@ from .._async.replies import AsyncReplies
 from .._errors import RaftdError
 from .._lease import Claim, Lease
 from .._messages import Answer, Call, Page
+from .._pending import Framework, plain_question
 from .._replies import pointer_log
 from .._sessions import SessionInfo
 from .conversation import Conversation
@@ -96,8 +97,8 @@ class Conversations:
             self._logs.popitem(last=False)
         return log
 
-    def replies(self, name: str) -> AsyncReplies:
-        return AsyncReplies(self.client.session(pointer_log(name)), name)
+    def replies(self, name: str, question: Callable[[Any], dict[str, Any]] = plain_question) -> AsyncReplies:
+        return AsyncReplies(self.client.session(pointer_log(name)), name, Framework(self.ttl, question))
 
     def turn(self, name: str) -> asyncio.Lock:
         """Makes concurrent calls on one log run in the order in which they were made."""

@@ -1,0 +1,136 @@
+"""A framework's run in a reply's job: what it is asked, what its readers get, and what a rerun needs to know."""
+
+import asyncio
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from typing import Any
+
+from .._async.reply import AsyncReply
+from .._lease import Lease
+from .._pending import Pending, unstored_text
+from .._session_writes import Message, Write
+from .output import Activity, Item, Output
+
+DELIVERY = "delivery"
+
+
+class Run:
+    """An adapter reports its framework's events here, from any task, and last calls `reconcile`."""
+
+    def __init__(self, reply: AsyncReply, state: Mapping[str, Any], position: Any):
+        self.id = reply.id
+        self.is_rerun = "mark" in state
+        self.start = state.get("mark", position)
+        """The conversation's position before the first attempt."""
+        self.notes: dict[str, Any] = dict(state.get("notes", {}))
+        self._log = reply._log
+        self._writer = reply._writer
+        self._output = Output()
+        self._writing = asyncio.Lock()
+        self._written: set[int] = set()
+        """The indexes of the output's entries. The job and its tools may write others."""
+        self._has_pending = False
+        self._is_delivering = False
+
+    async def remember(self, **notes: Any) -> None:
+        """Stores small JSON values for a rerun, unencrypted. Raises if the reply has ended or was taken over."""
+        self.notes |= notes
+        await self._writer._set({"notes": dict(self.notes)})
+
+    # Input
+
+    async def pending(
+        self,
+        count_stored: Callable[[Any, list[Pending]], Awaitable[int]],
+        last_answers: Callable[[], Awaitable[Iterable[str]]],
+    ) -> list[Pending]:
+        """Returns the messages that the framework lacks, oldest first.
+
+        `count_stored` gets the arguments of an unconfirmed `deliver`, and returns how many of its messages are stored.
+        `last_answers` returns the public texts after the last stored question, which a partial text must not repeat."""
+        if self._log.framework is None:
+            return []
+        contents = await self._log.chat.read(empty_if_absent=True)
+        messages = [Pending(**entry.data) for entry in contents.entries]
+        count = 0
+        if delivery := contents.state.get(DELIVERY):
+            count = await count_stored(delivery["position"], messages[: delivery["count"]])
+        rest = messages[count:]
+        if rest and rest[0].is_partial:
+            text = unstored_text(rest[0].message["content"], await last_answers())
+            rest[:1] = [replace(rest[0], message=rest[0].message | {"content": text})] if text else []
+        if delivery or rest != messages:
+            await self._store_pending(rest, None)
+        self._has_pending = bool(rest)
+        return rest
+
+    async def deliver(self, position: Any, messages: Sequence[Pending]) -> None:
+        """Call it before the framework gets the messages, with its present position. Other pending ones are dropped."""
+        if self._has_pending:
+            await self._store_pending(messages, {"position": position, "count": len(messages)} if messages else None)
+
+    async def confirm_delivery(self) -> None:
+        """Call it once the framework has stored them. The end of the run does."""
+        if self._is_delivering:
+            await self._store_pending([], None)
+
+    async def _store_pending(self, messages: Sequence[Pending], delivery: dict[str, Any] | None) -> None:
+        """Others append only after they have released the job's lease, so this loses none of their messages."""
+        write = Write(0, [Message(vars(each)) for each in messages], {DELIVERY: delivery})
+        await self._log.write_if_current(write, self._writer.lease)
+        self._is_delivering = delivery is not None
+
+    # Output
+
+    async def extend(self, id: Hashable, text: str) -> None:
+        """Adds a model's tokens to a message."""
+        self._output.extend(id, text)
+        await self._write()
+
+    async def complete(self, id: Hashable, text: str | None = None) -> None:
+        """Ends a message. `text` is its whole text, whether or not it was streamed."""
+        self._output.complete(id, text)
+        await self._write()
+
+    async def withdraw(self, id: Hashable) -> None:
+        """Removes a message, such as that of a failed model call."""
+        await self.complete(id, "")
+
+    async def add(self, activity: Activity) -> None:
+        self._output.add(activity)
+        await self._write()
+
+    async def reconcile(self, stored: Iterable[Item]) -> None:
+        """Leaves readers with exactly these messages and activities. A rerun begins with it too."""
+        self._output.reconcile(stored)
+        await self._write()
+
+    async def _write(self) -> None:
+        async with self._writing:
+            needs_reset, pieces = self._output.take()
+            if needs_reset and self._written:
+                await self._remove_output()
+            for piece in pieces:
+                await self._writer.write(piece)
+                self._written.add(self._writer.next_index - 1)
+
+    async def _remove_output(self) -> None:
+        first, others = min(self._written), []
+        if len(self._written) < self._writer.next_index - first:
+            await self._writer.flush()
+            entries = (await self._log.log.read(empty_if_absent=True)).entries
+            others = [each.data for each in entries if each.index > first and each.index not in self._written]
+        await self._writer.truncate(first)
+        self._written.clear()
+        for data in others:
+            await self._writer.write(data)
+
+
+@asynccontextmanager
+async def framework_run(reply: AsyncReply, lease: Lease | None, position: Any) -> AsyncIterator[Run]:
+    """Makes a stop release the lease. `position` is a JSON value that says where the conversation ends."""
+    async with reply._framework_run(position, lease) as state:
+        run = Run(reply, state, position)
+        yield run
+        await run.confirm_delivery()
