@@ -1,9 +1,8 @@
-"""The runs of the OpenAI, ADK and Claude frameworks in replies."""
+"""The runs of the OpenAI and ADK frameworks in replies."""
 
 import asyncio
 from uuid import uuid4
 
-import claude_agent_sdk as claude
 import pytest
 from agents import Agent, function_tool
 from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
@@ -14,8 +13,8 @@ from google.adk.models.llm_response import LlmResponse
 from google.adk.runners import Runner
 from google.genai.types import Content, Part
 from guide import framework_example
-from raftd import AsyncClient, ReplyError, claude_agent, google_adk, openai_agents
-from replies import LONG, crash, shown, status_of, until_text
+from raftd import AsyncClient, google_adk, openai_agents
+from replies import LONG, crash, status_of
 
 from .test_users import token_for
 
@@ -119,28 +118,6 @@ class ADK(Framework):
         return [part.text for event in session.events if event.content for part in event.content.parts if part.text]
 
 
-class Claude(Framework):
-    """The stand-in's script has no places but the last."""
-
-    def __init__(self, client, cli, folder):
-        super().__init__(client)
-        self.store = claude_agent.RaftdSessionStore(client)
-        self.options = claude.ClaudeAgentOptions(cli_path=cli, cwd=folder, session_store_flush="eager")
-        self.key = {"project_key": claude.project_key_for_directory(folder), "session_id": str(uuid4())}
-        self.replies = self.store.replies(self.key)
-        self.data = self.store.user(self.key["project_key"])
-
-    def held(self, owner=None):
-        return self.store.exclusive(self.key, owner=owner)
-
-    async def run(self, reply, held):
-        await claude_agent.stream_reply(reply, held, self.key, QUESTION, self.options)
-
-    async def delete(self):
-        assert await self.store.list_subkeys(self.key) == []
-        await self.store.delete(self.key)
-
-
 def with_node(node, test):
     async def main():
         async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(2 * LONG):
@@ -190,47 +167,9 @@ def test_adk_starts_another_root_agent_again(node):
     with_node(node, test)
 
 
-def test_claude(node, scripted_cli, tmp_path):
-    async def stalled(agent, id):
-        (tmp_path / "stall").touch()
-        count = len(await agent.store.load(agent.key) or [])
-        await agent.replies.reply(id).start()
-        job = asyncio.create_task(agent.job(id))
-        await until_text(agent.replies.reply(id), "Checking. ")
-        async with asyncio.timeout(LONG):
-            while len(await agent.store.load(agent.key) or []) == count:
-                await asyncio.sleep(0.01)
-        return job
-
+def test_the_manual(node):
     async def test(client):
-        agent = Claude(client, scripted_cli, tmp_path)
-        await crash(await stalled(agent, "r1"))
-        await agent.job("r1")
-        await crash(await agent.stalled_job("r2", "after the run"))
-        await agent.job("r2")
-        activity = [
-            {"type": "tool_call", "name": "send_mail", "call_id": "c1"},
-            {"type": "tool_result", "call_id": "c1"},
-        ]
-        for id in ("r1", "r2"):
-            assert (await shown(agent.replies.reply(id)))[0] == ["Checking. ", *activity, "Sent."]
-        assert [entry["message"]["content"] for entry in await agent.store.load(agent.key)].count(QUESTION) == 2
-
-        job = await stalled(agent, "r3")
-        await agent.replies.reply("r3").stop()
-        assert await status_of(job) == "stopped" and not (tmp_path / "stall").exists()
-
-        (tmp_path / "fail").touch()
-        await agent.replies.reply("r4").start()
-        with pytest.raises(ReplyError, match="the agent failed"):
-            await agent.job("r4")
-
-    with_node(node, test)
-
-
-def test_the_manual(node, scripted_cli, tmp_path):
-    async def test(client):
-        openai, adk, agent = OpenAI(client), ADK(client), Claude(client, scripted_cli, tmp_path)
+        openai, adk = OpenAI(client), ADK(client)
         scripted = Agent(name="a", model=ScriptedModel([[assistant_message("Checking. Sent.")]]))
 
         def send_mail() -> str:
@@ -241,7 +180,6 @@ def test_the_manual(node, scripted_cli, tmp_path):
         for example, replies, arguments in [
             ("RaftdSession, stream_reply", openai.replies, (client, scripted, openai.session.session_id)),
             ("raftd.google_adk", in_the_shop, (adk.service, llm, adk.user, "chat")),
-            ("raftd.claude_agent", agent.replies, (agent.store, agent.options, agent.key)),
         ]:
             await replies.reply("r1").start()
             await framework_example(example)["job"](*arguments, "r1", QUESTION)
@@ -251,13 +189,13 @@ def test_the_manual(node, scripted_cli, tmp_path):
 
 
 @pytest.mark.nightly(job="replies")
-@pytest.mark.parametrize("kind", [OpenAI, ADK, Claude])
-def test_replies_fit_the_token_and_are_deleted_with_the_conversation(closed, kind, scripted_cli, tmp_path):
+@pytest.mark.parametrize("kind", [OpenAI, ADK])
+def test_replies_fit_the_token_and_are_deleted_with_the_conversation(closed, kind):
     def client_with(rules):
         return AsyncClient(*closed.urls, token=token_for(closed, rules), authority=closed.authority, timeout=50)
 
     async def main():
-        arguments = (scripted_cli, tmp_path) if kind is Claude else (uuid4().hex,)
+        arguments = (uuid4().hex,)
         async with client_with(kind(AsyncClient(*closed.urls), *arguments).data.token_rules) as own:
             framework = kind(own, *arguments)
             for delete in (framework.delete, framework.data.delete):
