@@ -20,6 +20,7 @@ FILES = [
     "connections.py",
     "follower.py",
     "heaps.py",
+    "log_handle.py",
     "logs.py",
     "replies.py",
     "reply.py",

@@ -33,7 +33,7 @@ def test_each_stored_kind_is_recognized(node: Node) -> None:
     with Client(node.url) as client:
         client.session("chat").write(append=["Hi"])
         client.session("chat/@raftd/paused").write(append=[{"after": [], "calls": [], "is_encrypted": False}, "{}"])
-        client.session("chat/@raftd/replies").write(set={"reply": "a/b"}, ttl=600)
+        client.session("chat/@raftd/replies").write(set={"reply": "a/b", "decisions": {}}, ttl=600)
         client.session("chat/@raftd/replies/a/b").write(set={"timeout": 60.0, "keep_partial": False}, ttl=600)
         assert list(client.sessions("chat")) == ["chat"]
         client.session("chat").delete()

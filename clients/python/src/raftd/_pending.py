@@ -1,18 +1,24 @@
 """Messages that wait for a job to pass them to the agent framework: questions, and the text of incomplete replies.
 
-They are the entries of `CHAT/@raftd/replies`, each with the fields of `Pending`. While that log has entries, it has
-the conversation's TTL. Its state has `delivery` from the moment when a job may have passed some of them on."""
+They are the entries of `CHAT/@raftd/replies`, each with the fields of `Pending`. Besides the pointer, its state has:
+
+- `pending_ttl`, the conversation's TTL or null, while the log has entries or the open reply may add one. Listings and
+  deletions recognize the log by it.
+- `delivery`, from the moment when a job may have passed some of the entries on."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
 from ._messages import new_key
-from ._session_writes import Message
+from ._session_views import SessionContents
+from ._session_writes import Message, Write
 
 T = TypeVar("T")
 
-EMPTY_LOG_TTL = 86400.0
+PENDING_TTL = "pending_ttl"
+DELIVERY = "delivery"
+POINTER_TTL = 86400.0
 
 
 @dataclass(frozen=True)
@@ -48,16 +54,30 @@ def partial_entry(reply: str, message: dict[str, Any]) -> Message:
     return Message(vars(Pending(new_key(), reply, message, is_partial=True)))
 
 
+def starting(write: Write, log: SessionContents, reply_ttl: float) -> Write:
+    """Adds the TTL to the write that sets the pointer. Nothing renews the pointer, and it must outlive the job."""
+    needed = write.set[PENDING_TTL] if write.append or log.entries else 0.0
+    return replace(write, ttl=None if needed is None else max(needed, reply_ttl, POINTER_TTL))
+
+
+def settling(write: Write, log: SessionContents, reply_ttl: float) -> Write:
+    """Adds the TTL to the write that removes the pointer. Release 0.7 recognizes an empty log only without state."""
+    if write.append or log.entries:
+        return replace(write, ttl=log.state.get(PENDING_TTL))
+    return replace(write, unset=[*write.unset, PENDING_TTL, DELIVERY], ttl=max(reply_ttl, POINTER_TTL))
+
+
 def unstored_text(shown: str, stored: Iterable[str]) -> str:
-    """Removes the messages that the framework has stored from a reply's text, which may end within one of them."""
-    rest, unmatched = shown.lstrip(), sorted(filter(None, map(str.strip, stored)), key=len, reverse=True)
+    """Removes the messages that the framework has stored from a reply's text, which may end within one of them.
+
+    A match within a paragraph of other text may be a coincidence, and is kept."""
+    unmatched = sorted(filter(None, map(str.strip, stored)), key=len, reverse=True)
+    rest = shown.lstrip()
     kept = []
-    while rest:
-        if any(text.startswith(rest) for text in unmatched):
-            break
-        if text := next((each for each in unmatched if rest.startswith(each) and rest[len(each)].isspace()), None):
+    while (ahead := rest.lstrip()) and not any(text.startswith(ahead) for text in unmatched):
+        if text := next((each for each in unmatched if ahead.startswith(each) and ahead[len(each)].isspace()), None):
             unmatched.remove(text)
-            rest = rest[len(text) :].lstrip()
+            rest = ahead[len(text) :].lstrip()
         else:
             paragraph, _, rest = rest.partition("\n\n")
             kept.append(paragraph)
@@ -65,9 +85,14 @@ def unstored_text(shown: str, stored: Iterable[str]) -> str:
 
 
 def merged(started: Sequence[T], given: Sequence[T], text_of: Callable[[T], str]) -> list[T]:
-    """A reply's input, from the messages that `start` took and those that its job was given. They may be the same."""
-    if set(map(text_of, started)) <= set(map(text_of, given)) and len(started) < len(given):
-        own = {text_of(each): each for each in started}
-        return [own.pop(text_of(each), each) for each in given]
-    texts = set(map(text_of, started))
-    return [*started, *(each for each in given if text_of(each) not in texts)]
+    """A reply's input, from the messages that `start` took and those that its job was given. They may be the same.
+
+    Each started message replaces one given message with its text. If all do, they take the places of those."""
+    others = dict(enumerate(given))
+    for text in map(text_of, started):
+        if places := [place for place, each in others.items() if text_of(each) == text]:
+            del others[places[-1]]
+    if len(started) + len(others) > len(given):
+        return [*started, *others.values()]
+    own = iter(started)
+    return [each if place in others else next(own) for place, each in enumerate(given)]

@@ -19,6 +19,7 @@ T = TypeVar("T")
 MAX_ENTRIES = 1000
 """Of one write."""
 MAX_REASON_BYTES = 512
+IMPOSSIBLE_REVISION = 2**62
 MAX_VALUES = 200_000
 """The JSON values that the entries of one write send as `data`. With their names and the largest state, a body stays
 below raftd's limit of a million."""

@@ -8,6 +8,7 @@ from types import MappingProxyType, TracebackType
 from typing import Any, ClassVar, Literal, Self
 
 from .. import _changes as changes
+from .. import _pieces as pieces
 from .. import _replies as replies
 from .._arguments import check, list_of, names_of
 from .._errors import LeaseLost, RaftdError, Unavailable
@@ -18,7 +19,7 @@ from .._sessions import UNSET, Unset
 from .._transactions import Delete, Put
 from .reply_events import ReplyEvents
 from .reply_log import ReplyLog
-from .tasks import running_if_cancellable
+from .tasks import CallOrder, let_others_run, running_if_cancellable
 from .watch import AsyncWatch
 from .writer import AsyncWriter
 
@@ -45,6 +46,8 @@ class AsyncReply:
         self._open_writer: AsyncWriter | None = None
         self._fenced: list[tuple[str, int]] = []
         self._run: Literal["begun", "finished"] | None = None
+        self._order = CallOrder()
+        self._checked_bytes = pieces.UNCHECKED_BYTES
         self.id = log.id
         self.name = log.log.name
         """The name of its log, and of its job's lease."""
@@ -90,8 +93,9 @@ class AsyncReply:
                     f"reply {self.name}: the framework writes the conversation, so start() cannot edit or check it. "
                     "Omit truncate, set, unset, if_revision and if_exists."
                 )
+            if ttl is not UNSET and ttl is not None and not ttl >= 1:
+                raise ValueError(f"ttl must be at least 1 second, or None, not {ttl}")
             question.append = [framework.entry(self.id, each) for each in question.append]
-            question.ttl = framework.ttl if ttl is UNSET else ttl
         state = {"timeout": float(min(timeout, log_ttl)), "keep_partial": keep_partial}
         await self._log.start(question, state, log_ttl, if_revision, if_exists)
 
@@ -146,12 +150,21 @@ class AsyncReply:
         return self._writer.lease
 
     async def write(self, data: Any) -> None:
-        """Queues a piece of text, or any other JSON value as activity for the readers."""
-        await self._writer.write(data)
+        """Queues a piece of text, or any other JSON value as activity for the readers.
+
+        Raises TypeError or ValueError for what is not JSON, such as bytes or NaN, and InvalidRequest for a piece above
+        the cluster's `--max-append-size`. The job may catch these and continue."""
+        writer = self._writer
+        entry = pieces.entry_of(data)
+        async with self._order:
+            if len(entry) > self._checked_bytes:
+                await self._log.log.check_size(entry)
+                self._checked_bytes = len(entry)
+        await writer._write_entry(entry)
 
     async def write_all(self, source: AsyncIterable[Any]) -> None:
         """Writes each item. After a failure, a generator stays open only as long as the job can still write."""
-        await self._writer.write_all(source)
+        await self._writer._write_each(source, self.write)
 
     async def fence(self, lease: Lease) -> None:
         """Makes a stop or a newer reply release this lease too, such as that of `exclusive()`."""
@@ -160,7 +173,7 @@ class AsyncReply:
 
     @asynccontextmanager
     async def _framework_run(self, position: Any, lease: Lease | None) -> AsyncIterator[dict[str, Any]]:
-        """For adapters: fences the lease, records the first attempt's `position`, and yields the log's earlier state."""
+        """For adapters: fences the lease, records the first attempt's `position`, and yields the earlier state."""
         if self._run == "finished":
             raise RuntimeError(f"reply {self.name}: it has had its run. Start another reply for the next one.")
         if self._run == "begun":
@@ -186,9 +199,7 @@ class AsyncReply:
         if info is None or info.closed or not await reply.is_current():
             outcome = await reply.settle(await reply.log.info())
             raise replies.ended(self.name, ReplyInfo("gone") if outcome.status == "open" else outcome)
-        writing = reply.log.writer(
-            ttl=info.ttl, lease_ttl=self._lease_ttl, take_over=True, if_exists=True, wait=self._wait
-        )
+        writing = reply.log.take_over(info.ttl, self._lease_ttl, self._wait)
         has_begun = False
         try:
             async with writing as writer, self._generating(writer):
@@ -212,23 +223,27 @@ class AsyncReply:
         self._open_writer = writer
         self._fenced = []
         self._run = None
+        self._order = CallOrder()
         self.message = None
         try:
             async with running_if_cancellable(partial(self._watch, writer), f"watch reply {self.name}"):
                 writer.check()
                 async with writer._interrupter.scope():
                     yield
+                    # Other tasks may still be in `write`.
+                    async with self._order:
+                        await let_others_run()
             writer.check()
             if self.message is not None:
                 await writer.write(Message(self.message, replies.MESSAGE_ID))
-                await writer.flush()
+            await writer.flush()
         except (LeaseLost, Unavailable):
             raise
         except Exception as error:
             with suppress(RaftdError, RuntimeError):
                 await writer.flush()
             with suppress(RaftdError, RuntimeError):
-                await self._log.log.stop(replies.close_reason("failed", replies.public_reason(error)), lease=self.lease)
+                await self._log.stop("failed", replies.public_reason(error), lease=self.lease)
             raise
         finally:
             self._open_writer = None
@@ -237,7 +252,7 @@ class AsyncReply:
     async def _watch(self, writer: AsyncWriter) -> None:
         """Makes an idle writer notice a stop at once. If the watch fails, its next renewal does."""
         since_binding = changes.of_session(self.name, writer._binding.revision + 1, None)
-        watch = AsyncWatch(self._log.chat._transport, since_binding)
+        watch = AsyncWatch(self._log.chat.transport, since_binding)
         try:
             with suppress(RaftdError, RuntimeError):
                 async for _ in watch:

@@ -4,11 +4,11 @@ import json
 from collections.abc import AsyncGenerator
 from contextlib import suppress
 from itertools import groupby
-from math import inf
 
 from .. import _replies as replies
 from .._errors import Forbidden, InvalidRequest, LogReset, NotFound, Stopped, Unavailable
 from .._following import FollowedEntry
+from .._pieces import readable
 from .._replies import ReplyInfo
 from .._sessions import SessionInfo
 from .follower import AsyncFollower
@@ -31,7 +31,7 @@ class ReplyEvents:
         self._reply = reply
         self._after = after or None
         self._duration = duration
-        self._clock = reply.chat._transport.cluster.clock
+        self._clock = reply.chat.transport.cluster.clock
         self._pause = KEEPALIVE_SECONDS
         self._unattended: tuple[int | None, float] = (None, 0.0)
         """The last revision at which the log had no job, and when it was first seen so."""
@@ -69,7 +69,7 @@ class ReplyEvents:
 
     def _follow(self) -> AsyncFollower:
         try:
-            return self._reply.log.follow(self._after, wait=inf)
+            return self._reply.log.follow(self._after)
         except ValueError as error:
             raise LogReset(str(error)) from None
 
@@ -120,5 +120,6 @@ def _encoded(entries: list[FollowedEntry]) -> list[str]:
         if is_text:
             events.append(f"id: {run[-1].offset}\ndata: {json.dumps(replies.text_of(run))}\n\n")
         else:
-            events += [f"id: {each.offset}\nevent: activity\ndata: {json.dumps(each.data)}\n\n" for each in run]
+            activities = ((each.offset, readable(each.data)) for each in run)
+            events += [f"id: {offset}\nevent: activity\ndata: {data}\n\n" for offset, data in activities if data]
     return events

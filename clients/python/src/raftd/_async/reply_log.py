@@ -7,34 +7,32 @@ log is closed or gone."""
 from contextlib import suppress
 from dataclasses import replace
 from math import inf
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import _leases as leases
+from .. import _pending as pending
 from .. import _replies as replies
 from .. import _session_writes as writes
-from .._errors import InvalidRequest, LogClosed, LogHasWriter, SessionChanged
+from .._errors import Forbidden, InvalidRequest, LogClosed, LogHasWriter, SessionChanged
 from .._lease import Lease
-from .._pending import EMPTY_LOG_TTL, Framework, partial_entry
+from .._pending import PENDING_TTL, Framework
 from .._replies import POINTER, ReplyInfo, ReplyStatus
 from .._session_views import SessionContents
 from .._session_writes import Message, Write, closure
 from .._sessions import UNSET, SessionInfo, Unset
-from . import staging
+from .log_handle import LogHandle
 from .logs import Retries
-
-if TYPE_CHECKING:
-    from .session import AsyncSession
 
 
 class ReplyLog:
-    def __init__(self, chat: "AsyncSession", conversation: str, id: str, framework: Framework | None):
+    def __init__(self, chat: LogHandle, conversation: str, id: str, framework: Framework | None):
         """`chat` holds the pointer. It is the log named `conversation`, unless a framework owns that."""
         self.chat = chat
         self.id = id
-        self.log = chat._sibling(replies.log_name(conversation, id))
+        self.log = LogHandle(chat.transport, replies.log_name(conversation, id))
         self.framework = framework
         self._conversation = conversation
-        self._transport = chat._transport
+        self._transport = chat.transport
 
     async def start(
         self, question: Write, state: dict[str, Any], ttl: float, if_revision: int | None, if_exists: bool
@@ -52,15 +50,32 @@ class ReplyLog:
                 raise writes.changed(subject, chat.revision or None)
             with suppress(SessionChanged):
                 if info is None:
-                    await self.log.write(set=state, ttl=ttl, if_revision=0)
+                    await self.log.write(Write(set=state, ttl=ttl), 0)
                 revision = await self._supersede(chat)
-                write = question
-                if self.framework:
-                    may_have_pending = bool(question.append or state["keep_partial"] or (await self._head()).entries)
-                    write = replace(question, ttl=_pointer_ttl(question.ttl, ttl, may_have_pending))
-                await staging.write(self._transport, self.chat.name, write, None, revision)
-                return
+                if not self.framework:
+                    return await self.chat.write(question, revision)
+                # Superseding may add a pending message, so it takes another round.
+                if replies.pointer_of(chat.state) is None:
+                    write = question
+                    if question.append or chat.entries or state["keep_partial"]:
+                        pending_ttl = await self._pending_ttl(question.ttl, self.framework, chat)
+                        write = replace(question, set={**question.set, PENDING_TTL: pending_ttl})
+                    return await self.chat.write(pending.starting(write, chat, ttl), revision)
+                if_revision = None if if_revision is None else revision
             await retries.pause()
+
+    async def _pending_ttl(
+        self, given: float | None | Unset, framework: Framework, chat: SessionContents
+    ) -> float | None:
+        if given is not UNSET:
+            return None if given is None else float(given)
+        if known := framework.ttl or chat.state.get(PENDING_TTL):
+            return float(known)
+        # The token may be for the replies alone.
+        with suppress(Forbidden):
+            if conversation := await LogHandle(self._transport, self._conversation).info():
+                return conversation.ttl
+        return None
 
     async def write_if_current(self, write: Write, lease: Lease) -> None:
         """Writes to the log that holds the pointer. Raises SessionChanged if the reply has ended."""
@@ -68,8 +83,7 @@ class ReplyLog:
         retries = Retries(self._transport, subject)
         while replies.pointer_of((chat := await self._head()).state) == self.id:
             with suppress(SessionChanged):
-                await staging.write(self._transport, self.chat.name, write, lease, chat.revision)
-                return
+                return await self.chat.write(write, chat.revision, lease)
             await retries.pause()
         raise writes.changed(subject, chat.revision or None)
 
@@ -87,10 +101,16 @@ class ReplyLog:
     async def end(self, status: ReplyStatus, reason: str | None, revision: int | None = None) -> ReplyInfo:
         """Stops an open reply, if its log is at `revision`, and settles it."""
         if await self.is_current():
-            body = Write(close=closure(replies.close_reason(status, reason), stopped=True)).body
-            with suppress(SessionChanged):
-                await self._transport.call(writes.write(self.log.name, body, revision, must_exist=True))
+            await self.stop(status, reason, revision)
         return await self.settle(await self.log.info())
+
+    async def stop(
+        self, status: ReplyStatus, reason: str | None, revision: int | None = None, lease: Lease | None = None
+    ) -> None:
+        """Closes the reply's log, unless it is gone or at another revision."""
+        ending = closure(replies.close_reason(status, reason), stopped=True)
+        with suppress(SessionChanged):
+            await self.log.write(Write(close=ending), revision, lease)
 
     async def review(self, info: SessionInfo | None, waited: float = 0.0) -> ReplyInfo:
         """Settles a reply that has ended, and fails one that has had no job for too long. `waited` is how long the
@@ -124,18 +144,22 @@ class ReplyLog:
             await self._fence(state.get("leases", []))
         if message := await self._message(outcome, bool(state.get("keep_partial")) and "rejected" not in state):
             try:
-                await self.chat.write(append=[message], unset=POINTER, if_revision=chat.revision)
+                await self._remove_pointer(chat, [message], info)
                 return outcome
             except (InvalidRequest, LogClosed, LogHasWriter) as error:
                 if error.outcome_unknown:
                     raise
                 # A pointer that stayed would block every later reply.
                 rejection = f"the conversation rejected the message ({getattr(error, 'code', type(error).__name__)})"
-                await self.log.write(set={"rejected": rejection}, if_exists=True)
+                await self.log.write(Write(set={"rejected": rejection}))
                 outcome = replies.outcome_of(await self.log.info())
-        ttl = max(EMPTY_LOG_TTL, (info and info.ttl) or 0.0) if self.framework and not chat.entries else UNSET
-        await self.chat.write(unset=POINTER, ttl=ttl, if_revision=chat.revision)
+        await self._remove_pointer(chat, [], info)
         return outcome
+
+    async def _remove_pointer(self, chat: SessionContents, messages: list[Message], info: SessionInfo | None) -> None:
+        log_ttl = (info and info.ttl) or 0.0
+        write = Write(append=messages, unset=[POINTER])
+        await self.chat.write(pending.settling(write, chat, log_ttl) if self.framework else write, chat.revision)
 
     async def _message(self, outcome: ReplyInfo, keeps_partial: bool) -> Message | None:
         is_kept = not self.framework if outcome.status == "complete" else keeps_partial
@@ -143,7 +167,7 @@ class ReplyLog:
             return None
         message = replies.message_of(outcome, contents.entries)
         if self.framework:
-            return partial_entry(self.id, message) if message["content"].strip() else None
+            return pending.partial_entry(self.id, message) if message["content"].strip() else None
         return Message(message, self.id)
 
     async def _fence(self, held: list[tuple[str, int]]) -> None:
@@ -153,13 +177,6 @@ class ReplyLog:
 
     async def _head(self) -> SessionContents:
         return await self.chat.read(last=1, empty_if_absent=True)
-
-
-def _pointer_ttl(conversation: float | None | Unset, reply: float, may_have_pending: bool) -> float | None:
-    """The pointer must outlive the reply, and a pending message must last as long as the conversation."""
-    if not may_have_pending:
-        return max(reply, EMPTY_LOG_TTL)
-    return max(reply, conversation) if isinstance(conversation, int | float) else None
 
 
 def _last_id(chat: SessionContents) -> str | None:

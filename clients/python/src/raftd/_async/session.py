@@ -372,9 +372,6 @@ class AsyncSession:
         await logs.delete_attached(self._transport, self.name)
         return existed
 
-    def _sibling(self, name: str) -> "AsyncSession":
-        return AsyncSession(self._transport, name)
-
 
 def _check_condition(if_revision: int | None, if_exists: bool) -> None:
     check(if_revision=if_revision, if_exists=if_exists)

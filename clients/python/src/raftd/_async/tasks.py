@@ -50,6 +50,10 @@ class Interrupter:
             self._scopes.pop().reschedule(0.0)
 
 
+class CallOrder(asyncio.Lock):
+    """Concurrent calls enter it in the order in which they were made."""
+
+
 async def let_others_run() -> None:
     await asyncio.sleep(0)
 

@@ -1,6 +1,6 @@
 """Streams entries into one session log, in batches."""
 
-from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable, Mapping
+from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Awaitable, Callable, Mapping
 from contextlib import asynccontextmanager, suppress
 from math import inf
 from typing import Any
@@ -61,6 +61,9 @@ class AsyncWriter:
     async def write(self, data: Any) -> None:
         """Queues one message, of any type that `append_message` takes. Waits only while 1 MiB is queued."""
         (entry,) = encoded([message_of(data)])
+        await self._write_entry(entry)
+
+    async def _write_entry(self, entry: bytes) -> None:
         await let_others_run()
         with self._guard():
             if self._backlog.is_full:
@@ -72,6 +75,9 @@ class AsyncWriter:
         """Writes each message, such as a model's tokens. When the writer fails, for example with Stopped, AsyncClient
         also cancels the wait for the next message. A generator is then closed. After an error that leaves the writer
         usable, such as a message that is not JSON, it stays open for another call."""
+        await self._write_each(messages, self.write)
+
+    async def _write_each(self, messages: AsyncIterable[Any], write: Callable[[Any], Awaitable[None]]) -> None:
         if isinstance(messages, Mapping | str):
             raise TypeError(f"write_all takes an iterable of messages, not {type(messages).__name__}: use write")
         self._unfinished = None
@@ -79,7 +85,7 @@ class AsyncWriter:
             self.check()
             async with self._interrupter.scope():
                 async for message in messages:
-                    await self.write(message)
+                    await write(message)
             self.check()
         except BaseException:
             self._unfinished = messages

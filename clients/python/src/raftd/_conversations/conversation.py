@@ -11,12 +11,10 @@ from .._errors import InvalidRequest, RaftdError, SessionChanged, Unavailable
 from .._lease import Claim
 from .._messages import Call, named, new_key
 from .._session_views import KnownIds, View
-from .._session_writes import Message, StaleStage, Write, WriteResult, messages_of
+from .._session_writes import IMPOSSIBLE_REVISION, Message, StaleStage, Write, WriteResult, messages_of
 from .._sessions import UNSET, Entry, Unset
 from .._transactions import Delete, Put
 from .history import History
-
-IMPOSSIBLE_REVISION = 2**62
 
 Head = tuple[int, int, int]
 """The revision, epoch and next index of a log."""

@@ -8,11 +8,9 @@ from typing import Any
 
 from .._async.reply import AsyncReply
 from .._lease import Lease
-from .._pending import Pending, unstored_text
+from .._pending import DELIVERY, Pending, unstored_text
 from .._session_writes import Message, Write
 from .output import Activity, Item, Output
-
-DELIVERY = "delivery"
 
 
 class Run:
@@ -30,7 +28,7 @@ class Run:
         self._writing = asyncio.Lock()
         self._written: set[int] = set()
         """The indexes of the output's entries. The job and its tools may write others."""
-        self._has_pending = False
+        self._pending: list[Pending] = []
         self._is_delivering = False
 
     async def remember(self, **notes: Any) -> None:
@@ -61,25 +59,31 @@ class Run:
             text = unstored_text(rest[0].message["content"], await last_answers())
             rest[:1] = [replace(rest[0], message=rest[0].message | {"content": text})] if text else []
         if delivery or rest != messages:
-            await self._store_pending(rest, None)
-        self._has_pending = bool(rest)
+            await self._store_pending(rest)
+        self._pending = list(rest)
         return rest
 
     async def deliver(self, position: Any, messages: Sequence[Pending]) -> None:
         """Call it before the framework gets the messages, with its present position. Other pending ones are dropped."""
-        if self._has_pending:
-            await self._store_pending(messages, {"position": position, "count": len(messages)} if messages else None)
+        if self._pending and list(messages) != self._pending:
+            await self._store_pending(messages)
+        if self._pending:
+            # A write of its own, since a question may fill one.
+            delivery = {"position": position, "count": len(messages)}
+            await self._log.write_if_current(Write(set={DELIVERY: delivery}), self._writer.lease)
+            self._is_delivering = True
 
     async def confirm_delivery(self) -> None:
         """Call it once the framework has stored them. The end of the run does."""
         if self._is_delivering:
-            await self._store_pending([], None)
+            await self._store_pending([])
 
-    async def _store_pending(self, messages: Sequence[Pending], delivery: dict[str, Any] | None) -> None:
+    async def _store_pending(self, messages: Sequence[Pending]) -> None:
         """Others append only after they have released the job's lease, so this loses none of their messages."""
-        write = Write(0, [Message(vars(each)) for each in messages], {DELIVERY: delivery})
+        write = Write(0, [Message(vars(each)) for each in messages], unset=[DELIVERY])
         await self._log.write_if_current(write, self._writer.lease)
-        self._is_delivering = delivery is not None
+        self._pending = list(messages)
+        self._is_delivering = False
 
     # Output
 

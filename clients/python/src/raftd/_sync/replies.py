@@ -3,27 +3,33 @@
 """The replies of one conversation."""
 
 from math import inf
-from typing import TYPE_CHECKING
+from typing import Any, Protocol
 
 from .. import _replies as replies
+from .._pending import Framework, Pending
 from . import logs
+from .log_handle import LogHandle
 from .reply import Reply
 from .reply_log import ReplyLog
+from .transport import Transport
 
-if TYPE_CHECKING:
-    from .session import Session
+
+class NamedLog(Protocol):
+    name: str
+    _transport: Transport
 
 
 class Replies:
     """The replies of a conversation that an agent framework stores. An adapter returns it."""
 
-    def __init__(self, chat: "Session", conversation: str):
-        self._chat = chat
+    def __init__(self, chat: NamedLog, conversation: str, framework: Framework | None = None):
+        self._chat = LogHandle(chat._transport, chat.name)
         self._conversation = conversation
+        self._framework = None if chat.name == conversation else framework or Framework()
 
     def reply(self, id: str, *, lease_ttl: float = 10.0, wait: float = inf) -> Reply:
         """Like `Session.reply`, but the framework stores the messages."""
-        return Reply(ReplyLog(self._chat, self._conversation, id), lease_ttl, wait)
+        return Reply(ReplyLog(self._chat, self._conversation, id, self._framework), lease_ttl, wait)
 
     def current_reply(self) -> Reply | None:
         """Like `Session.current_reply`."""
@@ -33,6 +39,12 @@ class Replies:
                 return reply
         return None
 
+    def pending(self) -> list[dict[str, Any]]:
+        """Returns the questions and incomplete texts that wait for a job, oldest first. After a stop or a crash, the
+        framework may already have the first ones; the next job skips those."""
+        contents = self._chat.read(empty_if_absent=True)
+        return [Pending(**entry.data).message for entry in contents.entries]
+
     def delete(self) -> None:
-        """Deletes the logs of all replies, and a paused run. A running job raises ReplyEnded."""
-        logs.delete_attached(self._chat._transport, self._conversation)
+        """Deletes the logs of all replies, pending messages and a paused run. A running job raises ReplyEnded."""
+        logs.delete_attached(self._chat.transport, self._conversation)

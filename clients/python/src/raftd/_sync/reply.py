@@ -7,9 +7,10 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from types import MappingProxyType, TracebackType
-from typing import Any, ClassVar, Literal, Self, TypeVar
+from typing import Any, ClassVar, Literal, Self
 
 from .. import _changes as changes
+from .. import _pieces as pieces
 from .. import _replies as replies
 from .._arguments import check, list_of, names_of
 from .._errors import LeaseLost, RaftdError, Unavailable
@@ -20,14 +21,9 @@ from .._sessions import UNSET, Unset
 from .._transactions import Delete, Put
 from .reply_events import ReplyEvents
 from .reply_log import ReplyLog
-from .tasks import running_if_cancellable
+from .tasks import CallOrder, let_others_run, running_if_cancellable
 from .watch import Watch
 from .writer import Writer
-
-T = TypeVar("T")
-
-POINTER_TTL = 86400.0
-"""Of the log that holds the pointer for a framework's conversation."""
 
 
 class Reply:
@@ -52,6 +48,8 @@ class Reply:
         self._open_writer: Writer | None = None
         self._fenced: list[tuple[str, int]] = []
         self._run: Literal["begun", "finished"] | None = None
+        self._order = CallOrder()
+        self._checked_bytes = pieces.UNCHECKED_BYTES
         self.id = log.id
         self.name = log.log.name
         """The name of its log, and of its job's lease."""
@@ -81,18 +79,25 @@ class Reply:
         seconds after its last write.
 
         With `keep_partial`, a reply that does not complete is stored too, with its `status` and `reason`. If no worker
-        has held the reply for `timeout` seconds, the next reader ends it as failed. An adapter's reply takes `keys`,
-        `timeout` and `log_ttl`."""
+        has held the reply for `timeout` seconds, the next reader ends it as failed.
+
+        With an adapter, the question and an incomplete text are `pending` until a job passes them to the framework, or
+        until `ttl` expires. `truncate`, `set`, `unset` and the conditions are not available there."""
         check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl, keep_partial=keep_partial)
         check(if_revision=if_revision, if_exists=if_exists, timeout=timeout, log_ttl=log_ttl)
         if not timeout > 0:
             raise ValueError(f"timeout must be more than 0, not {timeout}")
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         question = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
-        if not self._log.stores_message:
-            if replace(question, keys=()).body != b"{}" or if_revision is not None or if_exists or keep_partial:
-                raise ValueError(f"reply {self.name}: the framework writes the conversation. Pass the question to it.")
-            question.ttl = max(log_ttl, POINTER_TTL)
+        if framework := self._log.framework:
+            if truncate is not None or question.set or question.unset or if_revision is not None or if_exists:
+                raise ValueError(
+                    f"reply {self.name}: the framework writes the conversation, so start() cannot edit or check it. "
+                    "Omit truncate, set, unset, if_revision and if_exists."
+                )
+            if ttl is not UNSET and ttl is not None and not ttl >= 1:
+                raise ValueError(f"ttl must be at least 1 second, or None, not {ttl}")
+            question.append = [framework.entry(self.id, each) for each in question.append]
         state = {"timeout": float(min(timeout, log_ttl)), "keep_partial": keep_partial}
         self._log.start(question, state, log_ttl, if_revision, if_exists)
 
@@ -147,12 +152,21 @@ class Reply:
         return self._writer.lease
 
     def write(self, data: Any) -> None:
-        """Queues a piece of text, or any other JSON value as activity for the readers."""
-        self._writer.write(data)
+        """Queues a piece of text, or any other JSON value as activity for the readers.
+
+        Raises TypeError or ValueError for what is not JSON, such as bytes or NaN, and InvalidRequest for a piece above
+        the cluster's `--max-append-size`. The job may catch these and continue."""
+        writer = self._writer
+        entry = pieces.entry_of(data)
+        with self._order:
+            if len(entry) > self._checked_bytes:
+                self._log.log.check_size(entry)
+                self._checked_bytes = len(entry)
+        writer._write_entry(entry)
 
     def write_all(self, source: Iterable[Any]) -> None:
         """Writes each item. After a failure, a generator stays open only as long as the job can still write."""
-        self._writer.write_all(source)
+        self._writer._write_each(source, self.write)
 
     def fence(self, lease: Lease) -> None:
         """Makes a stop or a newer reply release this lease too, such as that of `exclusive()`."""
@@ -160,18 +174,18 @@ class Reply:
         self._writer._set({"leases": list(self._fenced)})
 
     @contextmanager
-    def _framework_run(self, position: T, lease: Lease | None) -> Iterator[T]:
-        """For adapters: fences the lease, and yields the conversation's `position` before the first attempt."""
+    def _framework_run(self, position: Any, lease: Lease | None) -> Iterator[dict[str, Any]]:
+        """For adapters: fences the lease, records the first attempt's `position`, and yields the earlier state."""
         if self._run == "finished":
             raise RuntimeError(f"reply {self.name}: it has had its run. Start another reply for the next one.")
         if self._run == "begun":
             self._writer.truncate()
         self._run = "begun"
         info = self._log.log.info()
-        first = ((info and info.state) or {}).get("mark", position)
+        state = (info and info.state) or {}
         self._fenced += [] if lease is None else [(lease.name, lease.token)]
-        self._writer._set({"mark": first, "leases": list(self._fenced)})
-        yield first
+        self._writer._set({"mark": state.get("mark", position), "leases": list(self._fenced)})
+        yield state
         self._run = "finished"
 
     @property
@@ -187,9 +201,7 @@ class Reply:
         if info is None or info.closed or not reply.is_current():
             outcome = reply.settle(reply.log.info())
             raise replies.ended(self.name, ReplyInfo("gone") if outcome.status == "open" else outcome)
-        writing = reply.log.writer(
-            ttl=info.ttl, lease_ttl=self._lease_ttl, take_over=True, if_exists=True, wait=self._wait
-        )
+        writing = reply.log.take_over(info.ttl, self._lease_ttl, self._wait)
         has_begun = False
         try:
             with writing as writer, self._generating(writer):
@@ -213,23 +225,27 @@ class Reply:
         self._open_writer = writer
         self._fenced = []
         self._run = None
+        self._order = CallOrder()
         self.message = None
         try:
             with running_if_cancellable(partial(self._watch, writer), f"watch reply {self.name}"):
                 writer.check()
                 with writer._interrupter.scope():
                     yield
+                    # Other tasks may still be in `write`.
+                    with self._order:
+                        let_others_run()
             writer.check()
             if self.message is not None:
                 writer.write(Message(self.message, replies.MESSAGE_ID))
-                writer.flush()
+            writer.flush()
         except (LeaseLost, Unavailable):
             raise
         except Exception as error:
             with suppress(RaftdError, RuntimeError):
                 writer.flush()
             with suppress(RaftdError, RuntimeError):
-                self._log.log.stop(replies.close_reason("failed", replies.public_reason(error)), lease=self.lease)
+                self._log.stop("failed", replies.public_reason(error), lease=self.lease)
             raise
         finally:
             self._open_writer = None
@@ -238,7 +254,7 @@ class Reply:
     def _watch(self, writer: Writer) -> None:
         """Makes an idle writer notice a stop at once. If the watch fails, its next renewal does."""
         since_binding = changes.of_session(self.name, writer._binding.revision + 1, None)
-        watch = Watch(self._log.chat._transport, since_binding)
+        watch = Watch(self._log.chat.transport, since_binding)
         try:
             with suppress(RaftdError, RuntimeError):
                 for _ in watch:

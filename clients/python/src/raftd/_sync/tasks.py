@@ -18,6 +18,10 @@ class Interrupter:
         """A thread cannot be interrupted."""
 
 
+class CallOrder(nullcontext[None]):
+    """The calls of concurrent threads have no order."""
+
+
 def let_others_run() -> None:
     """Threads are preempted."""
 

@@ -63,6 +63,9 @@ class Writer:
     def write(self, data: Any) -> None:
         """Queues one message, of any type that `append_message` takes. Waits only while 1 MiB is queued."""
         (entry,) = encoded([message_of(data)])
+        self._write_entry(entry)
+
+    def _write_entry(self, entry: bytes) -> None:
         let_others_run()
         with self._guard():
             if self._backlog.is_full:
@@ -74,6 +77,9 @@ class Writer:
         """Writes each message, such as a model's tokens. When the writer fails, for example with Stopped, AsyncClient
         also cancels the wait for the next message. A generator is then closed. After an error that leaves the writer
         usable, such as a message that is not JSON, it stays open for another call."""
+        self._write_each(messages, self.write)
+
+    def _write_each(self, messages: Iterable[Any], write: Callable[[Any], None]) -> None:
         if isinstance(messages, Mapping | str):
             raise TypeError(f"write_all takes an iterable of messages, not {type(messages).__name__}: use write")
         self._unfinished = None
@@ -81,7 +87,7 @@ class Writer:
             self.check()
             with self._interrupter.scope():
                 for message in messages:
-                    self.write(message)
+                    write(message)
             self.check()
         except BaseException:
             self._unfinished = messages

@@ -1,0 +1,40 @@
+"""The pieces of a reply as JSON that a browser can parse. A log accepts more: NaN, and any depth or integer."""
+
+import json
+from typing import Any, NoReturn
+
+from ._json import members
+from ._session_writes import Message, encoded, message_of
+
+UNCHECKED_BYTES = 32 << 10
+"""A piece up to this size is assumed to fit one write."""
+
+
+def entry_of(data: Any) -> bytes:
+    """Raises TypeError or ValueError for a piece that readers could not get."""
+    piece = message_of(data)
+    if piece.id is None and not isinstance(piece.data, str):
+        try:
+            piece = Message(json.loads(json.dumps(piece.data, default=members), parse_constant=_reject))
+        except (ValueError, RecursionError) as error:
+            problem = "it is nested too deeply" if isinstance(error, RecursionError) else error
+            raise ValueError(
+                f"readers cannot get this piece as JSON ({problem}). Nothing was written: convert or omit that value."
+            ) from None
+    (entry,) = encoded([piece])
+    return entry
+
+
+def readable(data: Any) -> str | None:
+    """The JSON of a stored piece, with null for NaN and Infinity. None if it exceeds what `json` can encode."""
+    try:
+        try:
+            return json.dumps(data, allow_nan=False)
+        except ValueError:
+            return json.dumps(json.loads(json.dumps(data), parse_constant=lambda _: None))
+    except (ValueError, RecursionError):
+        return None
+
+
+def _reject(constant: str) -> NoReturn:
+    raise ValueError(f"it contains {constant}")
