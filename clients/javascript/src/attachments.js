@@ -88,7 +88,9 @@ const logsOf = (page) => Array.from(page.sessions, (log) => typeof log === "stri
 function isReplyOrPointer({ name, state, next_index: nextIndex, ttl }) {
   const names = Object.keys(state ?? {});
   if (name.includes(`${POINTER}/`) && names.includes("timeout") && names.includes("keep_partial")) return true;
-  return name.endsWith(POINTER) && nextIndex === 0 && Boolean(ttl) && names.every((each) => each === "reply");
+  if (!name.endsWith(POINTER)) return false;
+  const hasOwnState = names.every((each) => each === "reply" || each === "decisions");
+  return names.includes("pending_ttl") || (nextIndex === 0 && Boolean(ttl) && hasOwnState);
 }
 
 /**

@@ -109,7 +109,7 @@ export class RaftdSessionStore {
    * @param {Omit<SessionKey, "subpath">} key @returns {import("./reply.js").Replies}
    */
   replies({ projectKey, sessionId }) {
-    return this.#client._replies(nameOf(this.#options.prefix, { projectKey, sessionId }));
+    return this.#client._replies(nameOf(this.#options.prefix, { projectKey, sessionId }), this.#options.ttl);
   }
 
   /**

@@ -254,10 +254,10 @@ export class Client {
 
   /**
    * Not part of the public API. The replies of a conversation that a framework stores.
-   * @param {string} name @returns {Replies}
+   * @param {string} name @param {number} [ttl] @returns {Replies}
    */
-  _replies(name) {
-    return new Replies(this.#transport, this.session(pointerLogOf(name)), name);
+  _replies(name, ttl) {
+    return new Replies(this.#transport, this.session(pointerLogOf(name)), name, ttl);
   }
 
   /**

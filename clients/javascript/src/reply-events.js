@@ -75,7 +75,8 @@ export class ReplyEvents {
     try {
       for await (const { id, data, offset } of this.#reply.log.follow({ after: this.#after, wait: Infinity, signal })) {
         const type = typeof data === "string" ? "" : "event: activity\n";
-        if (id === undefined) yield `id: ${offset}\n${type}data: ${jsonOf(data)}\n\n`;
+        const json = id === undefined && jsonOf(data);
+        if (json) yield `id: ${offset}\n${type}data: ${json}\n\n`;
       }
     } catch (error) {
       if (error instanceof Stopped || error instanceof NotFound || signal.aborted) return;
@@ -100,8 +101,18 @@ export class ReplyEvents {
   }
 }
 
-/** @param {unknown} data */
-const jsonOf = (data) => typeof data === "string" ? JSON.stringify(data) : stringify(data);
+/**
+ * NaN and Infinity become null. Undefined for a stored piece whose nesting overflows the stack.
+ * @param {unknown} data
+ */
+function jsonOf(data) {
+  try {
+    return typeof data === "string" ? JSON.stringify(data) : stringify(data);
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
 
 /**
  * The result, or null after so many seconds.

@@ -5,13 +5,16 @@
 // log is closed or gone.
 
 import { isMismatch, retryOnMismatch } from "./conversation.js";
-import { Conflict, InvalidRequest, LogClosed, LogHasWriter } from "./errors.js";
+import { encodeEntry } from "./entries.js";
+import { Conflict, Forbidden, InvalidRequest, LogClosed, LogHasWriter } from "./errors.js";
 import { stringify } from "./json.js";
 import { nextHolder } from "./lease.js";
+import { partialEntry, pointerTtl, settling } from "./pending.js";
 import { segment } from "./wire.js";
 
 /** @typedef {"open" | "complete" | "stopped" | "superseded" | "failed" | "gone"} ReplyStatus */
 /** @typedef {{ status: ReplyStatus, reason: string | null }} Outcome */
+/** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
 /** @typedef {import("./session.js").Session} Session */
 /** @typedef {import("./session.js").SessionInfo} SessionInfo */
 /** @typedef {import("./session.js").Transcript} Transcript */
@@ -26,15 +29,17 @@ const MAX_REASON_BYTES = 512;
 export class ReplyLog {
   #transport;
   #conversation;
+  #adapterTtl;
 
   /**
    * @param {import("./transport.js").Transport} transport
    * @param {Session} chat Holds the pointer. It is the log named `conversation`, unless a framework owns that.
-   * @param {string} conversation @param {string} id
+   * @param {string} conversation @param {string} id @param {number} [adapterTtl]
    */
-  constructor(transport, chat, conversation, id) {
+  constructor(transport, chat, conversation, id, adapterTtl) {
     this.#transport = transport;
     this.#conversation = conversation;
+    this.#adapterTtl = adapterTtl;
     this.chat = chat;
     this.id = id;
     /** @type {Session} */
@@ -56,13 +61,36 @@ export class ReplyLog {
       if (guard === "*" ? !chat.revision : String(guard ?? chat.revision) !== String(chat.revision)) return chat;
       if (!info) await this.log.write({ set: state, ttl, ifRevision: 0 });
       const ifRevision = await this.#supersede(chat);
-      await this.chat.write({ ...question, set: { ...question.set, reply: this.id }, ifRevision });
+      const write = this.storesMessage ? question : await this.#withPendingTtl(question, chat, state, ttl);
+      await this.chat.write({ ...write, set: { ...write.set, reply: this.id }, ifRevision });
       return null;
     });
     if (!conflict) return;
     const problem = conflict.revision ? `is at revision ${conflict.revision} now` : "does not exist";
     const message = `start reply ${this.log.name}: the conversation ${problem}. Nothing was stored: read it again.`;
     throw Object.assign(new Conflict(message, { code: "revision_mismatch" }), { revision: conflict.revision });
+  }
+
+  /**
+   * @param {import("./reply.js").Question} question @param {Transcript} chat @param {Record<string, unknown>} state
+   * @param {number} replyTtl @returns {Promise<import("./reply.js").Question>}
+   */
+  async #withPendingTtl({ keys, ttl }, chat, state, replyTtl) {
+    const hasEntries = chat.entries.length > 0;
+    if (!hasEntries && !state.keep_partial) return { keys, ttl: pointerTtl(0, replyTtl) };
+    if (ttl === undefined) ttl = this.#adapterTtl ?? chat.state.pending_ttl ?? await this.#conversationTtl();
+    const seconds = ttl === null ? null : Number(ttl);
+    return { keys, set: { pending_ttl: seconds }, ttl: pointerTtl(hasEntries ? seconds : 0, replyTtl) };
+  }
+
+  async #conversationTtl() {
+    try {
+      return (await this.chat._sibling(this.#conversation).info())?.ttl ?? null;
+    } catch (error) {
+      // The token may be for the replies alone.
+      if (error instanceof Forbidden) return null;
+      throw error;
+    }
   }
 
   /**
@@ -111,7 +139,7 @@ export class ReplyLog {
       // Again, since the log may have been created after the caller's read and before the pointer.
       const info = chat.revision ? await this.log.info() : null;
       const isDue = pointerOf(chat.state) === this.id && (!info || info.closed);
-      return isDue ? await this.#store(info, chat.revision) : outcomeOf(info);
+      return isDue ? await this.#store(info, chat) : outcomeOf(info);
     });
   }
 
@@ -119,17 +147,16 @@ export class ReplyLog {
     return pointerOf((await this.#head()).state) === this.id;
   }
 
-  /** @param {SessionInfo | null} info @param {Integer} ifRevision */
-  async #store(info, ifRevision) {
+  /** @param {SessionInfo | null} info @param {Transcript} chat */
+  async #store(info, chat) {
     let outcome = outcomeOf(info);
     const state = info?.state ?? {};
     if (info && outcome.status !== "complete") await this.#fence(state.leases ?? []);
-    const isKept = outcome.status === "complete" || (state.keep_partial && !state.rejected);
-    const contents = this.storesMessage && isKept && await this.log.read({ emptyIfAbsent: false });
-    if (contents) {
+    const isKept = outcome.status === "complete" ? this.storesMessage : state.keep_partial && !state.rejected;
+    const message = isKept && await this.#message(outcome);
+    if (message) {
       try {
-        const append = [{ id: this.id, data: messageOf(outcome, contents.entries) }];
-        await this.chat.write({ append, unset: ["reply"], ifRevision });
+        await this.#removePointer(chat, [message], info);
         return outcome;
       } catch (error) {
         const isFinal = error instanceof InvalidRequest || error instanceof LogClosed || error instanceof LogHasWriter;
@@ -140,8 +167,36 @@ export class ReplyLog {
         outcome = outcomeOf(await this.log.info());
       }
     }
-    await this.chat.write({ unset: ["reply"], ifRevision });
+    await this.#removePointer(chat, [], info);
     return outcome;
+  }
+
+  /** @param {Outcome} outcome @returns {Promise<EncodedEntry | null>} */
+  async #message(outcome) {
+    const contents = await this.log.read({ emptyIfAbsent: false });
+    if (!contents) return null;
+    const data = messageOf(outcome, contents.entries);
+    if (!this.storesMessage) return data.content.trim() ? encodeEntry(await partialEntry(this.id, data)) : null;
+    try {
+      return encodeEntry({ id: this.id, data });
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+    }
+    // Python can nest a message more deeply than `JSON.stringify` can, so its stored text is copied.
+    const path = `/v1/sessions/${segment(this.log.name)}/entries/latest`;
+    const { json } = await this.#transport.call({
+      subject: `read reply ${this.log.name}`,
+      path,
+      expects: ["data_text"],
+    });
+    return { id: this.id, text: json.data_text, values: 1, isStrict: false };
+  }
+
+  /** @param {Transcript} chat @param {EncodedEntry[]} messages @param {SessionInfo | null} info */
+  async #removePointer(chat, messages, info) {
+    const hasEntries = chat.entries.length + messages.length > 0;
+    const changes = this.storesMessage ? { unset: ["reply"] } : settling(hasEntries, chat.state, info?.ttl ?? 0);
+    await this.chat._writeEncoded(messages, { ...changes, ifRevision: chat.revision });
   }
 
   /** @param {[string, Integer][]} held */

@@ -5,6 +5,7 @@ import { LeaseLost, ReplyEnded, ReplyError, Unavailable } from "./errors.js";
 import { Feed } from "./feed.js";
 import { ReplyEvents } from "./reply-events.js";
 import { closeReason, MESSAGE_ID, pointerOf, ReplyLog, textOf } from "./reply-log.js";
+import { Pieces } from "./reply-pieces.js";
 import { forwardAbort } from "./time.js";
 
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
@@ -21,8 +22,6 @@ import { forwardAbort } from "./time.js";
  */
 /** @typedef {{ duration?: number, signal?: AbortSignal }} EventOptions */
 
-/** Of the log that holds the pointer for a framework's conversation. */
-const POINTER_TTL = 86400;
 const HEADERS = {
   "Content-Type": "text/event-stream",
   "Cache-Control": "no-store, no-transform",
@@ -33,8 +32,8 @@ const HEADERS = {
 export class Reply {
   #log;
   #transport;
-  /** @type {import("./writer.js").Writer | undefined} */
-  #openWriter;
+  /** @type {Pieces | undefined} */
+  #openPieces;
   /** @type {[string, import("./wire.js").Integer][]} */
   #fenced = [];
   /**
@@ -57,17 +56,18 @@ export class Reply {
    * Supersedes the conversation's open reply. Then one `Session.write` with these options stores the question, and makes
    * this reply the current one. A repeated call does nothing, until the reply's log expires `logTtl` seconds (3600) after
    * its last write. With `keepPartial`, a reply that does not complete is stored too, with its `status` and `reason`.
-   * Readers fail a reply that has had no job for `timeout` seconds (60). An adapter's reply takes `keys` and these times.
+   * Readers fail a reply that has had no job for `timeout` seconds (60).
+   * An adapter's reply takes only `keys`, `keepPartial`, these times, and the `ttl` of its pending messages.
    * @param {StartOptions} options
    */
   async start(options = {}) {
-    const own = ["append", "truncate", "set", "unset", "ifRevision", "ifExists", "keepPartial"];
-    checkChanges(options, ...own, "timeout", "logTtl");
+    const own = ["append", "truncate", "set", "unset", "ifRevision", "ifExists"];
+    checkChanges(options, ...own, "keepPartial", "timeout", "logTtl");
     rejectOptions(options, "the reply's id makes a retry safe", "idempotencyKey", "lease");
-    if (!this.#log.storesMessage) rejectOptions(options, "the framework writes the conversation", ...own, "ttl");
-    const { append, truncate, set, unset, keys, keepPartial = false, timeout = 60, logTtl = 3600 } = options;
+    if (!this.#log.storesMessage) rejectOptions(options, "the framework writes the conversation", ...own);
+    const { append, truncate, set, unset, ttl, keys, keepPartial = false, timeout = 60, logTtl = 3600 } = options;
     if (!(timeout > 0)) throw new RangeError(`timeout must be more than 0, not ${timeout}`);
-    const ttl = this.#log.storesMessage ? options.ttl : Math.max(logTtl, POINTER_TTL);
+    if (!this.#log.storesMessage && !((ttl ?? 1) >= 1)) throw new RangeError(`ttl must be at least 1, not ${ttl}`);
     const state = { timeout: Math.min(Number(timeout), logTtl), keep_partial: keepPartial };
     await this.#log.start({ append, truncate, set, unset, ttl, keys }, state, logTtl, guardOf(options));
   }
@@ -174,11 +174,13 @@ export class Reply {
   }
 
   /**
-   * In the job: queues a piece of text, or any other JSON value as activity for the readers.
+   * In the job: queues a piece of text, or any other JSON value as activity for the readers, who get NaN as null.
+   * Throws TypeError or RangeError for what is not JSON, and InvalidRequest for a piece above the cluster's
+   * `--max-append-size`. The job may catch these and continue.
    * @param {unknown} data
    */
   async write(data) {
-    await this.#writer.write(data);
+    await this.#pieces.write(data);
   }
 
   /**
@@ -191,7 +193,11 @@ export class Reply {
   }
 
   get #writer() {
-    if (this.#openWriter) return this.#openWriter;
+    return this.#pieces.writer;
+  }
+
+  get #pieces() {
+    if (this.#openPieces) return this.#openPieces;
     throw new TypeError(`reply ${this.name}: only its job can do this. Call it in the function that you pass to run.`);
   }
 
@@ -200,25 +206,24 @@ export class Reply {
     if (writer.nextIndex > 0) await writer.truncate();
     const watching = new AbortController();
     this.#watch(writer, watching.signal).catch(() => {});
-    this.#openWriter = writer;
+    const pieces = this.#openPieces = new Pieces(this.#log.log, writer);
     this.#fenced = [];
     this.message = undefined;
     try {
       const result = await body(this);
-      if (this.message !== undefined) await writer._add({ id: MESSAGE_ID, data: this.message });
-      await writer.flush();
+      await pieces.flush(this.message === undefined ? undefined : { id: MESSAGE_ID, data: this.message });
       return result;
     } catch (error) {
       if (!(error instanceof LeaseLost || error instanceof Unavailable)) {
         // The text of an arbitrary error may quote a prompt or a key.
         const reason = error instanceof ReplyError ? error.message : error instanceof Error ? error.name : "Error";
-        await writer.flush().catch(() => {});
+        await pieces.flush().catch(() => {});
         await this.#log.log.stop(closeReason("failed", reason), { lease: writer.lease }).catch(() => {});
       }
       throw error;
     } finally {
       watching.abort();
-      if (this.#openWriter === writer) this.#openWriter = undefined;
+      if (this.#openPieces === pieces) this.#openPieces = undefined;
     }
   }
 
@@ -255,15 +260,17 @@ export class Replies {
   #transport;
   #chat;
   #conversation;
+  #ttl;
 
   /**
    * @param {import("./transport.js").Transport} transport @param {import("./session.js").Session} chat
-   * @param {string} conversation
+   * @param {string} conversation @param {number} [ttl] The one that the adapter's writes set.
    */
-  constructor(transport, chat, conversation) {
+  constructor(transport, chat, conversation, ttl) {
     this.#transport = transport;
     this.#chat = chat;
     this.#conversation = conversation;
+    this.#ttl = ttl;
   }
 
   /**
@@ -285,8 +292,16 @@ export class Replies {
     return null;
   }
 
+  /**
+   * Returns the questions and incomplete texts that wait for Python's `stream_reply`, oldest first.
+   * @returns {Promise<Record<string, any>[]>}
+   */
+  async pending() {
+    return (await this.#chat.read()).entries.map(({ data }) => data.message);
+  }
+
   /** @param {string} id */
   #log(id) {
-    return new ReplyLog(this.#transport, this.#chat, this.#conversation, String(id));
+    return new ReplyLog(this.#transport, this.#chat, this.#conversation, String(id), this.#ttl);
   }
 }

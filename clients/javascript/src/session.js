@@ -125,7 +125,11 @@ export class Session {
   async write(options = {}) {
     checkChanges(options, "append", "truncate", "set", "unset", "ifRevision", "ifExists", "close");
     const more = { close: options.close || undefined };
-    return await this.#write(encodeAll(options.append ?? []), { ...options, ifRevision: guardOf(options) }, more);
+    return await this._writeEncoded(
+      encodeAll(options.append ?? []),
+      { ...options, ifRevision: guardOf(options) },
+      more,
+    );
   }
 
   /**
@@ -221,7 +225,7 @@ export class Session {
    * @param {string} reason @param {Integer | "*"} ifRevision
    */
   async _stopAt(reason, ifRevision) {
-    await this.#write([], { ifRevision }, { close: { reason, stopped: true } }).catch((error) => {
+    await this._writeEncoded([], { ifRevision }, { close: { reason, stopped: true } }).catch((error) => {
       if (!isMismatch(error)) throw error;
     });
   }
@@ -279,7 +283,7 @@ export class Session {
       const { entries: [newest], revision } = await this.#page({ order: "desc", limit: 1 }, signal);
       const guard = isGuarded ? given : revision;
       if (newest || String(guard ?? 0) !== String(revision ?? 0)) {
-        await this.#write([], { truncate: newest?.index, ifRevision: guard, lease, signal });
+        await this._writeEncoded([], { truncate: newest?.index, ifRevision: guard, lease, signal });
       }
       return newest ? entryOf(newest) : null;
     };
@@ -299,7 +303,7 @@ export class Session {
     checkWriteOptions(options);
     const { lease, idempotencyKey, signal } = options;
     try {
-      await this.#write([], { ifRevision: "*", lease, idempotencyKey, signal }, members);
+      await this._writeEncoded([], { ifRevision: "*", lease, idempotencyKey, signal }, members);
       return true;
     } catch (error) {
       if (isMismatch(error)) return false;
@@ -388,14 +392,21 @@ export class Session {
 
   /** @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options */
   #writeAnySize(entries, options) {
-    return writeAnySize(this.#transport, this, entries, options, (inline, more) => this.#write(inline, options, more));
+    return writeAnySize(
+      this.#transport,
+      this,
+      entries,
+      options,
+      (inline, more) => this._writeEncoded(inline, options, more),
+    );
   }
 
   /**
+   * Not part of the public API.
    * @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options
    * @param {object} [more] Further members of the body.
    */
-  async #write(entries, options, more) {
+  async _writeEncoded(entries, options, more) {
     const body = writeBody(entries, options, more);
     const headers = { ...ifRevision(options.ifRevision), "Content-Type": "application/json" };
     const request = { ...this.#request("write to", "POST", ["next_index", "revision", "epoch"]), headers };

@@ -79,16 +79,16 @@ export class Writer {
    * @param {unknown} data
    */
   async write(data) {
-    await this._add({ data });
+    this.#checkWritable();
+    await this._add(encodeEntry({ data }));
   }
 
   /**
    * Not part of the public API.
-   * @param {import("./entries.js").NewEntry} message
+   * @param {import("./entries.js").EncodedEntry} entry
    */
-  async _add(message) {
+  async _add(entry) {
     this.#checkWritable();
-    const entry = encodeEntry(message);
     this.#backlog.push(entry);
     this.#backlogSize += sizeOf(entry);
     this.#accepted++;

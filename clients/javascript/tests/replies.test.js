@@ -155,7 +155,7 @@ test("each stored kind of attachment is recognized", async () => {
   const write = (suffix, changes) => client.session(`kinds${suffix}`).write(changes);
   await write("", { append: [{ data: "Hi" }] });
   await write("/@raftd/paused", { append: [{ data: { after: [], calls: [], is_encrypted: false } }] });
-  await write("/@raftd/replies", { set: { reply: "a/b" }, ttl: 600 });
+  await write("/@raftd/replies", { set: { reply: "a/b", decisions: {} }, ttl: 600 });
   await write("/@raftd/replies/a/b", { set: { timeout: 60, keep_partial: false }, ttl: 600 });
   assert.deepEqual(await take(client.sessions("kinds")), ["kinds"]);
   await client.session("kinds").delete();

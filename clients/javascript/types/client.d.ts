@@ -146,9 +146,9 @@ export class Client {
     }>;
     /**
      * Not part of the public API. The replies of a conversation that a framework stores.
-     * @param {string} name @returns {Replies}
+     * @param {string} name @param {number} [ttl] @returns {Replies}
      */
-    _replies(name: string): Replies;
+    _replies(name: string, ttl?: number | undefined): Replies;
     /**
      * Not part of the public API. For an adapter's prefix, under which the name alone identifies an attachment.
      * @param {string} prefix @param {import("./wire.js").Integer} [token] That of a lease that was just granted.

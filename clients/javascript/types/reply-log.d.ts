@@ -6,6 +6,7 @@ export function outcomeOf(info: SessionInfo | null): Outcome;
 export function textOf(entries: import("./entries.js").Entry[]): string;
 /** @typedef {"open" | "complete" | "stopped" | "superseded" | "failed" | "gone"} ReplyStatus */
 /** @typedef {{ status: ReplyStatus, reason: string | null }} Outcome */
+/** @typedef {import("./entries.js").EncodedEntry} EncodedEntry */
 /** @typedef {import("./session.js").Session} Session */
 /** @typedef {import("./session.js").SessionInfo} SessionInfo */
 /** @typedef {import("./session.js").Transcript} Transcript */
@@ -18,9 +19,9 @@ export class ReplyLog {
     /**
      * @param {import("./transport.js").Transport} transport
      * @param {Session} chat Holds the pointer. It is the log named `conversation`, unless a framework owns that.
-     * @param {string} conversation @param {string} id
+     * @param {string} conversation @param {string} id @param {number} [adapterTtl]
      */
-    constructor(transport: import("./transport.js").Transport, chat: Session, conversation: string, id: string);
+    constructor(transport: import("./transport.js").Transport, chat: Session, conversation: string, id: string, adapterTtl?: number | undefined);
     chat: import("./session.js").Session;
     id: string;
     /** @type {Session} */
@@ -59,6 +60,7 @@ export type Outcome = {
     status: ReplyStatus;
     reason: string | null;
 };
+export type EncodedEntry = import("./entries.js").EncodedEntry;
 export type Session = import("./session.js").Session;
 export type SessionInfo = import("./session.js").SessionInfo;
 export type Transcript = import("./session.js").Transcript;

@@ -15,7 +15,8 @@ export class Reply {
      * Supersedes the conversation's open reply. Then one `Session.write` with these options stores the question, and makes
      * this reply the current one. A repeated call does nothing, until the reply's log expires `logTtl` seconds (3600) after
      * its last write. With `keepPartial`, a reply that does not complete is stored too, with its `status` and `reason`.
-     * Readers fail a reply that has had no job for `timeout` seconds (60). An adapter's reply takes `keys` and these times.
+     * Readers fail a reply that has had no job for `timeout` seconds (60).
+     * An adapter's reply takes only `keys`, `keepPartial`, these times, and the `ttl` of its pending messages.
      * @param {StartOptions} options
      */
     start(options?: StartOptions): Promise<void>;
@@ -56,7 +57,9 @@ export class Reply {
     /** In the job: pass it as `lease` of other writes. They fail after a stop or a takeover. */
     get lease(): import("./lease.js").Lease;
     /**
-     * In the job: queues a piece of text, or any other JSON value as activity for the readers.
+     * In the job: queues a piece of text, or any other JSON value as activity for the readers, who get NaN as null.
+     * Throws TypeError or RangeError for what is not JSON, and InvalidRequest for a piece above the cluster's
+     * `--max-append-size`. The job may catch these and continue.
      * @param {unknown} data
      */
     write(data: unknown): Promise<void>;
@@ -71,9 +74,9 @@ export class Reply {
 export class Replies {
     /**
      * @param {import("./transport.js").Transport} transport @param {import("./session.js").Session} chat
-     * @param {string} conversation
+     * @param {string} conversation @param {number} [ttl] The one that the adapter's writes set.
      */
-    constructor(transport: import("./transport.js").Transport, chat: import("./session.js").Session, conversation: string);
+    constructor(transport: import("./transport.js").Transport, chat: import("./session.js").Session, conversation: string, ttl?: number | undefined);
     /**
      * Like `Session.reply`, but the framework stores the messages.
      * @param {string} id
@@ -81,6 +84,11 @@ export class Replies {
     reply(id: string): Reply;
     /** Like `Session.currentReply`. */
     currentReply(): Promise<Reply | null>;
+    /**
+     * Returns the questions and incomplete texts that wait for Python's `stream_reply`, oldest first.
+     * @returns {Promise<Record<string, any>[]>}
+     */
+    pending(): Promise<Record<string, any>[]>;
     #private;
 }
 export type Outcome = import("./reply-log.js").Outcome;

@@ -181,6 +181,12 @@ export class Session {
          */
         idempotencyKey?: string | undefined;
     } & Guard) | undefined): Promise<boolean>;
+    /**
+     * Not part of the public API.
+     * @param {import("./entries.js").EncodedEntry[]} entries @param {WriteOptions & Guard & Changes} options
+     * @param {object} [more] Further members of the body.
+     */
+    _writeEncoded(entries: import("./entries.js").EncodedEntry[], options: WriteOptions & Guard & Changes, more?: object | undefined): Promise<import("./entries.js").Written>;
     #private;
 }
 export type Changes = import("./entries.js").Changes;

@@ -23,9 +23,9 @@ export class Writer {
     write(data: unknown): Promise<void>;
     /**
      * Not part of the public API.
-     * @param {import("./entries.js").NewEntry} message
+     * @param {import("./entries.js").EncodedEntry} entry
      */
-    _add(message: import("./entries.js").NewEntry): Promise<void>;
+    _add(entry: import("./entries.js").EncodedEntry): Promise<void>;
     /** Sends the backlog now, and waits until it is durable. */
     flush(): Promise<void>;
     /**
