@@ -1,8 +1,8 @@
 """Judges `stream_reply` by the framework itself.
 
 A generated agent first runs on the framework's own store. Then it runs in replies, once for each of its steps, with a
-fault at that step. A step is a token, either end of a tool, or a write to raftd. RAFTD_AGENTS sets the number of agents.
-"""
+fault at that step. A step is a token, either end of a tool, or a write to raftd.
+RAFTD_AGENTS sets the number of agents."""
 
 import asyncio
 import os

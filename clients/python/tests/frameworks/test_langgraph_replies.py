@@ -9,7 +9,6 @@ from uuid import uuid4
 
 import pytest
 from framework_replies import CHECKS, INSTRUCTIONS, QUESTION, Framework
-from guide import framework_example
 from langchain_core.language_models import BaseChatModel
 from langchain_core.messages import AIMessageChunk, BaseMessage, HumanMessage, SystemMessage
 from langchain_core.outputs import ChatGenerationChunk
@@ -125,15 +124,7 @@ async def check_an_answer_resumes_one_interrupt(graph: LangGraph) -> None:
     assert graph.mails == 0 and (await shown(graph.replies.reply("approve")))[0][0]["type"] == "interrupt"
 
 
-async def check_the_manual(graph: LangGraph) -> None:
-    await graph.replies.reply("r1").start()
-    await framework_example("raftd.langgraph")["job"](graph.client, graph.builder, graph.user, "r1", QUESTION)
-    assert (await graph.replies.reply("r1").read()).text == "Checking. Sent."
-
-
-@pytest.mark.parametrize(
-    "check", [*CHECKS, check_interrupt, check_an_answer_resumes_one_interrupt, check_subgraph, check_the_manual]
-)
+@pytest.mark.parametrize("check", [*CHECKS, check_interrupt, check_an_answer_resumes_one_interrupt, check_subgraph])
 def test_a_run(node: Node, check: Callable[[LangGraph], Awaitable[None]]) -> None:
     async def main() -> None:
         async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):

@@ -11,12 +11,14 @@ from langchain_core.runnables import RunnableConfig
 from .. import NotFound
 from ._keys import Address
 
+LOOP_ENTRIES = ("SyncPregelLoop.__enter__", "AsyncPregelLoop.__aenter__")
+
 
 def reject_resume(config: RunnableConfig) -> None:
     """Within a read that has found no checkpoint: raises NotFound if a top-level graph was to resume from it."""
     # Only the direct caller counts: a wrapper or subclass may find the checkpoint in another saver.
     frame = sys._getframe(1).f_back
-    if frame is None or frame.f_code.co_qualname not in ("SyncPregelLoop.__enter__", "AsyncPregelLoop.__aenter__"):
+    if frame is None or frame.f_code.co_qualname not in LOOP_ENTRIES:
         return
     loop = frame.f_locals.get("self")
     command = getattr(loop, "input", None)

@@ -27,6 +27,7 @@ from ._log.codec import Codec
 from ._log.ownership import ForeignLog
 from ._log.sizes import Sizes
 from ._migration import migrate, threads_on_keys
+from ._replies.guard import guard_of, guarded
 from ._resuming import reject_resume
 from ._runner import Runner
 from ._steps import PART_SIZE, Steps
@@ -102,13 +103,13 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     # Read
 
     def get_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
-        saved = self._runner.run(self._get_tuple(config))
+        saved = self._runner.run(guarded(config, self._get_tuple))
         if saved is None:
             reject_resume(config)
         return saved
 
     async def aget_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
-        saved = await self._runner.arun(self._get_tuple(config))
+        saved = await self._runner.arun(guarded(config, self._get_tuple))
         if saved is None:
             reject_resume(config)
         return saved
@@ -258,6 +259,8 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def _begin_write(self, config: RunnableConfig) -> Lease | str | None:
         self._sweeper.start()
+        if self._lease is None and (guard := guard_of(config)):
+            return guard.lease
         return self._lease_of(Address.of_config(config).thread)
 
     def _pruning(self, thread: str, strategy: str) -> Steps[None]:

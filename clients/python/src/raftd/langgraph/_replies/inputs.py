@@ -1,0 +1,160 @@
+"""Decides what an attempt passes to the graph.
+
+The first attempt notes the checkpoint at which it begins as `base`, the keys of other messages that are not part of
+its answer as `known`, and a command's `progress`."""
+
+from collections.abc import Mapping
+from copy import copy
+from hashlib import sha256
+from typing import Any, NamedTuple
+
+from langchain_core.runnables import RunnableConfig
+
+from ..._conversations.run import Run
+from ..._pending import Pending, merged
+from . import commands, messages
+from .guard import REPLY
+
+
+class Attempt(NamedTuple):
+    input: Any
+    checkpoint: str | None
+    """Where it begins, if not at the latest."""
+    known: list[str]
+    """The keys of the messages that are not part of the answer."""
+    has_work: bool = True
+
+    @property
+    def continues(self) -> bool:
+        return _continues(self.input)
+
+
+def position_of(state: Any) -> tuple[int, str]:
+    asked = sha256(repr([(each.id, each.value) for each in state.interrupts]).encode()).hexdigest()
+    return len(messages.listed(state.values)), asked
+
+
+def address(thread: str, checkpoint: str | None = None) -> RunnableConfig:
+    """With a checkpoint's id, a state lacks the writes of its unfinished step."""
+    at = {"checkpoint_id": checkpoint, "checkpoint_ns": ""} if checkpoint else {}
+    return {"configurable": {"thread_id": thread, **at}}
+
+
+class Inputs:
+    def __init__(self, run: Run, graph: Any, state: Any):
+        self._run = run
+        self._graph = graph
+        self._state = state
+        self._thread: str = state.config["configurable"]["thread_id"]
+        self._latest: str | None = state.config["configurable"].get("checkpoint_id")
+
+    async def attempt(self, input: Any, checkpoint: str | None) -> Attempt:
+        run = self._run
+        pending = await run.pending(self._count_stored, self._last_answers)
+        has_checkpoint = run.is_rerun and (self._state.metadata or {}).get(REPLY) == run.id
+        if not run.notes and (has_checkpoint or run.start[1] != position_of(self._state)[1]):
+            # Release 0.7 has begun the reply.
+            known = messages.keys(messages.listed(self._state.values)[: run.start[0]])
+            return Attempt(None, None, known, self._has_work({}))
+        if has_checkpoint:
+            return Attempt(None, None, await self._known(input), self._has_work({}))
+        # What was said after an edited message is discarded.
+        pending = [each for each in pending if not checkpoint or checkpoint == self._latest or each.reply == run.id]
+        if _continues(input) and all(each.is_partial for each in pending):
+            await run.deliver(run.id, [])
+            return await self._continuation(input, checkpoint)
+        return await self._question(None if _continues(input) else input, checkpoint, pending)
+
+    async def _continuation(self, command: Any, checkpoint: str | None) -> Attempt:
+        run, state = self._run, self._state
+        if checkpoint not in (None, self._latest):
+            state = await self._graph.aget_state(address(self._thread, checkpoint), subgraphs=True)
+        now = command and await commands.progress_of(self._graph, state)
+        if not run.notes:
+            base = checkpoint or self._latest
+            stored = messages.keys(await self._messages_at(base))
+            shown = (
+                [] if checkpoint and not command else messages.keys(messages.without(messages.of_state(state), stored))
+            )
+            shown += messages.keys(await self._unapplied_input(state))
+            await run.remember(base=base, known=shown, progress=now)
+            return Attempt(command and commands.bound(command, now), checkpoint, stored + shown)
+        known = await self._known(None)
+        if command is None or not self._latest:
+            return Attempt(command, checkpoint, known)
+        answers = commands.answers_of(command, run.notes["progress"])
+        rest = commands.remainder(command, run.notes["progress"], now)
+        if state is not self._state:
+            return Attempt(rest, checkpoint, known)
+        return Attempt(rest, None, known, rest is not None or self._has_work(answers or {}))
+
+    async def _question(self, input: Any, checkpoint: str | None, pending: list[Pending]) -> Attempt:
+        run, base = self._run, checkpoint or self._latest
+        stored = await self._messages_at(base)
+        channel = self._graph.channels.get("messages")
+        if channel is None:
+            await run.deliver(run.id, [])
+            if input is None:
+                raise ValueError(f"thread {self._thread}: the graph has no `messages`. Pass its input to stream_reply.")
+            pending = []
+        given = messages.listed(input)
+        added = [each.message for each in pending if each.reply != run.id]
+        added += merged([each.message for each in pending if each.reply == run.id], given, messages.content_of)
+        if added and (self._state.tasks or checkpoint) and type(channel).__name__ not in ("LastValue", "NoneType"):
+            turn = messages.after_last_question(stored)
+            unfinished = [] if checkpoint else await self._unfinished_step(stored)
+            added = messages.without(messages.with_all_results(turn + unfinished + added), messages.keys(turn))
+        await run.remember(base=base, known=messages.keys(messages.without(added, messages.keys(given))))
+        if pending:
+            await run.deliver(run.id, pending)
+        known = messages.keys(stored + added)
+        return Attempt(input if added == given else _with_messages(input, added), checkpoint, known)
+
+    async def _unfinished_step(self, stored: list[Any]) -> list[Any]:
+        """Its messages, which new input would discard."""
+        written = messages.without(messages.of_state(self._state, only_shared=True), messages.keys(stored))
+        return await self._unapplied_input(self._state) or written
+
+    async def _unapplied_input(self, state: Any) -> list[Any]:
+        if (state.metadata or {}).get("source") != "input":
+            return []
+        saved = await self._graph.checkpointer.aget_tuple(state.config)
+        return messages.listed(saved.checkpoint["channel_values"].get("__start__"))
+
+    def _has_work(self, answers: Mapping[str, Any]) -> bool:
+        """False if the run has finished, or only waits for answers that it was not given."""
+        unfinished = [task for task in self._state.tasks if task.result is None]
+        if not unfinished:
+            return bool(self._state.tasks)
+        return any(not task.interrupts or any(each.id in answers for each in task.interrupts) for task in unfinished)
+
+    async def _known(self, input: Any) -> list[str]:
+        stored = await self._messages_at(self._run.notes["base"])
+        return [*messages.keys(stored + messages.listed(input)), *self._run.notes["known"]]
+
+    async def _messages_at(self, checkpoint: str | None) -> list[Any]:
+        if checkpoint is None:
+            return []
+        if checkpoint == self._latest and not self._state.tasks:
+            return messages.listed(self._state.values)
+        return messages.listed((await self._graph.aget_state(address(self._thread, checkpoint))).values)
+
+    async def _count_stored(self, reply: str, delivered: list[Pending]) -> int:
+        found = self._graph.checkpointer.alist(address(self._thread), filter={REPLY: reply}, limit=1)
+        return len(delivered) if [each async for each in found] else 0
+
+    async def _last_answers(self) -> list[str]:
+        turn = messages.after_last_question(messages.of_state(self._state, only_shared=True))
+        return [item for each in turn for item in messages.public(each) if isinstance(item, str)]
+
+
+def _continues(input: Any) -> bool:
+    return input is None or type(input).__name__ == "Command"
+
+
+def _with_messages(input: Any, added: list[Any]) -> Any:
+    if input is None or isinstance(input, Mapping):
+        return {**(input or {}), "messages": added}
+    changed = copy(input)
+    object.__setattr__(changed, "messages", added)
+    return changed

@@ -1,0 +1,218 @@
+"""The manual's LangGraph job, and shapes of graphs and inputs that generated_graphs.py does not draw."""
+
+import asyncio
+import re
+import shlex
+from functools import partial
+from operator import add
+from typing import Annotated, TypedDict
+from uuid import uuid4
+
+import pytest
+from guide import REPOSITORY, framework_example
+from langchain.agents import create_agent
+from langchain_core.language_models import GenericFakeChatModel
+from langchain_core.messages import AIMessage, ToolMessage
+from langchain_core.tools import tool
+from langgraph.func import entrypoint, task
+from langgraph.graph import START, MessagesState, StateGraph
+from langgraph.types import Command, interrupt
+from raftd import AsyncClient, LeaseLost
+from raftd._leases import release
+from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
+from replies import LONG, crash
+
+pytestmark = pytest.mark.ci
+
+
+def says(*texts):
+    return GenericFakeChatModel(messages=iter(texts))
+
+
+class Thread:
+    def __init__(self, client):
+        self.client, self.name, self.saver = client, uuid4().hex, RaftdSaver(client)
+        self.config = {"configurable": {"thread_id": self.name}}
+        self.replies = thread_replies(client, self.name)
+        self.has_stalled = asyncio.Event()
+
+    def compile(self, *nodes, state=MessagesState):
+        self.graph = StateGraph(state).add_sequence(nodes).add_edge(START, nodes[0].__name__).compile(self.saver)
+
+    async def stall_once(self, _=None):
+        if not self.has_stalled.is_set():
+            self.has_stalled.set()
+            await asyncio.Event().wait()
+
+    async def job(self, id, input, **options):
+        lock = self.client.lease(self.name, ttl=LONG)
+        async with self.replies.reply(id, lease_ttl=LONG) as reply, lock as self.lease:
+            await stream_reply(reply, self.graph, input, self.config, lease=self.lease, **options)
+
+    async def ask(self, question=None, input=None, crashes=False, **options):
+        await (reply := self.replies.reply(uuid4().hex)).start(append=[question] if question else [])
+        if crashes:
+            job = asyncio.create_task(self.job(reply.id, input))
+            await self.has_stalled.wait()
+            await crash(job)
+        await self.job(reply.id, input, **options)
+        return (await reply.read()).text
+
+    async def state(self):
+        return await self.graph.aget_state(self.config)
+
+
+class Plain(TypedDict, total=False):
+    messages: Annotated[list[object], add]
+    answer: str
+
+
+async def check_plain_dicts_and_a_blocking_node(thread):
+    def answer(state):
+        return {"messages": [{"role": "assistant", "content": says(state["messages"][-1]["content"]).invoke("").text}]}
+
+    thread.compile(answer, thread.stall_once, state=Plain)
+    assert [await thread.ask("an echo", crashes=True), await thread.ask("an echo")] == ["an echo"] * 2
+
+
+async def check_an_answer_in_another_field(thread):
+    async def write(_):
+        return {"answer": (await says("A poem").ainvoke("")).text}
+
+    thread.compile(write, state=Plain)
+    assert await thread.ask("Write") == "A poem"
+
+
+async def check_a_graph_without_messages(thread):
+    class State(TypedDict):
+        answer: str
+
+    async def write(_):
+        return {"answer": (await says("A poem").ainvoke("")).text}
+
+    async def until_noted(_):
+        log = thread.client.session((await thread.replies.current_reply()).name)
+        while "said" not in (await log.info()).state["notes"]:
+            await asyncio.sleep(0.01)
+
+    thread.compile(write, until_noted, thread.stall_once, state=State)
+    with pytest.raises(ValueError, match="has no `messages`"):
+        await thread.ask("Write")
+    assert await thread.ask(input={"answer": ""}, crashes=True) == "A poem"
+
+
+async def check_the_functional_api(thread):
+    paid = []
+
+    @task
+    async def pay(amount):
+        interrupt(amount)
+        await thread.stall_once()
+        paid.append(amount)
+
+    async def main(amounts):
+        for amount in amounts:
+            await pay(amount)
+        return (await says("All paid").ainvoke("")).text
+
+    thread.graph = entrypoint(thread.saver)(main)
+    await thread.ask(input=[5, 5000])
+    await thread.ask(input=Command(resume=True), crashes=True)
+    assert paid == [5]
+    pending = {each.id: True for each in (await thread.state()).interrupts}
+    assert await thread.ask(input=Command(resume=pending)) == "All paid" and paid == [5, 5000]
+
+
+async def check_a_command_applies_once(thread):
+    async def review(_):
+        interrupt("first")
+        await thread.stall_once()
+        interrupt("second")
+
+    thread.compile(review, state=Plain)
+    await thread.ask("Go")
+    first = (await thread.state()).interrupts[0].id
+    await thread.ask(input=Command(resume=True, update={"messages": ["note"]}), crashes=True)
+    await thread.ask(input=Command(resume={first: True}))
+    state = await thread.state()
+    assert [each.value for each in state.interrupts] == ["second"] and state.values["messages"][1:] == ["note"]
+
+
+async def check_a_question_withdraws_an_interrupt(thread):
+    def review(state):
+        text = state["messages"][-1].text
+        return {"messages": [AIMessage("Paid" if text == "Pay" and interrupt("Pay?") else text)]}
+
+    thread.compile(review)
+    await thread.ask("Pay")
+    await thread.replies.reply("superseded").start(append=["Do not"])
+    assert await thread.ask(input=Command(resume=True)) == "Do not"
+
+
+async def check_inner_agents_and_a_guardrail(thread):
+    @tool
+    async def clerk():
+        """Asks another agent."""
+        await create_agent(says("Inner text")).ainvoke({"messages": ["Hi"]})
+
+    async def answer(_):
+        await clerk.ainvoke({})
+        return {"messages": [await says("Rude text").ainvoke("")]}
+
+    def censor(state):
+        return {"messages": [AIMessage("Polite text", id=state["messages"][-1].id)]}
+
+    thread.compile(answer, censor)
+    assert await thread.ask("Hi") == "Polite text"
+    thread.compile(answer)
+    assert await thread.ask("Hi", inner=True) == "Inner text\n\nRude text"
+
+
+async def check_the_lease_fences_a_shared_saver(thread):
+    async def answer(_):
+        await thread.client._transport.call(release(thread.lease.name, thread.lease.token, LONG))
+        return {"messages": [AIMessage("Late")]}
+
+    thread.compile(answer)
+    with pytest.raises(LeaseLost):
+        await thread.ask("Hi")
+    assert len((await thread.state()).values["messages"]) == 1
+
+
+async def check_start_rejects_what_no_job_could_pass_on(thread):
+    for question in 42, {"text": "Hi"}, ToolMessage("", tool_call_id="1"):
+        with pytest.raises(ValueError, match="a question must be"):
+            await thread.ask(question)
+    assert await thread.replies.current_reply() is None
+
+
+@pytest.mark.parametrize("check", [value for name, value in globals().items() if name.startswith("check_")])
+def test_a_graph(node, check):
+    async def main():
+        async with AsyncClient(node.url, timeout=50) as client, asyncio.timeout(LONG):
+            await check(Thread(client))
+
+    asyncio.run(main())
+
+
+def test_the_manual_works_with_the_rules_that_it_lists(closed):
+    section = (REPOSITORY / "docs/agents/frameworks.md").read_text().partition("## LangGraph")[2]
+    token = closed.token("create", "graphs", *shlex.split(re.search("`(--write .*?)`", section)[1])).strip()
+    example = framework_example("raftd.langgraph")
+
+    async def main():
+        async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
+            graph = example["build"](client, says("One", "Two", "Edited", "Regenerated"), [])
+            job, replies = partial(example["job"], client, graph), thread_replies(client, "t")
+            config = {"configurable": {"thread_id": "t"}}
+            for id in "12":
+                await example["ask"](client, job, "t", id, f"Question {id}")
+            for answer, question in ("Edited", ["Another"]), ("Regenerated", []):
+                inputs = [each async for each in graph.aget_state_history(config, filter={"source": "input"})]
+                await replies.reply(answer).start(append=question)
+                await job("t", answer, checkpoint_id=inputs[0].config["configurable"]["checkpoint_id"])
+                assert (await replies.reply(answer).read()).text == answer
+                history = (await graph.aget_state(config)).values["messages"]
+                assert [each.text for each in history] == ["Question 1", "One", "Another", answer]
+
+    asyncio.run(main())
