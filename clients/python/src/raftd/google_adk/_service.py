@@ -20,7 +20,7 @@ from .._async.replies import AsyncReplies
 from .._conversations import Conversation, Conversations, GuardedAdapter, LeaseSource, UserData
 from .._errors import SessionChanged
 from .._lease import Lease
-from . import _events, _state
+from . import _events, _input, _state
 from ._appender import Appender, not_found
 from ._limits import with_advice
 
@@ -48,7 +48,8 @@ class RaftdSessionService(GuardedAdapter, BaseSessionService):
 
     def replies(self, *, app_name: str, user_id: str, session_id: str) -> AsyncReplies:
         """The streamed replies of a session, which need not exist yet."""
-        return self._conversations.replies(self._conversations.name(app_name, user_id, session_id.strip()))
+        name = self._conversations.name(app_name, user_id, session_id.strip())
+        return self._conversations.replies(name, _input.question)
 
     @asynccontextmanager
     async def exclusive(

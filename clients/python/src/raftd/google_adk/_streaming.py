@@ -1,85 +1,140 @@
 """Streams a run into a reply."""
 
-from collections.abc import Iterator
 from contextlib import aclosing
+from copy import copy
 from typing import Any
 
-from google.adk.agents import BaseAgent, LlmAgent, RunConfig
+from google.adk.agents import RunConfig
 from google.adk.agents.run_config import StreamingMode  # type: ignore[attr-defined]
 from google.adk.events import Event
 from google.adk.runners import Runner
-from google.genai.types import Content, Part
+from google.adk.sessions import Session
+from google.adk.sessions.base_session_service import GetSessionConfig
+from google.genai.types import Content
 
 from .. import AsyncReply, ReplyError
-from .._replies import tool_call, tool_result
+from .._conversations import Conversation
+from .._conversations.run import Run, framework_run
+from .._pending import Pending
+from . import _input
+from ._appender import not_found
+from ._callbacks import Callbacks
+from ._output import Stream, Transcript
+from ._recorder import Recorder
+from ._replay import Replay, is_interruption, snapshot_of
 from ._service import RaftdSessionService
 
 
 async def stream_reply(
-    reply: AsyncReply, runner: Runner, message: str | Content, *, user_id: str, session_id: str, **options: Any
+    reply: AsyncReply,
+    runner: Runner,
+    message: str | Content | None = None,
+    *,
+    user_id: str,
+    session_id: str,
+    inner: bool = False,
+    **options: Any,
 ) -> None:
     """Runs `runner.run_async` with these `options`, and writes its text and tool activity to the reply. The runner's
-    session service is what `exclusive` yields.
+    session service is what `exclusive` yields. With `inner`, readers also get the agents that run as tools.
 
-    A rerun of the job continues after the stored events. A root agent that is neither an LlmAgent nor a workflow starts
-    again instead: the earlier attempt's events are removed, and its changes of the state remain."""
+    `message` is the question, unless `start` took it, or the function responses that continue a paused run. Raises
+    NotFound for a confirmation that a newer question has withdrawn.
+
+    A rerun of the job replays the stored responses of models and tools, and then continues."""
     held = runner.session_service
     if not isinstance(held, RaftdSessionService):
         raise TypeError(f"give the runner the service that exclusive() yields, not {type(held).__name__}")
-    if isinstance(message, str):
-        message = Content(role="user", parts=[Part(text=message)])
-    options.setdefault("run_config", RunConfig(streaming_mode=StreamingMode.SSE))
+    input = None if message is None else _input.content_of(message)
+    config = options.setdefault("run_config", RunConfig(streaming_mode=StreamingMode.SSE)) or RunConfig()
     log = held._log(runner.app_name, user_id, session_id.strip())
     view = await log.load(0)
     end = view.next_index if view else 0
-    async with reply._framework_run(end, held.lease) as start:
-        if end > start and isinstance(runner.agent, BaseAgent) and not isinstance(runner.agent, LlmAgent):
-            await log.replace([], lambda: None, start)
-        elif end > start and (view := await log.load(end - start)):
-            stored = list(map(Event.model_validate, view.data()))
-            while len(stored) > 1 and _is_interrupted(stored[-1]):
-                stored.pop()
-            if start + len(stored) < end:
-                await log.replace([], lambda: None, start + len(stored))
-            answers = [event for event in stored if event.author != "user" and event.content]
-            for data in (data for event in answers for data in _public(event, with_text=True)):
-                await reply.write(data)
-            if answers and answers[-1].is_final_response() and isinstance(runner.agent, LlmAgent):
-                return
-            # ADK does not store the message of a known invocation again.
-            options["invocation_id"] = stored[0].invocation_id
-        run = runner.run_async(user_id=user_id, session_id=session_id, new_message=message, **options)
-        streamed: set[str] = set()
-        error = None
-        async with aclosing(run) as events:
-            async for event in events:
-                error = event.error_code or (None if event.content else error)
-                # The complete event repeats the text of its author's partial ones.
-                items = list(_public(event, with_text=bool(event.partial) or event.author not in streamed))
-                if not event.partial:
-                    streamed.discard(event.author)
-                elif items:
-                    streamed.add(event.author)
-                for data in items:
-                    await reply.write(data)
-        if error:
-            raise ReplyError(f"the model failed: {getattr(error, 'value', error)}")
+    async with framework_run(reply, held.lease, end) as run:
+        stored = await _stored_turn(run, log, end)
+        session = await _session_before(stored, runner, user_id, session_id, config.get_session_config)
+        pending = await _pending(run, log, session.events, inner)
+        transcript = Transcript(session.events, stored, inner)
+        await run.reconcile(transcript.items)
+        if stored and not (stored[0].author == "user" and stored[0].content):
+            session.events += stored
+            stored = []
+        replay = Replay(session, stored, run.notes.get("state"))
+        recorder = Recorder(held, session, replay)
+        resumes = _resumes(options.get("invocation_id"), input, session)
+        if replay.input:
+            input = replay.input.content
+        elif resumes and all(each.is_partial for each in pending):
+            await run.deliver(None, [])
+        else:
+            if resumes:
+                del options["invocation_id"]  # ADK would ignore the question.
+            preamble, input = _input.arrange(run.id, pending, input, session.events, runner.agent.name)
+            id = Event.new_id()
+            await run.remember(input=id, state=snapshot_of(session.state))
+            await run.deliver(id, pending)
+            recorder.expect_input(preamble, id, run.confirm_delivery)
+        if not run.notes.get("finished"):
+            stream = Stream(run, transcript, session.id)
+            plugins = runner.plugin_manager.plugins
+            runner = copy(runner)
+            runner.session_service = recorder
+            runner.plugin_manager = Callbacks([*plugins, stream] if inner else plugins, replay, recorder)
+            events = runner.run_async(user_id=user_id, session_id=session_id, new_message=input, **options)
+            async with aclosing(events):
+                async for event in events:
+                    await stream.write(event, event.id in recorder.replayed)
+            await recorder.store_deferred()
+            if error := transcript.error:
+                raise ReplyError(f"the model failed: {getattr(error, 'value', error)}")
+            await run.remember(finished=True)
+        await run.reconcile(transcript.final_items())
 
 
-def _is_interrupted(event: Event) -> bool:
-    """After a call without a result, or the event that a cancellation adds, ADK would end the run without an answer."""
-    return event.error_code == "INVOCATION_ABORTED" or (
-        bool(event.get_function_calls()) and not event.is_final_response()
-    )
+def _resumes(invocation_id: str | None, input: Content | None, session: Session) -> bool:
+    """Whether the caller continues a stored invocation, for which ADK stores no input."""
+    has_responses = input is not None and any(part.function_response for part in input.parts or [])
+    return not has_responses and any(event.invocation_id == invocation_id for event in session.events)
 
 
-def _public(event: Event, with_text: bool) -> Iterator[Any]:
-    if event.author == "user" or event.content is None:
-        return
-    for part in event.content.parts or []:
-        if part.text and with_text and not part.thought:
-            yield part.text
-        elif part.function_call and not event.partial:
-            yield tool_call(part.function_call.name, part.function_call.id)
-        elif part.function_response and not event.partial:
-            yield tool_result(part.function_response.id)
+async def _stored_turn(run: Run, log: Conversation, end: int) -> list[Event]:
+    """The events of earlier attempts, from the input on. Removes the record of their interruption from the log."""
+    if end <= run.start or not (view := await log.load(end - run.start)):
+        return []
+    events = list(map(Event.model_validate, view.data()))
+    while events and events[0].id != run.notes.get("input", events[0].id):
+        del events[0]
+    first = end - len(events)
+    while events and is_interruption(events[-1]):
+        events.pop()
+    if first + len(events) < end:
+        await log.replace([], lambda: None, first + len(events))
+    return events
+
+
+async def _session_before(
+    turn: list[Event], runner: Runner, user_id: str, session_id: str, config: GetSessionConfig | None
+) -> Session:
+    if config and config.num_recent_events is not None:
+        config = config.model_copy(update={"num_recent_events": config.num_recent_events + len(turn)})
+    service, app_name = runner.session_service, runner.app_name
+    if session := await service.get_session(app_name=app_name, user_id=user_id, session_id=session_id, config=config):
+        ids = {event.id for event in turn}
+        session.events = [event for event in session.events if event.id not in ids]
+        return session
+    if not runner.auto_create_session:
+        raise not_found(session_id)
+    return await service.create_session(app_name=app_name, user_id=user_id, session_id=session_id)
+
+
+async def _pending(run: Run, log: Conversation, history: list[Event], inner: bool) -> list[Pending]:
+    async def count_stored(input_id: str, messages: list[Pending]) -> int:
+        view = await log.load()
+        return len(messages) if view and any(row.get("id") == input_id for row in view.rows) else 0
+
+    async def last_answers() -> list[str]:
+        start = max((index for index, e in enumerate(history) if e.author == "user" and e.content), default=0)
+        items = Transcript(history[:start], history[start:], inner).final_items()
+        return [item for item in items if isinstance(item, str)]
+
+    return await run.pending(count_stored, last_answers)

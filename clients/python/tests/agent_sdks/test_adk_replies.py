@@ -1,0 +1,309 @@
+"""ADK runs in replies: what the generated agents do not check."""
+
+import asyncio
+import re
+from contextlib import asynccontextmanager
+from uuid import uuid4
+
+import pytest
+from google.adk.agents import LlmAgent, ParallelAgent, SequentialAgent
+from google.adk.apps import App
+from google.adk.artifacts import InMemoryArtifactService
+from google.adk.code_executors import BaseCodeExecutor
+from google.adk.code_executors.code_execution_utils import CodeExecutionResult
+from google.adk.events import Event
+from google.adk.plugins import BasePlugin
+from google.adk.runners import Runner
+from google.adk.tools import AgentTool, FunctionTool, LongRunningFunctionTool
+from google.adk.workflow import START, RetryConfig, Workflow
+from google.genai.types import Content, FunctionResponse, Part
+from guide import REPOSITORY, framework_example
+from raftd import AsyncClient, NotFound
+from raftd.google_adk import RaftdSessionService, stream_reply
+from replies import LONG, crash, shown, status_of, until_text
+
+from .adk import CHAT, event, in_loop, services, texts
+from .generated_adk import Model, call, said
+from .test_users import token_for
+
+pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore:.*EXPERIMENTAL")
+
+STALL = object()
+
+
+def agent(*steps, name="agent", **options):
+    """Its model takes each step once: a text, a call, an exception, or STALL after the token "Wait"."""
+    remaining = list(steps)
+
+    async def respond(request, stream):
+        if isinstance(step := remaining.pop(0), Exception):
+            raise step
+        if step is STALL:
+            yield said("Wait", partial=True)
+            await asyncio.Event().wait()
+        yield said(step)
+
+    return LlmAgent(name=name, model=Model(respond=respond), **options)
+
+
+class Chat:
+    def __init__(self, service, root, plugins):
+        self.service = service
+        self.app = App(name="app", root_agent=root, plugins=plugins)
+
+    async def start(self, *questions, **options):
+        reply = self.service.replies(**CHAT).reply(uuid4().hex, lease_ttl=LONG)
+        await reply.start(append=questions, **options)
+        return reply
+
+    async def job(self, reply, message=None, **options):
+        async with reply, self.service.exclusive(**CHAT, lease_ttl=LONG) as held:
+            runner = Runner(
+                app=self.app, session_service=held, artifact_service=InMemoryArtifactService(), auto_create_session=True
+            )
+            await stream_reply(reply, runner, message, user_id="user", session_id="chat", **options)
+        return (await shown(reply))[0]
+
+    async def ask(self, message, **options):
+        return await self.job(await self.start(), message, **options)
+
+    async def stalled_job(self, reply, **options):
+        job = asyncio.create_task(self.job(reply, **options))
+        await until_text(reply, "Wait")
+        return job
+
+    async def ask_with_crash(self):
+        await crash(await self.stalled_job(reply := await self.start("Go")))
+        return words(await self.job(reply))
+
+    async def session(self):
+        return await self.service.get_session(**CHAT)
+
+
+@asynccontextmanager
+async def chat_with(node, root, *plugins):
+    async with services(node.url) as (service, *_):
+        yield Chat(service, root, list(plugins))
+
+
+def words(parts):
+    return " ".join(part for part in parts if isinstance(part, str)).split()
+
+
+def response(activity, name, **values):
+    part = Part(function_response=FunctionResponse(id=activity["call_id"], name=name, response=values))
+    return Content(role="user", parts=[part])
+
+
+def activity(parts, type):
+    (found,) = [part for part in parts if isinstance(part, dict) and part["type"] == type]
+    return found
+
+
+def payments():
+    paid = []
+
+    def pay(amount: int):
+        paid.append(amount)
+        return "paid"
+
+    return paid, FunctionTool(pay, require_confirmation=True)
+
+
+@in_loop
+async def test_start_takes_each_form_of_question(node):
+    image = Content(role="user", parts=[Part(text="d"), Part.from_bytes(data=b"\xff\x00", mime_type="image/png")])
+    async with chat_with(node, agent("Yes")) as chat:
+        for bad in ["", 5, {}, {"role": "assistant", "content": "x"}, response({"call_id": "c"}, "tool")]:
+            with pytest.raises(ValueError, match="a question"):
+                await chat.start(bad)
+        with pytest.raises(ValueError, match="has no question"):
+            await chat.ask(None)
+        await chat.start("a", {"role": "user", "content": "b"})
+        await chat.job(await chat.start({"role": "user", "content": [{"type": "text", "text": "c"}]}, image), image)
+        session = await chat.session()
+        assert texts(session) == [*"abcd", "Yes"] and session.events[3].content == image
+
+
+@in_loop
+async def test_plugins_check_pending_questions(node):
+    class Guard(BasePlugin):
+        async def on_user_message_callback(self, *, invocation_context, user_message):
+            assert (text := user_message.parts[0].text) != "bad"
+            return Content(role="user", parts=[Part(text=text.upper())])
+
+    async with chat_with(node, agent("Yes"), Guard("guard")) as chat:
+        with pytest.raises(RuntimeError, match="guard"):
+            await chat.job(await chat.start("a", "bad"))
+        await chat.ask("b")
+        assert texts(await chat.session()) == ["A", "B", "Yes"]
+
+
+@in_loop
+async def test_a_stopped_text_keeps_the_transfer(node):
+    root = agent(call("transfer_to_agent", agent_name="clerk"), sub_agents=[agent(STALL, "Yes", name="clerk")])
+    async with chat_with(node, root) as chat:
+        job = await chat.stalled_job(reply := await chat.start("Go", keep_partial=True))
+        await reply.stop()
+        assert await status_of(job) == "stopped" and await chat.ask("Again") == ["Yes"]
+        session = await chat.session()
+        assert texts(session)[-3:] == ["Wait", "Again", "Yes"]
+        assert session.events[-3].custom_metadata["status"] == "stopped"
+
+
+@in_loop
+async def test_a_confirmation_covers_one_call_until_the_next_question(node):
+    paid, pay = payments()
+    async with chat_with(node, agent(call("pay", amount=5), call("pay", amount=5000), "Fine", tools=[pay])) as chat:
+        first = activity(await chat.ask("Pay"), "approval")
+        yes = response(first, "adk_request_confirmation", confirmed=True)
+        second = activity(await chat.ask(yes), "approval")
+        await chat.ask(yes)
+        await chat.start("Stop that")
+        late = response(second, "adk_request_confirmation", confirmed=True)
+        with pytest.raises(NotFound, match="withdrawn"):
+            await chat.ask(late)
+        assert await chat.ask(None) == ["Fine"]
+        with pytest.raises(NotFound, match="withdrawn"):
+            await chat.ask(late)
+        assert first["name"] == "pay" and paid == [5]
+
+
+@in_loop
+async def test_a_long_running_tool_outlasts_a_question(node):
+    def export():
+        pass
+
+    async with chat_with(node, agent(call("export"), "Soon", "Done", tools=[LongRunningFunctionTool(export)])) as chat:
+        pause = activity(await chat.ask("Export"), "interrupt")
+        assert await chat.ask("When?") == ["Soon"]
+        assert await chat.ask(response(pause, pause["name"], rows=3)) == ["Done"]
+
+
+@in_loop
+async def test_a_task_continues_after_a_question_and_a_crash(node):
+    task = agent("Where?", STALL, call("finish_task", result="Oslo"), name="booker", mode="task")
+    async with chat_with(node, agent(call("booker", request="x"), "Booked", sub_agents=[task])) as chat:
+        assert words(await chat.ask("Book")) == ["Where?"]
+        assert await chat.ask_with_crash() == ["Booked"]
+
+
+@pytest.mark.parametrize("inner", [False, True])
+@in_loop
+async def test_inner_agents(node, inner):
+    async def consult(tool_context):
+        return await tool_context.run_node(agent("C", name="c"), "x")
+
+    tools = [AgentTool(agent("A", name="a")), consult, AgentTool(agent("D", name="d"), skip_summarization=True)]
+    calls = [call("a", request="x"), call("b", request="x"), call("consult"), call("d", request="x")]
+    async with chat_with(
+        node, agent(*calls, tools=tools, sub_agents=[agent("B", name="b", mode="single_turn")])
+    ) as chat:
+        assert words(await chat.ask("Go", inner=inner)) == list("ABCD" if inner else "D")
+
+
+@in_loop
+async def test_a_rerun_tells_two_calls_of_a_subagent_apart(node):
+    clerk = agent("one", "two", name="clerk", mode="single_turn")
+    root = agent(call("clerk", request="1"), STALL, call("clerk", request="2"), "Done", sub_agents=[clerk])
+    async with chat_with(node, root) as chat:
+        assert await chat.ask_with_crash() == ["Done"]
+        results = [each.response for event in (await chat.session()).events for each in event.get_function_responses()]
+        assert results == [{"result": "one"}, {"result": "two"}]
+
+
+@in_loop
+async def test_a_rerun_of_a_workflow_skips_finished_nodes_and_failed_attempts(node):
+    runs = []
+
+    def prepare(ctx):
+        runs.append("prepare")
+        ctx.state["name"] = "Ada"
+
+    def finish(name: str):
+        return f"Bye {name}"
+
+    retry = RetryConfig(max_attempts=2, initial_delay=0.001)
+    writer = agent(OSError(), call("look"), STALL, "Hi", retry_config=retry)
+    async with chat_with(node, Workflow(name="flow", edges=[(START, prepare, writer, finish)])) as chat:
+        assert await chat.ask_with_crash() == ["Hi", "Bye", "Ada"] and runs == ["prepare"]
+
+
+@in_loop
+async def test_a_rerun_begins_with_the_earlier_state(node):
+    def only_once(callback_context):
+        return None if callback_context.state["user:stage"] == "new" else said("Skipped").content
+
+    members = [agent("begun", name="a", output_key="user:stage"), agent(STALL, "Done", name="b")]
+    async with chat_with(
+        node, SequentialAgent(name="root", sub_agents=members, before_agent_callback=only_once)
+    ) as chat:
+        await chat.service.create_session(**CHAT, state={"user:stage": "new"})
+        assert await chat.ask_with_crash() == ["begun", "Done"]
+
+
+@in_loop
+async def test_a_rerun_does_not_execute_code_again(node):
+    runs = []
+
+    class Executor(BaseCodeExecutor):
+        def execute_code(self, invocation_context, code_execution_input):
+            runs.append(code_execution_input.code)
+            return CodeExecutionResult(stdout="2")
+
+    async with chat_with(node, agent("So\n```python\n1+1\n```", STALL, "Two", code_executor=Executor())) as chat:
+        assert await chat.ask_with_crash() == ["So", "Two"] and runs == ["1+1"]
+
+
+@in_loop
+async def test_a_rerun_continues_within_a_workflow_that_is_a_tool(node):
+    flow = Workflow(name="flow", edges=[(START, agent("A", name="a"), agent(STALL, "B", name="b"))])
+    async with chat_with(node, agent(call("flow", request="x"), "Done", tools=[flow])) as chat:
+        await crash(await chat.stalled_job(reply := await chat.start("Go"), inner=True))
+        assert words(await chat.job(reply)) == ["Done"]
+        assert texts(await chat.session()) == ["Go", "call", "A", "B", "result", "Done"]
+
+
+@in_loop
+async def test_new_work_sees_the_state_of_a_parallel_branch(node):
+    def add(tool_context):
+        tool_context.state["sum"] = tool_context.state.get("sum", 0) + 1
+
+    async def wait_for_the_other(callback_context):
+        await has_ended.wait()
+
+    has_ended = asyncio.Event()
+    one = agent(*[call("add") for _ in range(5)], "A", name="a", tools=[add])
+    one.after_agent_callback = lambda callback_context: has_ended.set()
+    other = agent(STALL, call("add"), "B", name="b", tools=[add], before_agent_callback=wait_for_the_other)
+    async with chat_with(node, ParallelAgent(name="root", sub_agents=[one, other])) as chat:
+        assert await chat.ask_with_crash() == ["A", "B"] and (await chat.session()).state == {"sum": 6}
+
+
+@in_loop
+async def test_a_reply_of_release_0_7_continues(node):
+    root = SequentialAgent(name="root", sub_agents=[agent(name="a"), agent("Two", name="b")])
+    async with chat_with(node, root) as chat:
+        reply = await chat.start()
+        await chat.service._conversations.client.session(reply.name).write(set={"mark": 0})
+        stored = [event("Go"), Event(author="a", content=said("One").content)]
+        await chat.service.append_events(await chat.service.create_session(**CHAT), stored)
+        assert await chat.job(reply, "Go") == ["One\n\nTwo"] and texts(await chat.session()) == ["Go", "One", "Two"]
+
+
+@in_loop
+async def test_the_manual_with_its_token_rules(closed):
+    section = (REPOSITORY / "docs/agents/frameworks.md").read_text().split("## Google ADK")[1].split("\n## ")[0]
+    token = token_for(closed, re.findall(r"`((?:sessions|leases|kv)/\S+)`", section))
+    example = framework_example("raftd.google_adk")
+    paid, pay = payments()
+    root = agent(call("pay", amount=5), "Paid", tools=[pay], output_key="user:last")
+    async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
+        sessions = RaftdSessionService(client)
+        replies = sessions.replies(app_name="shop", user_id="ada", session_id="chat")
+        await example["handler"](sessions, "ada", "chat", "r1", "Pay")
+        await example["job"](sessions, root, "ada", "chat", "r1")
+        approval = activity((await shown(replies.reply("r1")))[0], "approval")
+        await replies.reply("r2").start()
+        await example["job"](sessions, root, "ada", "chat", "r2", example["decision"](approval["call_id"], True))
+        assert (await replies.reply("r2").read()).text == "Paid" and paid == [5]

@@ -1,0 +1,18 @@
+"""Generated ADK agents in replies, with a fault at each step."""
+
+import pytest
+from generated_replies import check_agents
+
+from .generated_adk import AdkChat
+
+pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore:.*EXPERIMENTAL")
+
+
+@pytest.mark.ci
+def test_a_few_agents(node, seed):
+    check_agents(AdkChat, node.url, seed, 2)
+
+
+@pytest.mark.nightly(job="generated-agents")
+def test_many_agents(node, seed):
+    check_agents(AdkChat, node.url, seed, 200)
