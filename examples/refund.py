@@ -22,7 +22,7 @@ from agents import Agent, function_tool, set_tracing_disabled
 from agents.testing import ModelCall, ModelStep, ScriptedModel, assistant_message, function_call
 from agents.tool_context import ToolContext
 from raftd import AsyncClient
-from raftd.openai_agents import RaftdSession, pending_approvals, resume_reply, stream_reply
+from raftd.openai_agents import RaftdSession, decide, pending_approvals, stream_reply
 
 set_tracing_disabled(True)
 requests: list[str] = []
@@ -64,16 +64,17 @@ def shop_agent(chat: str, payments_port: int, is_doomed: bool = False) -> Agent[
     return Agent(name="shop", tools=[refund], model=ScriptedModel([ModelStep.respond(respond)]))
 
 
-async def approve(urls: list[str], chat: str, call_id: str, payments_port: int, is_doomed: bool) -> None:
+async def run_job(urls: list[str], chat: str, reply_id: str, payments_port: int, is_doomed: bool) -> None:
     """The job. Any worker may run it, any number of times."""
+    ttl = 3 if is_doomed else 15  # the successor waits this long
     async with AsyncClient(*urls) as client:
         session = RaftdSession(client, chat)
-        async with session.replies().reply(call_id, lease_ttl=3) as reply, session.exclusive(lease_ttl=3) as held:
-            await resume_reply(reply, held, shop_agent(chat, payments_port, is_doomed), {call_id: True})
+        async with session.replies().reply(reply_id, lease_ttl=ttl) as reply, session.exclusive(lease_ttl=ttl) as held:
+            await stream_reply(reply, held, shop_agent(chat, payments_port, is_doomed))
 
 
-def doomed_worker(urls: list[str], chat: str, call_id: str, payments_port: int) -> None:
-    asyncio.run(approve(urls, chat, call_id, payments_port, is_doomed=True))
+def doomed_worker(urls: list[str], chat: str, reply_id: str, payments_port: int) -> None:
+    asyncio.run(run_job(urls, chat, reply_id, payments_port, is_doomed=True))
 
 
 async def main(urls: list[str], payments_port: int) -> None:
@@ -81,23 +82,22 @@ async def main(urls: list[str], payments_port: int) -> None:
     chat = f"{user}/chat"
     async with AsyncClient(*urls) as client:
         session = RaftdSession(client, chat, ttl=3600)
-        replies = session.replies()
-        await replies.reply("question-1").start()
-        async with replies.reply("question-1") as reply, session.exclusive() as held:
-            await stream_reply(reply, held, shop_agent(chat, payments_port), "Refund order A-17.")
+        await session.replies().reply("question-1").start(append=["Refund order A-17."])
+        await run_job(urls, chat, "question-1", payments_port, is_doomed=False)
 
-        # Later, in any process. With the call's id as that of the reply, a second click starts nothing.
+        # Later, in any process.
         (approval,) = await pending_approvals(client, user)
         print(f"pending: {approval.tool} {approval.arguments}", flush=True)
-        await replies.reply(approval.call_id).start()
+        reply = await decide(session, {approval.call_id: True})
+        assert reply, "the call is no longer pending"
 
-        job = (urls, approval.session_id, approval.call_id, payments_port)
+        job = (urls, chat, reply.id, payments_port)
         worker = get_context("spawn").Process(target=doomed_worker, args=job)
         worker.start()
         await asyncio.to_thread(worker.join)
         print("worker 1 was killed" if worker.exitcode == -signal.SIGKILL else "worker 1 has failed", flush=True)
-        await approve(*job, is_doomed=False)
-        print(f"worker 2: {(await replies.reply(approval.call_id).read()).text}")
+        await run_job(*job, is_doomed=False)
+        print(f"worker 2: {(await reply.read()).text}")
         pending = await pending_approvals(client, user)
         print(f"{len(requests)} requests, {len(refunds)} refund, {len(pending)} approvals pending")
 

@@ -1,7 +1,10 @@
 """Runs of the OpenAI Agents SDK that wait for a person."""
 
+import asyncio
 import subprocess
 import sys
+from itertools import count
+from unittest.mock import patch
 from uuid import uuid4
 
 import pytest
@@ -10,11 +13,12 @@ from agents.extensions.memory import EncryptedSession
 from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
 from cryptography.fernet import Fernet
 from framework_replies import Framework
-from guide import REPOSITORY, framework_example
-from raftd import NotFound, SessionChanged
+from guide import REPOSITORY
+from raftd import NotFound, Put, SessionChanged
 from raftd.openai_agents import (
     PendingApproval,
     RaftdSession,
+    decide,
     load_paused,
     pending_approvals,
     resume_reply,
@@ -27,7 +31,7 @@ from .test_replies import with_node
 
 
 class Shop(Framework):
-    """A reply whose id is a call's id approves that call."""
+    """A reply whose id is a call's id approves that call. One with a random id is from `decide`."""
 
     def __init__(self, client):
         super().__init__(client)
@@ -57,7 +61,9 @@ class Shop(Framework):
         return self.session.exclusive()
 
     async def run(self, reply, held):
-        if reply.id.startswith("c"):
+        if len(reply.id) > 20:
+            await stream_reply(reply, held, self.agent, session=self.wrap(held))
+        elif reply.id.startswith("c"):
             await resume_reply(reply, held, self.agent, {reply.id: True}, session=self.wrap(held))
         else:
             await stream_reply(reply, held, self.agent, "Refund it", session=self.wrap(held))
@@ -65,6 +71,10 @@ class Shop(Framework):
     async def complete(self, id):
         await self.replies.reply(id).start()
         await self.job(id)
+
+    async def approve_all(self):
+        if reply := await decide(self.session, dict.fromkeys(await self.pending(), True)):
+            await self.job(reply.id)
 
     async def pending(self):
         return [each.call_id for each in await pending_approvals(self.client, self.user)]
@@ -125,7 +135,7 @@ def test_a_stopped_approval_can_be_decided_again(node, is_approved):
         await crash(job)
         assert await shop.pending() == ["c1"]
         if is_approved:
-            await framework_example("approve_all")["approve_all"](client, shop.agent, shop.user)
+            await shop.approve_all()
         else:
             await shop.replies.reply("reject").start()
             async with shop.replies.reply("reject") as reply, shop.held() as held:
@@ -141,8 +151,96 @@ def test_an_approval_leaves_the_reply_to_a_newer_question_open(node):
         shop = Shop(client)
         await shop.complete("ask")
         await shop.replies.reply("newer").start()
-        await framework_example("approve_all")["approve_all"](client, shop.agent, shop.user)
+        await shop.approve_all()
         assert (await shop.replies.reply("newer").read()).status == "open" and shop.mails == 0
+
+    with_node(node, test)
+
+
+def test_a_double_click_starts_one_reply(node):
+    async def test(client):
+        shop = Shop(client)
+        await shop.complete("ask")
+        keys = [f"{shop.user}/{click}" for click in range(3)]
+        replies = await asyncio.gather(*(decide(shop.session, {"c1": True}, keys=[Put(key, "job")]) for key in keys))
+        (id,) = {each.id for each in replies}
+        assert [await client.get(key) for key in keys].count(None) == 2
+        assert await decide(shop.session, {"c1": False}) is None and await decide(shop.session, {"c9": True}) is None
+        await shop.job(id)
+        assert await decide(shop.session, {"c1": True}) is None and shop.mails == 1
+
+    with_node(node, test)
+
+
+def test_a_question_before_any_request_of_a_decision_is_answered(node):
+    async def has_raced(client, place):
+        shop, requests, send = Shop(client), count(), client._transport.send
+        await shop.complete("ask")
+
+        async def send_after_question(step):
+            if next(requests) == place:
+                await shop.replies.reply("newer").start(append=["Never mind"])
+            return await send(step)
+
+        with patch.object(client._transport, "send", send_after_question):
+            reply = await decide(shop.session, {"c1": True})
+        if next(requests) <= place:
+            return False
+        assert reply is None and (await shop.replies.current_reply()).id == "newer" and await shop.pending() == []
+        return True
+
+    async def test(client):
+        place = 0
+        while await has_raced(client, place):
+            place += 1
+        assert place > 3
+
+    with_node(node, test)
+
+
+@pytest.mark.parametrize("crashes", [False, True])
+def test_clicks_on_other_calls_join_the_open_reply(node, crashes):
+    async def test(client):
+        shop = Shop(client)
+        refunds = [function_call("refund", {"order": id}, call_id=id) for id in ("c1", "c2", "c3")]
+        shop.agent.model = model = ScriptedModel([refunds, [assistant_message("Done.")]])
+        await shop.complete("ask")
+        reply = await decide(shop.session, {"c1": True}, reason="a regular customer")
+        assert (await decide(shop.session, {"c2": False}, reason="too late")).id == reply.id
+        job = await shop.stalled_job(reply.id, "after the tool")
+        assert (await decide(shop.session, {"c3": True})).id == reply.id
+        if crashes:
+            await crash(job)
+            job = shop.job(reply.id)
+        shop.may_continue.set()
+        await job
+        assert (await reply.read()).text == "Done." and shop.mails == 2 + crashes
+        assert [str(model.calls[-1].input).count(each) for each in ("a regular customer", "too late")] == [1, 1]
+
+    with_node(node, test)
+
+
+def test_a_decision_supersedes_a_dead_job_that_has_asked_for_it(node, monkeypatch):
+    async def test(client):
+        shop = Shop(client)
+        await crash(await shop.stalled_job("ask", "after the run"))
+        await shop.approve_all()
+        assert shop.mails == 1
+
+    monkeypatch.setattr("raftd.openai_agents._decisions.ENDING_SECONDS", 0.01)
+    with_node(node, test)
+
+
+def test_a_stopped_decision_is_deleted_with_the_conversation(node):
+    async def test(client):
+        shop = Shop(client)
+        await shop.complete("ask")
+        reply = await decide(shop.session, {"c1": True})
+        await crash(await shop.stalled_job(reply.id, "after the tool"))
+        await reply.stop()
+        assert [name async for name in client.sessions(shop.session.name)] == [shop.session.name]
+        await shop.session.clear_session()
+        assert await client.delete_sessions(shop.session.name) == 0
 
     with_node(node, test)
 
@@ -167,13 +265,13 @@ def test_calls_are_decided_one_by_one(node):
     with_node(node, test)
 
 
-def test_a_run_that_paused_without_being_saved_asks_again(node):
+def test_a_rerun_restores_a_paused_run_that_was_not_saved(node):
     async def test(client):
         shop = Shop(client)
         await crash(await shop.stalled_job("ask", "after the run"))
         await client.session(f"{shop.session.name}/@raftd/paused").delete()
         await shop.job("ask")
-        await framework_example("approve_all")["approve_all"](client, shop.agent, shop.user)
+        await shop.approve_all()
         assert shop.mails == 1 and [item.get("role") for item in await shop.session.get_items()].count("user") == 1
 
     with_node(node, test)

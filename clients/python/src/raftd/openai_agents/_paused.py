@@ -13,6 +13,7 @@ from .. import AsyncClient, AsyncSession, Message
 from .. import _sessions as sessions
 from .._async import staging
 from .._conversations import escaped, unescaped
+from .._replies import pointer_log
 from .._session_views import page_of
 from .._session_writes import Write, changed
 from ._session import RaftdSession
@@ -44,16 +45,28 @@ async def save_paused(
     """Stores a paused run of any size atomically. It is pending until the conversation's items change, and expires and
     is deleted with the conversation. The state includes the history: to encrypt it, pass a Fernet as `cipher`. The
     `options` are those of `RunState.to_string`."""
-    chat, log = _logs(session)
-    text = state.to_string(**options)
+    await store(session, serialized(state, **options), cipher, None)
+
+
+def serialized(state: RunState[Any, Any], **options: Any) -> dict[str, Any]:
+    calls = [[each.call_id, each.name, each.arguments] for each in state.get_interruptions()]
+    return {"calls": calls, "text": state.to_string(**options)}
+
+
+def pieces_of(text: str, cipher: Cipher | None) -> list[str]:
     text = text if cipher is None else cipher.encrypt(text.encode()).decode()
-    calls = [[each.call_id, each.name, None if cipher else each.arguments] for each in state.get_interruptions()]
+    return [text[start : start + PIECE_CHARACTERS] for start in range(0, len(text), PIECE_CHARACTERS)]
+
+
+async def store(session: RaftdSession, run: dict[str, Any], cipher: Cipher | None, reply: str | None) -> None:
+    """`run` is `serialized`, and has paused in the reply with this id."""
+    chat, log = _logs(session)
+    calls = [[id, name, None if cipher else arguments] for id, name, arguments in run["calls"]]
     info = await chat.info()
     if info is not None:
-        head = {"after": await _position(chat), "calls": calls, "is_encrypted": cipher is not None}
-        pieces = [text[start : start + PIECE_CHARACTERS] for start in range(0, len(text), PIECE_CHARACTERS)]
-        write = Write(0, list(map(Message, [head, *pieces])), ttl=info.ttl)
-        await staging.write(log._transport, log.name, write, session._conversations.lease_of(session.session_id), None)
+        head = {"after": await _position(chat), "calls": calls, "is_encrypted": cipher is not None, "reply": reply}
+        write = Write(0, list(map(Message, [head, *pieces_of(run["text"], cipher)])), ttl=info.ttl)
+        await staging.write(log._transport, log.name, write, session._claim, None)
     # Afterwards, so that the run does not outlive a concurrent erasure.
     if await chat.info() is None:
         await log.delete()
@@ -65,9 +78,17 @@ async def load_paused(
 ) -> RunState[Any, Any] | None:
     """Returns the conversation's pending run, or None. `agent` is the one that the run began with. The `options` are
     those of `RunState.from_string`."""
+    return await load(session, agent, cipher, options, even_obsolete=False)
+
+
+async def load(
+    session: RaftdSession, agent: Agent[Any], cipher: Cipher | None, options: dict[str, Any], even_obsolete: bool
+) -> RunState[Any, Any] | None:
     chat, log = _logs(session)
     contents = await log.read()
-    if not (contents and contents.entries and contents.entries[0].data["after"] == await _position(chat)):
+    if not (
+        contents and contents.entries and (even_obsolete or contents.entries[0].data["after"] == await _position(chat))
+    ):
         return None
     text = "".join(entry.data for entry in contents.entries[1:])
     if contents.entries[0].data["is_encrypted"]:
@@ -86,12 +107,18 @@ async def pending_approvals(client: AsyncClient, user_id: str, *, prefix: str = 
 
 
 async def approvals_of(session: RaftdSession) -> list[PendingApproval]:
+    return [PendingApproval(session.session_id, *call) for call in (await pending_head(session)).get("calls", [])]
+
+
+async def pending_head(session: RaftdSession) -> dict[str, Any]:
+    """The first entry. Empty if the run is obsolete, or a question is pending."""
     chat, log = _logs(session)
     page, _ = await log._transport.call(page_of(log.name, range(1)))
     for head in page.data() if page else []:
-        if head["after"] == await _position(chat):
-            return [PendingApproval(session.session_id, *call) for call in head["calls"]]
-    return []
+        waiting = await pointer(session).read(empty_if_absent=True)
+        if all(each.data["is_partial"] for each in waiting.entries) and head["after"] == await _position(chat):
+            return dict(head)
+    return {}
 
 
 async def record_approvals(session: RaftdSession, call_ids: Iterable[str]) -> set[str]:
@@ -101,7 +128,7 @@ async def record_approvals(session: RaftdSession, call_ids: Iterable[str]) -> se
     noted = (info.state or {}).get("approved", {}) if info else {}
     earlier = set(noted["calls"] if noted.get("after") == position else ())
     if (calls := earlier.union(call_ids)) != earlier:
-        lease = session._conversations.lease_of(session.session_id)
+        lease = session._claim
         await log.write(set={"approved": {"after": position, "calls": sorted(calls)}}, if_exists=True, lease=lease)
     return earlier
 
@@ -109,7 +136,12 @@ async def record_approvals(session: RaftdSession, call_ids: Iterable[str]) -> se
 async def discard(session: RaftdSession) -> None:
     _, log = _logs(session)
     if await log.info() is not None:
-        await log.delete(lease=session._conversations.lease_of(session.session_id))
+        await log.delete(lease=session._claim)
+
+
+def pointer(session: RaftdSession) -> AsyncSession:
+    """The log that names the current reply, and has the pending messages."""
+    return session._conversations.client.session(pointer_log(session.name))
 
 
 def check_unwrapped(session: object) -> None:

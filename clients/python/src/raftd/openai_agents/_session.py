@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager, suppress
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext, suppress
 from copy import copy
 from itertools import dropwhile
 from math import inf
@@ -21,12 +21,14 @@ from agents.memory import (
 from .. import AsyncClient, AsyncReplies, Lease, Message
 from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
 from .._conversations.conversation import Checkpoint
+from .._lease import Claim
 from .._session_writes import changed
 from .._sessions import Entry, data_of, is_message
 from .._stages import StagingUnsupported
 from . import _callers as callers
 from . import _hooks as hooks
 from . import _resuming as resuming
+from ._items import question
 
 T = TypeVar("T")
 
@@ -55,6 +57,8 @@ class RaftdSession(GuardedAdapter, SessionABC):
         """The compaction that has called `clear_session`, and whose `add_items` will replace the history."""
         self._holder: asyncio.Task[Any] | None = None
         """The task that has entered `exclusive`."""
+        self._around_append: Callable[[list[Any]], AbstractAsyncContextManager[None]] | None = None
+        """Set while a reply's job runs an agent."""
 
     def __repr__(self) -> str:
         return f"RaftdSession({self.session_id!r})"
@@ -77,7 +81,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
 
     def replies(self) -> AsyncReplies:
         """The streamed replies of this conversation."""
-        return self._conversations.replies(self.name)
+        return self._conversations.replies(self.name, question)
 
     @asynccontextmanager
     async def exclusive(
@@ -116,10 +120,12 @@ class RaftdSession(GuardedAdapter, SessionABC):
         if self._compaction is not None and callers.is_called_by(self._compaction):
             self._compaction = None
             await self._replace(lambda log, checkpoint: log.compact(items, checkpoint))
-        elif items and callers.is_resumed_run():
-            await await_session_mutation(self._in_turn(lambda log: resuming.append(log, items)))
         elif items:
-            await await_session_mutation(self._in_turn(lambda log: log.write(append=items)))
+            async with self._around_append(items) if self._around_append else nullcontext():
+                if callers.is_resumed_run():
+                    await await_session_mutation(self._in_turn(lambda log: resuming.append(log, items)))
+                else:
+                    await await_session_mutation(self._in_turn(lambda log: log.write(append=items)))
 
     async def replace_items(self, items: list[TResponseInputItem]) -> None:
         """Replaces the history atomically at any size, and keeps its state and TTL. A failure leaves it intact."""
@@ -191,6 +197,10 @@ class RaftdSession(GuardedAdapter, SessionABC):
             return await self._replace(lambda log, checkpoint: replace(log, index, items, checkpoint), run)
 
         return hooks.snapshot(list(map(data_of, rows)), is_complete, replace_suffix)
+
+    @property
+    def _claim(self) -> Claim | str | None:
+        return self._conversations.lease_of(self.session_id)
 
     @property
     def _is_customized(self) -> bool:

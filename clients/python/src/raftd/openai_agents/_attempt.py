@@ -1,0 +1,220 @@
+"""One call of the runner. Its hooks record each tool call, and the progress at the end of each turn."""
+
+import json
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from typing import Any
+
+from agents import (
+    Agent,
+    FunctionTool,
+    InputGuardrailTripwireTriggered,
+    ItemHelpers,
+    ModelResponse,
+    OutputGuardrailTripwireTriggered,
+    RunHooks,
+    Runner,
+    RunResultStreaming,
+    RunState,
+    Tool,
+    UserError,
+)
+
+from .. import InvalidRequest, RaftdError
+from .._conversations.output import Item
+from .._conversations.run import Run
+from .._pending import Pending
+from .._stages import is_too_large
+from . import _paused as paused
+from . import _state as states
+from ._calls import Calls
+from ._events import Events
+from ._items import as_dict, output_text, public
+from ._progress import Progress
+from ._records import Store
+
+INPUT_SETTINGS = ("session_input_callback", "session_settings")
+HANDOFF_SETTINGS = ("handoff_input_filter", "nest_handoff_history")
+
+
+class Attempt(RunHooks[Any]):
+    _result: RunResultStreaming
+
+    def __init__(self, run: Run, store: Store, calls: Calls, progress: Progress, inner: bool, options: dict[str, Any]):
+        self._run = run
+        self._store = store
+        self._calls = calls
+        self._progress = progress
+        self._inner = inner
+        self._options = options
+        self._hooks: RunHooks[Any] = options.get("hooks") or RunHooks[Any]()
+        self._undelivered: Sequence[Pending] = ()
+        self._response: list[Any] = []
+        """The items of the model's last response."""
+        self._turn: list[Item] | None = None
+        """The public items of the turn in progress."""
+        self._items_before_turn: list[Any] = []
+        self._agent_of_turn: Agent[Any] | None = None
+        self._answer: str | None = None
+        """Set once the run has its final output. Empty if that is the model's message."""
+        self._has_own_input = bool(
+            progress.decided
+            or progress.input is not None
+            or any(states.setting(options, name) for name in INPUT_SETTINGS)
+            or any(getattr(getattr(each, "session_settings", None), "limit", 0) for each in (store.held, store.session))
+        )
+
+    async def stream(self, agent: Agent[Any], input: Any, pending: Sequence[Pending] = ()) -> RunResultStreaming:
+        """`input` includes the `pending` messages."""
+        self._undelivered = pending
+        options = self._options | {"hooks": self, "session": self._store.session}
+        self._result = Runner.run_streamed(agent, input, **options)
+        if isinstance(input, RunState) and input.get_interruptions():
+            self._begin_turn(self._result.raw_responses[-1], [])
+        self._store.held._around_append = self._appending
+        try:
+            await Events(self._run).forward(self._result)
+        except (InputGuardrailTripwireTriggered, OutputGuardrailTripwireTriggered):
+            await self._run.reconcile(self._progress.shown)
+            raise
+        except UserError as error:
+            # The SDK wraps the errors of tool hooks, but the type decides whether the job may run again.
+            if isinstance(error.__cause__, RaftdError):
+                raise error.__cause__ from None
+            raise
+        finally:
+            self._store.held._around_append = None
+        await self._end_turn([])
+        if self._result.interruptions:
+            # Only now does it include the state of a sandbox.
+            self._progress.paused = paused.serialized(self._result.to_state())
+        return self._result
+
+    # The runner's hooks
+
+    async def on_agent_start(self, context: Any, agent: Agent[Any]) -> None:
+        await self._hooks.on_agent_start(context, agent)
+
+    async def on_llm_start(self, context: Any, agent: Agent[Any], system_prompt: str | None, input_items: Any) -> None:
+        await self._end_turn([])
+        if self._response:
+            await self._calls.clear()
+        await self._hooks.on_llm_start(context, agent, system_prompt, input_items)
+
+    async def on_llm_end(self, context: Any, agent: Agent[Any], response: ModelResponse) -> None:
+        if self._undelivered:
+            # A session_input_callback has dropped them.
+            await self._run.deliver(None, [])
+            self._undelivered = ()
+        handoffs = [each.tool_name for each in states.handoffs_of(agent)]
+        self._begin_turn(
+            response, public(each for each in response.output if getattr(each, "name", "") not in handoffs)
+        )
+        for item in self._response:
+            if item.get("type") == "mcp_call":
+                await self._calls.begin(item["id"], item["name"], item["arguments"])
+                await self._calls.end(item["id"], str(item.get("output") or item.get("error")))
+        await self._hooks.on_llm_end(context, agent, response)
+
+    async def on_tool_start(self, context: Any, agent: Agent[Any], tool: Tool) -> None:
+        await self._hooks.on_tool_start(context, agent, tool)
+        if isinstance(tool, FunctionTool):
+            await self._calls.begin(context.tool_call_id, tool.name, context.tool_arguments)
+            return
+        # For a shell, a computer and the like, the SDK does not say which call begins.
+        for item in self._response:
+            if item.get("call_id") and item["type"] != "function_call" and item["type"].endswith("_call"):
+                name = item.get("name") or item["type"].removesuffix("_call")
+                await self._calls.begin(item["call_id"], name, json.dumps(item, default=str))
+
+    async def on_tool_end(self, context: Any, agent: Agent[Any], tool: Tool, result: object) -> None:
+        is_agent = getattr(tool, "_is_agent_tool", False)
+        if is_agent and result is None:
+            await self._calls.pause(context.tool_call_id)
+        elif isinstance(tool, FunctionTool):
+            output = ItemHelpers.tool_call_output_item(context.tool_call, result)["output"]
+            await self._calls.end(context.tool_call_id, output)
+            if is_agent and self._inner and self._turn is not None:
+                self._turn.append(output_text(result))
+                await self._run.complete(object(), output_text(result))
+        await self._hooks.on_tool_end(context, agent, tool, result)
+
+    async def on_handoff(self, context: Any, from_agent: Agent[Any], to_agent: Agent[Any]) -> None:
+        handoffs = {each.tool_name: each for each in states.handoffs_of(from_agent)}
+        if call := next((each for each in self._response if each.get("name") in handoffs), None):
+            arguments = call["arguments"] if self._store.may_copy_items else "{}"
+            self._progress.handoffs.append({"tool": call["name"], "arguments": arguments, "agent": to_agent.name})
+            taken = handoffs[call["name"]]
+            settings = [states.setting(self._options, name) for name in HANDOFF_SETTINGS]
+            self._has_own_input |= any([taken.input_filter, taken.nest_handoff_history, *settings])
+        await self._hooks.on_handoff(context=context, from_agent=from_agent, to_agent=to_agent)
+
+    async def on_agent_end(self, context: Any, agent: Agent[Any], output: Any) -> None:
+        self._turn = self._turn or []
+        said = [each for each in self._turn if isinstance(each, str)]
+        if any(item.get("type") == "function_call" for item in self._response):
+            is_shown = said[-1:] == [output_text(output)]
+        else:
+            is_shown = output in "".join(said) if isinstance(output, str) else any(said)
+        self._answer = "" if is_shown else output_text(output)
+        await self._hooks.on_agent_end(context, agent, output)
+
+    # Turns
+
+    @asynccontextmanager
+    async def _appending(self, items: list[Any]) -> AsyncIterator[None]:
+        """Surrounds each write to the conversation: the run's input, a turn, or what a tool adds by itself."""
+        pending = self._undelivered
+        self._undelivered = ()
+        if pending:
+            await self._run.deliver(await self._store.position(), pending)
+        elif self._answer is not None or self._items_of_turn() or self._result.current_agent is not self._agent_of_turn:
+            await self._end_turn(items)
+        try:
+            yield
+        except InvalidRequest as error:
+            if pending and is_too_large(error):
+                # Encryption enlarges a message. One that cannot be stored must not fail every later job.
+                largest = max(pending, key=lambda each: len(json.dumps(each.message)))
+                await self._run.deliver(None, [each for each in pending if each is not largest])
+            raise
+        await self._run.confirm_delivery()
+
+    def _begin_turn(self, response: ModelResponse, shown: list[Item]) -> None:
+        self._response = list(map(as_dict, response.output))
+        self._turn = shown
+        self._items_before_turn = list(self._result.new_items)
+        self._agent_of_turn = self._result.current_agent
+
+    def _items_of_turn(self) -> list[Any]:
+        """Empty until the runner has completed the turn."""
+        earlier = set(map(id, self._items_before_turn))
+        return [each for each in self._result.new_items if id(each) not in earlier]
+
+    async def _end_turn(self, items: list[Any]) -> None:
+        """Records the progress, once in each turn. `items` are about to be stored."""
+        if self._turn is None:
+            return
+        progress = self._progress
+        outputs = public(each.raw_item for each in self._items_of_turn() if each.type == "tool_call_output_item")
+        shown = progress.shown + self._turn
+        shown += [each for each in outputs if each not in shown]
+        self._turn = progress.input = progress.paused = None
+        if self._answer is not None:
+            progress.status = "finished" if self._has_passed_guardrails() else "blocked"
+            shown = [*shown, self._answer] if progress.status == "finished" else progress.shown
+        elif state := states.after_pause(self._result, len(items)):
+            progress.status = "paused"
+            progress.paused = paused.serialized(state)
+        else:
+            progress.status = "running"
+            progress.runner = states.counters(self._result)
+            if self._has_own_input and self._store.may_copy_items:
+                progress.input = list(map(as_dict, self._result.to_input_list(mode="normalized")))
+        progress.shown = shown
+        await progress.save(self._store, items)
+
+    def _has_passed_guardrails(self) -> bool:
+        shared = states.setting(self._options, "output_guardrails") or []
+        passed = sum(not each.output.tripwire_triggered for each in self._result.output_guardrail_results)
+        return passed >= len(self._result.current_agent.output_guardrails) + len(shared)

@@ -1,0 +1,92 @@
+"""Tool calls that have begun. The SDK stores a turn only once all its tools have returned, so a stop hides them."""
+
+import asyncio
+import json
+from typing import Any
+
+from ._records import Store
+
+RECORD = "calls"
+MAX_CHARACTERS = 100_000
+"""Larger arguments and results are omitted. One that the conversation rejected would fail every later job."""
+INTERRUPTED = "The call was interrupted, so it may have been executed."
+PAUSED = "The agent did not finish: it needed an approval, which was not given. Its earlier steps were executed."
+OMITTED = "The call was executed, but the run was interrupted and its result was lost."
+
+
+class Calls:
+    def __init__(self, store: Store, calls: dict[str, Any]):
+        self._store = store
+        self._calls = calls
+        self._saving = asyncio.Lock()
+        self._is_saved = True
+
+    @classmethod
+    async def load(cls, store: Store) -> "Calls":
+        return cls(store, await store.load(RECORD) or {})
+
+    def __bool__(self) -> bool:
+        return bool(self._calls)
+
+    async def begin(self, call_id: str, name: str, arguments: str) -> None:
+        call = {"type": "function_call", "call_id": call_id, "name": name, "arguments": self._kept(arguments, "{}")}
+        self._calls[call_id] = {"call": call, "output": INTERRUPTED, "position": await self._store.position()}
+        await self._save()
+
+    async def end(self, call_id: str, output: Any) -> None:
+        if call_id in self._calls:
+            self._calls[call_id]["output"] = self._kept(output, OMITTED)
+            await self._save()
+
+    async def pause(self, call_id: str) -> None:
+        """For an agent that is called as a tool."""
+        self._calls[call_id]["output"] = PAUSED
+        await self._save()
+
+    async def clear(self) -> None:
+        if self._calls:
+            self._calls = {}
+            await self._store.delete(RECORD)
+
+    async def move_to_history(self) -> None:
+        """Appends the calls and outputs that the conversation lacks, unless it was edited since."""
+        if not self._calls:
+            return
+        epoch, _ = await self._store.position()
+        if calls := {id: each for id, each in self._calls.items() if each["position"][0] == epoch}:
+            for item in await self._store.items_since(min(each["position"][1] for each in calls.values())):
+                if "output" in item or str(item.get("type")).endswith("_output"):
+                    calls.pop(item.get("call_id") or item.get("id"), None)
+            stored = _open_calls(await self._store.session.get_items())
+            items = [each["call"] for id, each in calls.items() if id not in stored]
+            items += [{"type": "function_call_output", "call_id": id, "output": calls[id]["output"]} for id in calls]
+            await self._store.session.add_items(items)
+        await self.clear()
+
+    def _kept(self, value: Any, substitute: str) -> Any:
+        return value if self._store.may_copy_items and len(json.dumps(value)) <= MAX_CHARACTERS else substitute
+
+    async def _save(self) -> None:
+        """Parallel tools share a write."""
+        self._is_saved = False
+        async with self._saving:
+            if not self._is_saved:
+                self._is_saved = True
+                try:
+                    await self._store.save(RECORD, self._calls)
+                except BaseException:
+                    self._is_saved = False
+                    raise
+
+
+def _open_calls(history: list[Any]) -> set[str]:
+    """The ids of the calls after the last question that have no output."""
+    ids: set[str] = set()
+    for item in history:
+        if item.get("role") == "user":
+            ids.clear()
+        elif item.get("type") == "function_call":
+            ids.add(item["call_id"])
+        elif item.get("type") == "function_call_output":
+            ids.discard(item["call_id"])
+    return ids

@@ -1,0 +1,62 @@
+"""Passes a run's stream to the readers."""
+
+import asyncio
+from collections.abc import AsyncGenerator
+from contextlib import aclosing
+from typing import Any, cast
+
+from agents import RunResultStreaming, StreamEvent
+
+from .._async.holding import despite_cancellation
+from .._conversations.run import Run
+from ._items import public
+
+TEXT_EVENTS = ("response.output_text.delta", "response.refusal.delta")
+PUBLIC_EVENTS = ("message_output_created", "tool_called", "tool_output")
+
+
+class Events:
+    def __init__(self, run: Run):
+        self._run = run
+        self._streamed: dict[object, object] = {}
+        """The ids of the messages whose whole text is due, by the provider's ids, which may repeat or be absent."""
+
+    async def forward(self, result: RunResultStreaming) -> None:
+        async with aclosing(cast(AsyncGenerator[StreamEvent, None], result.stream_events())) as events:
+            try:
+                async for event in events:
+                    if event.type == "raw_response_event":
+                        await self._on_model_event(event.data)
+                    elif event.type == "run_item_stream_event" and event.name in PUBLIC_EVENTS:
+                        await self._on_item(event.item.raw_item)
+            except BaseException:
+                # The run is a task of its own, which would go on to call tools.
+                result.cancel()
+                await despite_cancellation(_joined(result))
+                raise
+        if result.run_loop_exception is not None:
+            raise result.run_loop_exception
+
+    async def _on_model_event(self, event: Any) -> None:
+        if event.type in TEXT_EVENTS and event.delta:
+            key = (getattr(event, "item_id", None), getattr(event, "output_index", None))
+            await self._run.extend(self._streamed.setdefault(key, object()), event.delta)
+        elif event.type == "response.output_item.done" and event.item.type == "message":
+            if id := self._streamed.get((event.item.id, getattr(event, "output_index", None))):
+                await self._run.complete(id)
+        elif event.type == "response.created":
+            # What remains is from a request that has failed.
+            while self._streamed:
+                await self._run.withdraw(self._streamed.popitem()[1])
+
+    async def _on_item(self, item: Any) -> None:
+        for each in public([item]):
+            if not isinstance(each, str):
+                await self._run.add(each)
+            elif each:
+                await self._run.complete(self._streamed.pop(next(iter(self._streamed), None), object()), each)
+
+
+async def _joined(result: RunResultStreaming) -> None:
+    if result.run_loop_task is not None:
+        await asyncio.wait([result.run_loop_task])

@@ -1,0 +1,16 @@
+"""Generated agents of the OpenAI Agents SDK, with a fault at each step."""
+
+import pytest
+from generated_replies import check_agents
+
+from .generated_openai import OpenAIChat
+
+
+@pytest.mark.ci
+def test_a_few_agents(node, seed):
+    check_agents(OpenAIChat, node.url, seed, 2)
+
+
+@pytest.mark.nightly(job="generated-agents")
+def test_many_agents(node, seed):
+    check_agents(OpenAIChat, node.url, seed, 200)

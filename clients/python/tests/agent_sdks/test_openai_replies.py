@@ -1,0 +1,225 @@
+"""What generated OpenAI agents do not cover: the manual, edits, guardrails that trip, options and bad input."""
+
+import asyncio
+import re
+from functools import partial
+from uuid import uuid4
+
+import pytest
+from agents import (
+    Agent,
+    GuardrailFunctionOutput,
+    InputGuardrail,
+    InputGuardrailTripwireTriggered,
+    MaxTurnsExceeded,
+    OutputGuardrail,
+    OutputGuardrailTripwireTriggered,
+    RunConfig,
+    RunHooks,
+    function_tool,
+)
+from agents.extensions.memory import EncryptedSession
+from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
+from framework_replies import Framework
+from guide import REPOSITORY, framework_example
+from raftd import AsyncClient, InvalidRequest, ReplyError
+from raftd.openai_agents import RaftdSession, pending_approvals, stream_reply
+from replies import crash
+
+from .test_replies import with_node
+from .test_users import token_for
+
+
+class Desk(Framework):
+    """The agent calls the tools that a question names, and otherwise echoes the last item."""
+
+    def __init__(self, client, user=None, **options):
+        super().__init__(client, user)
+        self.session = RaftdSession(client, f"{self.user}/chat")
+        self.replies, self.options, self.wrap = self.session.replies(), options, lambda held: None
+        tools = [function_tool(lambda input: "secret receipt", name_override="mail", strict_mode=False)]
+        self.agent = Agent(name="desk", tools=tools, model=ScriptedModel([ModelStep.respond(self.respond)] * 20))
+
+    async def respond(self, call):
+        last = call.input[-1]
+        await self.reach("before the answer" if "output" in last else "before the text")
+        names = [tool.name for tool in self.agent.tools if tool.name in last.get("content", "")]
+        calls = [function_call(name, {"input": "secret"}, call_id=uuid4().hex) for name in names]
+        return calls or [assistant_message(f"Re: {last.get('content', 'tool')}", item_id=uuid4().hex)]
+
+    def held(self, owner=None):
+        return self.session.exclusive()
+
+    async def run(self, reply, held):
+        await stream_reply(reply, held, self.agent, session=self.wrap(held), **self.options)
+
+    async def start(self, *questions, **options):
+        self.reply = self.replies.reply(uuid4().hex)
+        await self.reply.start(append=questions, **options)
+        return self.reply.id
+
+    async def ask(self, *questions, crash_at=(), **options):
+        id = await self.start(*questions, **options)
+        for place in crash_at:
+            await crash(await self.stalled_job(id, place))
+        await self.job(id)
+        return (await self.reply.read()).text
+
+    async def texts(self):
+        contents = [item["content"] for item in await self.session.get_items() if "role" in item]
+        return [each if isinstance(each, str) else each[0]["text"] for each in contents]
+
+
+def test_the_manual_with_the_token_that_it_lists(closed):
+    page = (REPOSITORY / "docs/agents/frameworks.md").read_text()
+    token = token_for(closed, re.findall(r"--write '(.+?)'", page.partition("\n## ")[0]))
+    names = framework_example("RaftdSession, stream_reply") | framework_example("RaftdSession, decide")
+    editing = framework_example("truncate=index + 1")
+    editing["RaftdSession"] = RaftdSession
+
+    async def main():
+        async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
+            desk = Desk(client, "ada")
+            desk.agent.tools[0].needs_approval = True
+            common = (client, partial(names["job"], client, desk.agent), "ada/chat")
+            for id, question in [("1", "one"), ("1", "one"), ("2", "two")]:
+                await names["ask"](*common, id, question)
+            await editing["edit"](*common, "3", 2, "mail")
+            (obsolete,) = await pending_approvals(client, "ada")
+            await editing["regenerate"](*common, "4", 2)
+            (approval,) = await pending_approvals(client, "ada")
+            assert await names["on_click"](*common, obsolete.call_id, True) is None
+            assert (await (await names["on_click"](*common, approval.call_id, True)).read()).status == "complete"
+            assert await desk.texts() == ["one", "Re: one", "mail", "Re: tool"]
+
+    asyncio.run(main())
+
+
+def test_a_rerun_edits_once(node):
+    async def test(client):
+        desk, places = Desk(client), ["before the text", "before the answer", "after the run"]
+        await desk.ask("one")
+        await desk.start("two")
+        await desk.start("three")
+        desk.options = {"truncate": 3}
+        await desk.ask("mail", crash_at=places)
+        assert await desk.texts() == ["one", "Re: one", "two", "mail", "Re: tool"]
+        for truncate, questions in [(0, ["mail"]), (1, [])]:
+            desk.options = {"truncate": truncate}
+            await desk.ask(*questions, crash_at=places)
+            assert await desk.texts() == ["mail", "Re: tool"] and len(await desk.session.get_items()) == 4
+
+    with_node(node, test)
+
+
+def test_a_stop_keeps_the_result_of_a_parallel_tool_encrypted(node):
+    async def test(client):
+        has_mailed = asyncio.Event()
+
+        class Hooks(RunHooks):
+            async def on_tool_end(self, *_):
+                has_mailed.set()
+
+        async def slow(input: str) -> None:
+            await has_mailed.wait()
+            await desk.reach("in the tool")
+
+        desk = Desk(client, hooks=Hooks())
+        desk.wrap = lambda held: EncryptedSession(held.session_id, held, "key")
+        desk.agent.tools.append(function_tool(slow))
+        await crash(await desk.stalled_job(await desk.start("mail slow"), "in the tool"))
+        logs = [await client.session(name).read() async for name in client.sessions(f"{desk.session.name}/@raftd/")]
+        await desk.ask("And?", crash_at=["before the text"])
+        assert "secret" not in str([logs, await desk.session.get_items()])
+        outputs = sorted(item["output"] for item in desk.agent.model.calls[-1].input if "output" in item)
+        assert outputs == ["The call was interrupted, so it may have been executed.", "secret receipt"]
+
+    with_node(node, test)
+
+
+@pytest.mark.parametrize("is_parallel", [False, True])
+def test_a_rejected_question_fails_only_its_reply(node, is_parallel):
+    def check(context, agent, items):
+        return GuardrailFunctionOutput(None, items[-1]["content"] == "bad")
+
+    async def test(client):
+        desk = Desk(client)
+        desk.agent.input_guardrails = [InputGuardrail(check, run_in_parallel=is_parallel)]
+        with pytest.raises(InputGuardrailTripwireTriggered):
+            await desk.ask("bad", keep_partial=True)
+        await desk.ask("good")
+        assert await desk.texts() == ["bad", "good", "Re: good"]
+
+    with_node(node, test)
+
+
+def test_a_blocked_answer_is_neither_shown_nor_kept(node):
+    async def test(client):
+        desk = Desk(client)
+        desk.agent.output_guardrails = [OutputGuardrail(lambda *_: GuardrailFunctionOutput(None, True))]
+        desk.agent.tool_use_behavior = "stop_on_first_tool"
+        async with desk.replies.reply(await desk.start("mail")) as reply, desk.held() as held:
+            for error in (OutputGuardrailTripwireTriggered, ReplyError):
+                with pytest.raises(error):
+                    await desk.run(reply, held)
+        assert (await desk.reply.read()).text == ""
+        with pytest.raises(OutputGuardrailTripwireTriggered):
+            await desk.ask("one", keep_partial=True)
+        assert await desk.replies.pending() == [] and "receipt" not in str(await desk.session.get_items())
+
+    with_node(node, test)
+
+
+def test_a_rerun_keeps_the_limits_of_the_run(node):
+    async def test(client):
+        desk = Desk(client, run_config=RunConfig(session_input_callback=lambda history, new: new), max_turns=2)
+        await desk.ask("one")
+        await desk.ask("mail", crash_at=["before the text", "before the answer"])
+        assert [len(each.input) for each in desk.agent.model.calls] == [1, 1, 1, 3, 3]
+        await crash(await desk.stalled_job(await desk.start("mail"), "before the answer"))
+        desk.agent.model = ScriptedModel([[function_call("mail", {"input": ""}, call_id="again")]])
+        with pytest.raises(MaxTurnsExceeded):
+            await desk.job(desk.reply.id)
+
+    with_node(node, test)
+
+
+@pytest.mark.parametrize("place", ["before the answer", "after the run"])
+def test_a_run_continues_without_its_record(node, place):
+    """Client 0.7 writes none."""
+
+    async def test(client):
+        desk = Desk(client)
+        await crash(await desk.stalled_job(await desk.start("mail"), place))
+        assert await client.delete_sessions(f"{desk.session.name}/@raftd/replies/@")
+        await desk.job(desk.reply.id)
+        assert (await desk.reply.read()).text == "Re: tool" and len(await desk.session.get_items()) == 4
+
+    with_node(node, test)
+
+
+def test_answers_of_inner_agents_and_error_handlers(node):
+    async def test(client):
+        desk = Desk(client, inner=True, max_turns=1, error_handlers={"max_turns": lambda _: "I give up."})
+        expert = Agent(name="expert", model=ScriptedModel([[assistant_message("It depends.")]]))
+        desk.agent.tools.append(expert.as_tool("expert", "Knows."))
+        assert await desk.ask("expert", crash_at=["after the run"]) == "It depends.\n\nI give up."
+
+    with_node(node, test)
+
+
+def test_bad_questions_leave_the_conversation_usable(node):
+    async def test(client):
+        desk = Desk(client)
+        for change in [{"role": "tool"}, {"sent": 1}, {"content": ["a"]}, {"content": [{"type": "text", "text": "a"}]}]:
+            with pytest.raises(ValueError, match="question"):
+                await desk.start({"role": "user", "content": "a"} | change)
+        with pytest.raises(ValueError, match="no question"):
+            await desk.ask()
+        desk.wrap = lambda held: EncryptedSession(held.session_id, held, "key")
+        id = await desk.start("a" * 7_000_000)
+        with pytest.raises(InvalidRequest):
+            await desk.job(id)
+        assert await desk.ask("one") == "Re: one"
+
+    with_node(node, test)
