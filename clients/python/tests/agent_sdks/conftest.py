@@ -1,7 +1,7 @@
 """No framework may send traces or telemetry. Child processes inherit this."""
 
 import os
-from pathlib import Path
+import socket
 
 import pytest
 
@@ -14,7 +14,19 @@ os.environ |= {
 
 
 @pytest.fixture
-def scripted_cli(tmp_path, monkeypatch):
-    """The stand-in for Claude Code. The SDK gets an empty configuration folder, so it copies none of the user's."""
-    monkeypatch.setenv("CLAUDE_CONFIG_DIR", str(tmp_path / "claude"))
-    return Path(__file__).with_name("scripted_cli.py")
+def claude_home(tmp_path, monkeypatch):
+    """Isolates the CLI of the Claude Agent SDK from the user's variables, configuration and credentials."""
+    for name in list(os.environ):
+        if not name.startswith(("RAFTD_", "PYTEST_", "PYTHON")):
+            monkeypatch.delenv(name)
+    (home := tmp_path / "home").mkdir()
+    switches = ["DISABLE_TELEMETRY", "DISABLE_ERROR_REPORTING", "DISABLE_AUTOUPDATER"]
+    variables = dict.fromkeys([*switches, "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC"], "1")
+    # Without a mock's URL, connections are refused by this port, which is bound but does not listen.
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        variables |= {"ANTHROPIC_BASE_URL": f"http://127.0.0.1:{unused.getsockname()[1]}", "ANTHROPIC_API_KEY": "mock"}
+        for name, value in (variables | {"PATH": os.defpath, "HOME": str(home), "TMPDIR": str(home)}).items():
+            monkeypatch.setenv(name, value)
+        monkeypatch.chdir(home)
+        yield home

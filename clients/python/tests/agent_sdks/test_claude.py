@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+from itertools import pairwise
 from math import inf
 from uuid import uuid4
 
@@ -14,6 +15,7 @@ from testbed.proxy import HTTPProxy
 from transcripts import hard_values
 from virtual import hastened
 
+from .claude_api import count_answers, mock_api
 from .harness import killing_leaders, revoke, with_client
 
 
@@ -209,50 +211,57 @@ async def test_the_lease_fences_subagents_and_deletion(client, cluster, key):
     assert [info.ttl async for info in client.session_details(log_of(client, key).name)] == [600]
 
 
-async def ask(store, key, cli):
+async def ask(store, key):
     option = "resume" if await store.load(key) else "session_id"
-    options = sdk.ClaudeAgentOptions(session_store=store, cli_path=cli, **{option: key["session_id"]})
-    return [message async for message in sdk.query(prompt="Plan a trip", options=options)]
+    async with mock_api(count_answers) as env:
+        options = sdk.ClaudeAgentOptions(session_store=store, env=env, tools=[], **{option: key["session_id"]})
+        return [message async for message in sdk.query(prompt="Plan a trip", options=options)]
 
 
 @pytest.mark.ci
 @with_client
-async def test_the_sdk_resumes_lists_and_forks(client, key, scripted_cli):
+async def test_the_sdk_resumes_lists_and_forks(client, key, claude_home):
     key["project_key"], prefix = sdk.project_key_for_directory(), f"{uuid4()}/"
 
     async def turn():
         async with RaftdSessionStore(client, prefix=prefix).exclusive(key) as held:
-            return (await ask(held, key, scripted_cli))[-1].result
+            return (await ask(held, key))[-1].result
 
     answers = await asyncio.gather(turn(), turn(), turn())
-    assert sorted(answers) == [f"I remember {count} entries." for count in (0, 2, 4)]
+    assert sorted(answers) == [f"I remember {count} answers." for count in range(3)]
     store = RaftdSessionStore(client, prefix=prefix)
     await sdk.fork_session_via_store(store, key["session_id"], title="Fork")
     assert sorted(each.summary for each in await sdk.list_sessions_from_store(store)) == ["Fork", "Plan a trip"]
 
 
 @with_client
-async def test_a_lost_lease_stops_a_run_although_the_sdk_ignores_the_failed_write(client, cluster, key, scripted_cli):
+async def test_a_lost_lease_stops_a_run_although_the_sdk_ignores_the_failed_write(client, cluster, key, claude_home):
     key["project_key"], store = sdk.project_key_for_directory(), RaftdSessionStore(client)
     with pytest.raises(LeaseLost):
         async with store.exclusive(key) as held:
             revoke(held.lease, cluster)
-            await ask(held, key, scripted_cli)
+            await ask(held, key)
             await asyncio.Event().wait()
-    messages = await ask(RaftdSessionStore(client, lease=held.lease.claim), key, scripted_cli)
-    assert [type(message) for message in messages] == [sdk.MirrorErrorMessage, sdk.ResultMessage]
-    assert await store.load(key) is None
+    key["session_id"] = str(uuid4())
+    messages = await ask(RaftdSessionStore(client, lease=held.lease.claim), key)
+    assert (sdk.MirrorErrorMessage, sdk.ResultMessage) in pairwise(map(type, messages))
+    assert await store.list_sessions(key["project_key"]) == []
 
 
 @with_client
-async def test_a_lost_lease_ends_the_agent_process(client, cluster, key, scripted_cli):
-    with pytest.raises(LeaseLost):
-        async with RaftdSessionStore(client).exclusive(key, lease_ttl=15) as held:
-            options = sdk.ClaudeAgentOptions(session_store=held, cli_path=scripted_cli, session_id=key["session_id"])
-            async with sdk.ClaudeSDKClient(options) as agent:
-                await agent.query("Work for ever")
-                async for message in agent.receive_response():
-                    pid = message.data["pid"]
-                    revoke(held.lease, cluster)
-    with pytest.raises(ProcessLookupError):
-        os.kill(pid, 0)
+async def test_a_lost_lease_ends_the_agent_process(client, cluster, key, claude_home):
+    async def work_for_ever(_):
+        revoke(held.lease, cluster)
+        await asyncio.Event().wait()
+
+    async with mock_api(work_for_ever) as env:
+        with pytest.raises(LeaseLost):
+            async with RaftdSessionStore(client).exclusive(key, lease_ttl=15) as held:
+                options = sdk.ClaudeAgentOptions(session_store=held, env=env, tools=[], session_id=key["session_id"])
+                async with sdk.ClaudeSDKClient(options) as agent:
+                    pid = agent._transport._process.pid
+                    await agent.query("Work for ever")
+                    async for _ in agent.receive_response():
+                        pass
+        with pytest.raises(ProcessLookupError):
+            os.kill(pid, 0)

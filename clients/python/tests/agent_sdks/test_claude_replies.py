@@ -1,72 +1,273 @@
-"""The runs of the Claude Agent SDK in replies."""
+"""The runs of the Claude Agent SDK in replies: what the generated agents do not cover."""
 
 import asyncio
+import re
+from contextlib import asynccontextmanager
+from dataclasses import replace
 from uuid import uuid4
 
 import claude_agent_sdk as claude
 import pytest
-from framework_replies import QUESTION, Framework
-from raftd import ReplyError, claude_agent
+from generated_replies import FOLLOW_UP, GREETING, QUESTION, World, texts_of
+from guide import REPOSITORY, framework_example
+from raftd import AsyncClient, ReplyError
+from raftd.claude_agent import RaftdSessionStore, stream_reply
+from raftd.claude_agent._transcript import public_items
 from replies import LONG, crash, shown, status_of, until_text
 
-from .test_replies import with_node
+from .claude_api import count_answers, mock_api
+from .generated_claude import RESUME, ClaudeChat, Plan
+from .harness import with_client
+
+pytestmark = pytest.mark.usefixtures("claude_home")
 
 
-class Claude(Framework):
-    """The stand-in's script has no places but the last."""
+class Agent(ClaudeChat):
+    def __init__(self, client, *rounds, ending="plain", **overrides):
+        super().__init__(0, World(), client, Plan(list(rounds), ending=ending))
+        self.overrides = overrides
 
-    def __init__(self, client, cli, folder):
-        super().__init__(client)
-        self.store = claude_agent.RaftdSessionStore(client)
-        self.options = claude.ClaudeAgentOptions(cli_path=cli, cwd=folder, session_store_flush="eager")
-        self.key = {"project_key": claude.project_key_for_directory(folder), "session_id": str(uuid4())}
-        self.replies = self.store.replies(self.key)
-        self.data = self.store.user(self.key["project_key"])
+    @asynccontextmanager
+    async def options(self):
+        async with super().options() as options:
+            yield replace(options, **self.overrides)
 
-    def held(self, owner=None):
-        return self.store.exclusive(self.key, owner=owner)
+    async def ask(self, input, **options):
+        return await self.finish(await self.start(input, False), input, **options)
 
-    async def run(self, reply, held):
-        await claude_agent.stream_reply(reply, held, self.key, QUESTION, self.options)
+    async def finish(self, reply, input=QUESTION, **options):
+        """Returns the texts, and the types of the activities."""
+        self.result = await asyncio.wait_for(self.job(self.client, reply.id, input, **options), LONG)
+        parts, _ = await shown(reply)
+        return texts_of(parts), [each["type"] for each in parts if isinstance(each, dict)]
 
-    async def delete(self):
-        assert await self.store.list_subkeys(self.key) == []
-        await self.store.delete(self.key)
+    async def stalled(self, step, input=QUESTION, job=None):
+        """Returns a reply and its job, which waits at this step."""
+        has_stalled = asyncio.Event()
 
+        async def stall(label):
+            if label == step and not has_stalled.is_set():
+                has_stalled.set()
+                await asyncio.Event().wait()
 
-def test_claude(node, scripted_cli, tmp_path):
-    async def stalled(agent, id):
-        (tmp_path / "stall").touch()
-        count = len(await agent.store.load(agent.key) or [])
-        await agent.replies.reply(id).start()
-        job = asyncio.create_task(agent.job(id))
-        await until_text(agent.replies.reply(id), "Checking. ")
+        self.world.step = stall
+        reply = await self.start(input, True)
+        task = asyncio.create_task((job or self.job)(self.client, reply.id, input))
+        await asyncio.wait_for(has_stalled.wait(), LONG)
+        return reply, task
+
+    async def until_stored(self, name):
         async with asyncio.timeout(LONG):
-            while len(await agent.store.load(agent.key) or []) == count:
-                await asyncio.sleep(0.01)
-        return job
+            while name not in await self.stored_results():
+                await asyncio.sleep(0.05)
 
-    async def test(client):
-        agent = Claude(client, scripted_cli, tmp_path)
-        await crash(await stalled(agent, "r1"))
-        await agent.job("r1")
-        await crash(await agent.stalled_job("r2", "after the run"))
-        await agent.job("r2")
-        activity = [
-            {"type": "tool_call", "name": "send_mail", "call_id": "c1"},
-            {"type": "tool_result", "call_id": "c1"},
-        ]
-        for id in ("r1", "r2"):
-            assert (await shown(agent.replies.reply(id)))[0] == ["Checking. ", *activity, "Sent."]
-        assert [entry["message"]["content"] for entry in await agent.store.load(agent.key)].count(QUESTION) == 2
 
-        job = await stalled(agent, "r3")
-        await agent.replies.reply("r3").stop()
-        assert await status_of(job) == "stopped" and not (tmp_path / "stall").exists()
+def hook(event, output):
+    async def respond(*_):
+        return output
 
-        (tmp_path / "fail").touch()
-        await agent.replies.reply("r4").start()
-        with pytest.raises(ReplyError, match="the agent failed"):
-            await agent.job("r4")
+    return {event: [claude.HookMatcher(hooks=[respond])]}
 
-    with_node(node, test)
+
+@pytest.mark.parametrize("ending", ["plain", "structured"])
+@with_client
+async def test_a_rerun_shows_a_stored_turn_without_the_cli(client, ending):
+    agent = Agent(client, ["plain"], ending=ending)
+
+    async def job(_, id, input):
+        async with agent.options() as options, agent.replies().reply(id, lease_ttl=LONG) as reply:
+            async with agent.store.exclusive(agent.key, lease_ttl=LONG) as held:
+                assert isinstance(await stream_reply(reply, held, agent.key, input, options), claude.ResultMessage)
+            await agent.world.step("after the run")
+
+    reply, task = await agent.stalled("after the run", job=job)
+    await crash(task)
+    agent.overrides = {"cli_path": "./missing"}
+    assert (await agent.finish(reply))[0] == ["Round 0.", "All done." if ending == "plain" else '{"done":true}']
+    id = next(each["id"] for each in await agent.stored_blocks() if "id" in each)
+    activity = [
+        {"type": "tool_call", "name": "mcp__shop__plain", "call_id": id},
+        {"type": "tool_result", "call_id": id},
+    ]
+    assert (await shown(reply))[0][1:3] == activity and agent.result is None
+
+
+@pytest.mark.parametrize("step", ["before plain_0_0", "All"])
+@with_client
+async def test_a_reply_that_release_0_7_has_interrupted_continues(client, step):
+    agent = Agent(client, ["plain"])
+    agent.plan.passes_question = True
+
+    async def job(_, id, input):
+        async with agent.options() as options, agent.replies().reply(id, lease_ttl=LONG) as reply:
+            await reply._writer._set({"mark": 0})
+            async with claude.ClaudeSDKClient(
+                replace(options, session_store=agent.store, session_id=agent.name)
+            ) as cli:
+                await cli.query(QUESTION)
+                try:
+                    await asyncio.Event().wait()
+                finally:
+                    await cli.interrupt()
+                    assert [each async for each in cli.receive_response()]
+
+    reply, task = await agent.stalled(step, None, job)
+    await crash(task)
+    assert await agent.finish(reply) == (["Round 0.", "All done."], ["tool_call", "tool_result"])
+    assert agent.world.tools == ["plain_0_0"] and [role for role, _ in await agent.history()].count("user") == 1
+
+
+@with_client
+async def test_a_first_turn_ignores_the_file_of_an_earlier_attempt(client):
+    agent = Agent(client)
+    await agent.ask(GREETING)
+    await agent.store.delete(agent.key)
+    assert await agent.ask(QUESTION) == (["All done."], []) and GREETING not in agent.world.prompts[-1]
+
+
+@with_client
+async def test_a_stop_keeps_the_results_and_text_that_readers_have_seen(client):
+    agent = Agent(client, ["plain"])
+    reply, job = await agent.stalled("All")
+    await until_text(reply, "All")
+    await reply.stop()
+    assert await status_of(job) == "stopped" and await agent.ask(FOLLOW_UP) == (["Noted."], [])
+    assert [agent.world.prompts[-1].count(each) for each in ("Round 0.", "result of plain_0_0", "'All'")] == [1, 1, 1]
+
+
+@with_client
+async def test_a_rerun_ends_where_a_hook_ends_the_turn(client):
+    agent = Agent(client, ["plain"], ["plain"], hooks=hook("PostToolUse", {"continue_": False}))
+    reply, job = await agent.stalled("before plain_0_0")
+    await crash(job)
+    assert (await agent.finish(reply))[0] == ["Round 0."] and agent.world.tools == ["plain_0_0"]
+
+
+@with_client
+async def test_a_rerun_gives_a_structured_answer_once(client):
+    async def stall(*_):
+        await agent.world.step("hook")
+        return {}
+
+    agent = Agent(client, ending="structured", hooks={"PreToolUse": [claude.HookMatcher(hooks=[stall])]})
+    reply, job = await agent.stalled("hook")
+    while "StructuredOutput" not in str(await agent.stored_blocks()):
+        await asyncio.sleep(0.05)
+    await crash(job)
+    assert await agent.finish(reply) == (['{"done":true}'], ["tool_call", "tool_result"])
+
+
+@pytest.mark.parametrize("is_in_start", [True, False])
+@with_client
+async def test_only_a_question_in_start_withdraws_a_deferred_call(client, is_in_start):
+    agent = Agent(client, ["deferred"])
+    agent.plan.passes_question = True
+    assert await agent.ask(QUESTION) == (["Round 0."], ["tool_call", "approval"])
+    assert await agent.ask(RESUME) == ([], ["approval"]) and agent.result.deferred_tool_use
+    await agent.decide()
+    reply = await agent.start(FOLLOW_UP if is_in_start else None, False)
+    assert (await agent.finish(reply, FOLLOW_UP))[0] == ["Noted."]
+    assert agent.world.tools == ([] if is_in_start else ["deferred_0_0"])
+    with pytest.raises(ValueError, match="no question"):
+        await agent.ask(RESUME)
+
+
+@with_client
+async def test_a_rerun_shows_a_subagent_once_and_gives_it_its_results(client):
+    agent = Agent(client, ["subagent"])
+    reply, job = await agent.stalled(report := "secret within_subagent_0_0")
+    await agent.until_stored("within_subagent_0_0")
+    await crash(job)
+    texts, activities = await agent.finish(reply, inner=True)
+    assert texts == ["Round 0.", report, "All done."] and activities == ["tool_call"] * 2 + ["tool_result"] * 2
+    assert agent.world.tools == ["within_subagent_0_0"]
+
+
+@pytest.mark.parametrize("fault", ["crash", "stop"])
+@with_client
+async def test_the_model_is_told_of_a_lost_background_subagent(client, fault):
+    agent = Agent(client, ["background"], wait_for_background_agents=True)
+    reply, job = await agent.stalled("secret within_background_0_0")
+    await agent.until_stored("within_background_0_0")
+    await until_text(reply, "All done.")
+    if fault == "crash":
+        await crash(job)
+        assert (await agent.finish(reply))[0][-1] == "All done."
+    else:
+        await reply.stop()
+        agent.overrides = {}
+        assert await status_of(job) == "stopped" and await agent.ask(FOLLOW_UP) == (["Noted."], [])
+    assert "result of within_background_0_0" in agent.world.prompts[-1]
+    assert "result of" not in str(await agent.history())
+
+
+@with_client
+async def test_turns_without_an_answer_leave_the_chat_usable(client):
+    agent = Agent(client, ["plain"], ["plain"], hooks=hook("UserPromptSubmit", {"decision": "block", "reason": "no"}))
+    assert await agent.ask(GREETING) == ([], []) and not await agent.replies().pending()
+    agent.overrides = {"max_turns": 1}
+    with pytest.raises(ReplyError, match="the agent failed"):
+        await agent.ask(QUESTION)
+    agent.plan.passes_question = True
+    assert "cost" in (await agent.ask("/cost"))[0][0]
+    assert await agent.ask("/compact") == ([], [])
+    assert await agent.ask(FOLLOW_UP) == (["Noted."], [])
+
+
+@with_client
+async def test_no_tool_runs_if_its_call_cannot_be_stored(client, monkeypatch):
+    async def append(store, key, entries, append=RaftdSessionStore.append):
+        if "plain_0_0" in str(entries):
+            raise ConnectionError
+        await append(store, key, entries)
+
+    monkeypatch.setattr(RaftdSessionStore, "append", append)
+    agent = Agent(client, ["plain"])
+    with pytest.raises(ReplyError, match="not stored"):
+        await agent.ask(QUESTION)
+    assert not agent.world.tools
+
+
+@with_client
+async def test_start_takes_only_what_the_model_accepts(client):
+    agent = Agent(client)
+    message = {"role": "user", "content": [{"type": "text", "text": GREETING}]}
+    result = claude.UserMessage([claude.ToolResultBlock("c1")])
+    for wrong in (" ", 1, result, message | {"role": "system"}, message | {"content": [{"type": "image"}]}):
+        with pytest.raises(ValueError, match="a question must"):
+            await agent.replies().reply("r1").start(append=[wrong])
+    forms = [GREETING, message, {"type": "user", "message": message}, claude.UserMessage([claude.TextBlock(GREETING)])]
+    await (reply := agent.replies().reply("r1")).start(append=forms)
+    assert await agent.finish(reply) == (["Noted."], []) and agent.world.prompts[-1].count(GREETING) == 4
+
+
+def test_a_citation_does_not_split_a_message():
+    blocks = [{"text": "It is "}, {"text": "cold", "citations": [{}]}, {"text": "."}]
+    entries = [{"type": "assistant", "message": {"id": "m", "content": [{"type": "text"} | each]}} for each in blocks]
+    assert public_items(entries, {}) == ["It is cold."]
+
+
+def test_the_manual_with_its_token_rules_and_deletion(closed):
+    section = (REPOSITORY / "docs/agents/frameworks.md").read_text().split("## Claude Agent SDK")[1].split("\n## ")[0]
+    key = {"project_key": claude.project_key_for_directory(), "session_id": str(uuid4())}
+    rules = [each.replace("PROJECT", key["project_key"]) for each in re.findall(r"`(\w+/\S+\*)`", section)]
+    token = closed.token("create", f"t{uuid4().hex}", *(f"--write={rule}" for rule in rules))
+    example = framework_example("raftd.claude_agent")
+
+    async def main():
+        client = AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50)
+        async with client, mock_api(count_answers) as env:
+            store = RaftdSessionStore(client)
+            user, replies = store.user(key["project_key"]), store.replies(key)
+            assert rules == user.token_rules
+            for delete in (lambda: store.delete(key), user.delete):
+                await example["handler"](store, key, "r1", GREETING)
+                await example["job"](store, claude.ClaudeAgentOptions(env=env, tools=[]), key, "r1")
+                assert (await replies.reply("r1").read()).text == "I remember 0 answers."
+                await example["handler"](store, key, "r2", FOLLOW_UP)
+                assert (await replies.current_reply()).id == "r2" and await replies.reply("r2").stop()
+                assert len((await user.conversations()).conversations) == 1 and await store.list_subkeys(key) == []
+                await delete()
+                assert await client.delete_sessions(user._layout.logs) == 0
+
+    asyncio.run(main())

@@ -1,5 +1,6 @@
 """The programs in CONVERSATIONS.md, and the example."""
 
+import asyncio
 import re
 import subprocess
 import sys
@@ -7,13 +8,10 @@ import sys
 import pytest
 from guide import CLIENT, REPOSITORY, output, programs
 
+from .claude_api import count_answers, mock_api
+
 PROGRAMS = programs(CLIENT / "CONVERSATIONS.md") + programs(REPOSITORY / "docs/reference/clients.md")
 EXAMPLE = REPOSITORY / "examples" / "conversation.py"
-STAND_IN = """
-import functools, claude_agent_sdk, raftd.claude_agent
-claude_agent_sdk.ClaudeAgentOptions = functools.partial(claude_agent_sdk.ClaudeAgentOptions, cli_path={cli!r})
-"""
-"""Precedes a program that would start Claude Code."""
 WARM_UP = """
 import asyncio
 from google.adk import agents, runners
@@ -27,15 +25,22 @@ asyncio.run(runners.InMemoryRunner(Silent(name="silent")).run_debug("", quiet=Tr
 
 
 @pytest.mark.parametrize("program", PROGRAMS, ids=lambda program: re.search(r"from raftd\.(\w+)", program)[1])
-def test_a_program_of_the_manual(program, urls, scripted_cli):
+def test_a_program_of_the_manual(program, urls, request):
     if "google.adk" in program:
         program = WARM_UP + program
     if "claude_agent_sdk" in program:
-        program = STAND_IN.format(cli=str(scripted_cli)) + program
-        expected = ["I remember 0 entries.", "I remember 2 entries."]
+        request.getfixturevalue("claude_home")
+        printed = asyncio.run(output_with_mock_api(program, urls))
+        expected = ["I remember 0 answers.", "I remember 1 answers."]
     else:
+        printed = output(program, urls)
         expected = re.findall(r"print\(.*\)  # (.+)", program)
-    assert expected and output(program, urls).splitlines() == expected
+    assert expected and printed.splitlines() == expected
+
+
+async def output_with_mock_api(program, urls):
+    async with mock_api(count_answers) as env:
+        return await asyncio.to_thread(output, f"import os; os.environ.update({env})\n{program}", urls)
 
 
 def test_the_second_worker_of_the_example_continues(urls):

@@ -19,6 +19,7 @@ from .. import AsyncClient, AsyncReplies, Lease, SessionInfo
 from .._conversations import Conversations, GuardedAdapter, Layout, LeaseSource, UserData
 from . import _batches as batches
 from . import _summaries as summaries
+from ._questions import question
 
 
 class RaftdSessionStore(GuardedAdapter):
@@ -45,7 +46,7 @@ class RaftdSessionStore(GuardedAdapter):
 
     def replies(self, key: SessionKey) -> AsyncReplies:
         """The streamed replies of a conversation, which need not exist yet."""
-        return self._conversations.replies(self._main(key))
+        return self._conversations.replies(self._main(key), question)
 
     @asynccontextmanager
     async def exclusive(

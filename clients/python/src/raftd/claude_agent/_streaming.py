@@ -1,110 +1,216 @@
-"""Streams a run into a reply."""
+"""Streams a turn into a reply. The stored transcript decides what the CLI does next."""
 
-import asyncio
-from collections.abc import Iterator, Mapping
-from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 import claude_agent_sdk as claude
 
 from .. import AsyncReply, ReplyError
-from .._async.holding import despite_cancellation
-from .._replies import tool_call, tool_result
+from .._conversations.run import Run, framework_run
+from .._pending import Pending
+from . import _entries as new
+from . import _transcript as transcript
+from ._mirror import Mirror
+from ._process import Process, hidden_prompt, with_hook
+from ._questions import question
 from ._store import RaftdSessionStore
+from ._subagents import Call, Subagents, report
+from ._transcript import Block, Entry
 
-INTERRUPT_SECONDS = 2.0
+INTERRUPTED = "The turn was interrupted before this call's result was stored. The call may have run."
+WITHDRAWN = "The user sent another message instead of approving this call."
+LOST = "The process ended before its background subagents had finished. Continue from where you left off."
 
 
 async def stream_reply(
     reply: AsyncReply,
     held: RaftdSessionStore,
     key: claude.SessionKey,
-    prompt: str,
+    prompt: str | None = None,
     options: "claude.ClaudeAgentOptions | None" = None,
+    *,
+    inner: bool = False,
 ) -> claude.ResultMessage | None:
     """Starts or resumes the session with `ClaudeSDKClient`, and writes the text and tool activity of one turn to the
-    reply. `held` is what `exclusive` yields. A turn that is not stored, or that ends with an error, raises ReplyError.
+    reply, with `inner` also those of subagents. `held` is what `exclusive` yields. Omit `prompt` if `start` took the
+    question, or to resume a deferred call. A turn that is not stored, or that ends with an error, raises ReplyError.
 
-    A rerun of the job returns None if the turn was stored. Otherwise it removes what was stored of the turn, and starts
-    it again."""
+    A rerun of the job continues after the stored entries, and returns None if they end the turn."""
     if not isinstance(held, RaftdSessionStore):
         raise TypeError(f"pass the store that exclusive() yields, not {type(held).__name__}")
     options = options or claude.ClaudeAgentOptions()
     if key["project_key"] != claude.project_key_for_directory(options.cwd):
         raise ValueError(f"session {key['session_id']}: its project_key must be project_key_for_directory(options.cwd)")
     entries: list[Any] = await held.load(key) or []
-    async with reply._framework_run(len(entries), held.lease) as start:
-        turn = [entry.get("message") or {} for entry in entries[start:] if entry.get("type") in ("user", "assistant")]
-        if turn and _is_answer(turn[-1]):
-            for data in (data for message in turn for data in _stored(message)):
-                await reply.write(data)
-            return None
-        if entries[start:]:
-            await held._truncate(key, start)
-        ids: dict[str, Any] = {
-            "session_id": None,
-            "resume": None,
-            "resume" if start else "session_id": key["session_id"],
-        }
-        async with claude.ClaudeSDKClient(
-            replace(options, session_store=held, include_partial_messages=True, **ids)
-        ) as agent:
-            try:
-                await agent.query(prompt)
-                result = await _stream(reply, agent)
-            except BaseException:
-                # Closing the client alone lets the agent work for several more seconds.
-                await despite_cancellation(_interrupt(agent))
-                raise
+    async with framework_run(reply, held.lease, len(entries)) as run:
+        return await _Turn(run, held, key, options, inner, entries).stream(prompt)
+
+
+@dataclass
+class _Turn:
+    run: Run
+    store: RaftdSessionStore
+    key: claude.SessionKey
+    options: claude.ClaudeAgentOptions
+    inner: bool
+    entries: list[Entry]
+    """The stored transcript."""
+
+    @property
+    def added(self) -> list[Entry]:
+        """By all attempts of this reply."""
+        return self.entries[self.run.start :]
+
+    async def stream(self, prompt: str | None) -> claude.ResultMessage | None:
+        if (length := self.run.start + transcript.continuable_length(self.added)) < len(self.entries):
+            await self.store._truncate(self.key, length)
+            del self.entries[length:]
+        pending = await self.run.pending(self._count_stored, self._last_answers)
+        messages = self._with_prompt(pending, prompt)
+        while messages and messages[-1].is_partial:
+            messages.pop()
+        if not messages and not self._can_continue():
+            raise ValueError(f"reply {self.run.id}: it has no question. Pass one to start(append=) or as `prompt`.")
+        if self.added:
+            await self._reconcile()
+        if messages and all(each.is_partial for each in pending):
+            # As in the SDK, a prompt leaves the decision about a deferred call to the hook.
+            was_deferred = transcript.deferred_calls(self.entries[: self.run.start])
+            for call in filter(was_deferred.__contains__, self._runnable_calls()):
+                await self._run_call(call, continues=False)
+        await self.run.deliver(len(self.entries), messages)
+        result = await (self._ask(messages) if messages else self._continue())
+        await self._reconcile()
+        for call in transcript.deferred_calls(self.entries):
+            await self.run.add({"type": "approval", "name": call["name"], "call_id": call["id"]})
+        if result and not result.deferred_tool_use and not (self._is_asked() and transcript.is_finished(self.added)):
+            # For example, a hook has blocked the question.
+            await self.run.remember(is_finished=True)
         return result
 
+    # Input
 
-async def _stream(reply: AsyncReply, agent: claude.ClaudeSDKClient) -> claude.ResultMessage:
-    is_streamed = False
-    async for message in agent.receive_response():
-        if isinstance(message, claude.MirrorErrorMessage):
-            raise ReplyError("the transcript was not stored") from RuntimeError(message.error)
-        if isinstance(message, claude.ResultMessage):
-            if message.is_error:
-                raise ReplyError("the agent failed") from RuntimeError(f"{message.subtype}: {message.result}")
-            return message
-        # A subagent's messages include its instructions.
-        if getattr(message, "parent_tool_use_id", None) or getattr(message, "error", None):
-            continue
-        if isinstance(message, claude.StreamEvent):
-            if (delta := message.event.get("delta") or {}).get("type") == "text_delta":
-                is_streamed = True
-                await reply.write(delta["text"])
-        elif isinstance(message, claude.AssistantMessage | claude.UserMessage):
-            has_new_text = isinstance(message, claude.AssistantMessage) and not is_streamed
-            for block in message.content:
-                if isinstance(block, claude.ToolUseBlock):
-                    await reply.write(tool_call(block.name, block.id))
-                elif isinstance(block, claude.ToolResultBlock):
-                    await reply.write(tool_result(block.tool_use_id))
-                elif isinstance(block, claude.TextBlock) and has_new_text:
-                    await reply.write(block.text)
-    raise ReplyError("the agent ended without a result")
+    async def _count_stored(self, position: int, messages: list[Pending]) -> int:
+        stored = {each.get("uuid") for each in self.entries}
+        return max((count for count, each in enumerate(messages, 1) if new.uuid_of(each) in stored), default=0)
+
+    async def _last_answers(self) -> list[str]:
+        items = transcript.public_items(transcript.last_turn(self.entries), await self._shown_subagents())
+        return [each for each in items if isinstance(each, str)]
+
+    def _with_prompt(self, pending: list[Pending], prompt: str | None) -> list[Pending]:
+        if self.run.notes.get("is_finished"):
+            return []
+        if not prompt or self._is_asked():
+            return list(pending)
+        given = Pending(f"prompt after {self.run.start}", self.run.id, question(prompt))
+        own = [each.message["content"] for each in pending if each.reply == self.run.id]
+        return list(pending) if given.message["content"] in [*own, *map(transcript.text_of, own)] else [*pending, given]
+
+    def _is_asked(self) -> bool:
+        return any(map(transcript.is_question, self.added))
+
+    def _can_continue(self) -> bool:
+        before = transcript.last_turn(self.entries[: self.run.start])
+        deferred = {each["attachment"]["toolUseID"] for each in transcript.attachments(before, transcript.DEFERRAL)}
+        is_resume = any(each["id"] in deferred for each in transcript.open_calls(before))
+        return is_resume or self._is_asked() or "is_finished" in self.run.notes
+
+    # Running
+
+    async def _ask(self, messages: list[Pending]) -> claude.ResultMessage:
+        """The CLI would merge or answer the earlier messages, so they are written directly."""
+        *earlier, last = map(new.message, messages)
+        await self._add(*await self._end_of_last_turn(), *earlier)
+        if not self.entries:
+            process = self._process([])
+            try:
+                return await process.stream(replace(self.options, session_id=self.key["session_id"], resume=None), last)
+            except claude.ProcessError:
+                # The CLI rejects an id whose file an earlier attempt has left. A resumed session has its own folder.
+                if process.has_connected:
+                    raise
+        if new.last_uuid(self.entries) is None:
+            await self._add(new.root())
+        return await self._process([]).stream(
+            replace(self.options, session_id=None, resume=self.key["session_id"]), last
+        )
+
+    async def _end_of_last_turn(self) -> list[Entry]:
+        """Tells the model what may have run, and keeps the CLI from resuming a call."""
+        entries = []
+        deferred = transcript.deferred_calls(self.entries)
+        for call in transcript.open_calls(self.entries):
+            text = WITHDRAWN if call in deferred else f"{INTERRUPTED}\n{report(await self._calls_within([call['id']]))}"
+            entries.append(new.failure(call, text.strip(), self.entries))
+        lost = await self._calls_within(transcript.lost_background_calls(transcript.last_turn(self.entries)))
+        return entries + ([new.note(report(lost))] if lost else [])
+
+    async def _continue(self) -> claude.ResultMessage | None:
+        if self.run.notes.get("is_finished"):
+            return None
+        if transcript.attachments(self.added, "max_turns_reached"):
+            raise ReplyError("the agent failed") from RuntimeError("error_max_turns")
+        paused = None
+        for call in self._runnable_calls():
+            if transcript.open_calls(self.entries) == [call] and not self._may_end_turn(call):
+                return await self._run_call(call, continues=True)
+            result = await self._run_call(call, continues=False)
+            paused = result if result.deferred_tool_use else paused
+        if transcript.open_calls(self.entries):
+            return paused
+        lost = transcript.lost_background_calls(self.added)
+        if transcript.is_finished(self.added) and not (lost and self.options.wait_for_background_agents):
+            return None
+        if lost:
+            earlier = await self._calls_within(lost)
+            notice = hidden_prompt(f"{LOST}\n{report(earlier)}".strip())
+            return await self._process(earlier).stream(self._continuing_options(), notice)
+        env = {**self.options.env, "CLAUDE_CODE_RESUME_INTERRUPTED_TURN": "1"}
+        return await self._process([]).stream(replace(self._continuing_options(), env=env), None)
+
+    def _runnable_calls(self) -> list[Block]:
+        """A call that was deferred in this reply waits for the next."""
+        marked = {each["attachment"]["toolUseID"] for each in transcript.attachments(self.added, transcript.DEFERRAL)}
+        paused = [each for each in transcript.deferred_calls(self.entries) if each["id"] in marked]
+        return [each for each in transcript.open_calls(self.entries) if each not in paused]
+
+    def _may_end_turn(self, call: Block) -> bool:
+        """The CLI calls the model after any resumed call, even if the first attempt would have ended there."""
+        is_new = call in transcript.blocks(self.added, "tool_use")
+        return is_new and (call["name"] == "StructuredOutput" or "PostToolUse" in (self.options.hooks or {}))
+
+    async def _run_call(self, call: Block, continues: bool) -> claude.ResultMessage:
+        """The CLI resumes only one call, and hides the other open ones from the model. So each gets a process, and only
+        the last may call the model."""
+        await self._add(new.deferral(call, self.options.permission_mode or "default"))
+        options = self._continuing_options()
+        process = self._process(await self._calls_within([call["id"]]), only_results=not continues)
+        return await process.stream(options if continues else with_hook(options, "UserPromptSubmit", _end_turn), None)
+
+    def _continuing_options(self) -> claude.ClaudeAgentOptions:
+        id = self.key["session_id"]
+        return replace(self.options, session_id=None, resume=id, resume_session_at=None, resume_drops_turn=None)
+
+    def _process(self, earlier: list[Call], only_results: bool = False) -> Process:
+        return Process(self.run, Mirror(self.store, self.entries, only_results), self.inner, earlier)
+
+    # The transcripts
+
+    async def _add(self, *entries: Entry) -> None:
+        chained: list[Any] = list(new.chained(entries, self.entries, self.key["session_id"]))
+        await self.store.append(self.key, chained)
+        self.entries += chained
+
+    async def _calls_within(self, ids: list[str]) -> list[Call]:
+        return (await Subagents.load(self.store, self.key)).calls_within(ids) if ids else []
+
+    async def _shown_subagents(self) -> dict[str, list[Entry]]:
+        return dict((await Subagents.load(self.store, self.key)).attempts) if self.inner else {}
+
+    async def _reconcile(self) -> None:
+        await self.run.reconcile(transcript.public_items(self.added, await self._shown_subagents()))
 
 
-async def _interrupt(agent: claude.ClaudeSDKClient) -> None:
-    with suppress(Exception):
-        async with asyncio.timeout(INTERRUPT_SECONDS):
-            await agent.interrupt()
-
-
-def _is_answer(message: Mapping[str, Any]) -> bool:
-    has_text = message.get("role") == "assistant" and any(isinstance(data, str) for data in _stored(message))
-    return has_text and message.get("stop_reason") in ("end_turn", "stop_sequence")
-
-
-def _stored(message: Mapping[str, Any]) -> Iterator[Any]:
-    content = message.get("content") or []
-    for block in [{"type": "text", "text": content}] if isinstance(content, str) else content:
-        if block.get("type") == "text" and message.get("role") == "assistant":
-            yield block["text"]
-        elif block.get("type") == "tool_use":
-            yield tool_call(block.get("name"), block.get("id"))
-        elif block.get("type") == "tool_result":
-            yield tool_result(block.get("tool_use_id"))
+async def _end_turn(*_: Any) -> Any:
+    return {"continue_": False}
