@@ -86,6 +86,9 @@ def draw(random, names, is_public=True, depth=0):
         plan.turns[-1].calls.append(Call(f"final{next(names)}", random.random() < 0.35))
     elif ending in handoffs:
         plan.successor = draw(random, names, True, depth + 1)
+        if ending == "filtered" and "needs_approval=True" in repr(plan.successor):
+            # On any store, the SDK cannot load a paused run once a filter has removed a result of the handoff's turn.
+            plan.turns[-1].calls.clear()
     return plan
 
 

@@ -24,7 +24,7 @@ from framework_replies import Framework
 from guide import REPOSITORY, framework_example
 from raftd import AsyncClient, InvalidRequest, ReplyError
 from raftd.openai_agents import RaftdSession, pending_approvals, stream_reply
-from replies import crash
+from replies import crash, shown
 
 from .test_replies import with_node
 from .test_users import token_for
@@ -194,6 +194,18 @@ def test_a_run_continues_without_its_record(node, place):
         assert await client.delete_sessions(f"{desk.session.name}/@raftd/replies/@")
         await desk.job(desk.reply.id)
         assert (await desk.reply.read()).text == "Re: tool" and len(await desk.session.get_items()) == 4
+
+    with_node(node, test)
+
+
+def test_a_reply_id_neither_reveals_nor_blocks_a_record(node):
+    async def test(client):
+        desk = Desk(client)
+        await crash(await desk.stalled_job(await desk.start("mail"), "before the answer"))
+        reply = desk.replies.reply("@progress")
+        await reply.start()
+        await reply.stop()
+        assert (await shown(reply))[0] == [] and await desk.ask("one") == "Re: one"
 
     with_node(node, test)
 

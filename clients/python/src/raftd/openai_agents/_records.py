@@ -7,7 +7,7 @@ from typing import Any
 
 from agents.memory import OpenAIResponsesCompactionSession, Session
 
-from .. import AsyncSession, Message
+from .. import AsyncSession, LogClosed, Message
 from .._async import staging
 from .._async.holding import despite_cancellation
 from .._replies import log_name
@@ -15,7 +15,7 @@ from .._session_writes import Write, changed
 from ._paused import Cipher, pieces_of
 from ._session import RaftdSession
 
-REPLY_STATE = {"timeout": 0, "keep_partial": False}
+REPLY_STATE = {"timeout": 60, "keep_partial": False}
 """With the name and state of a reply, all clients omit a log from listings, and delete it with the conversation."""
 
 
@@ -45,16 +45,17 @@ class Store:
         """Replaces a record atomically. Its TTL is at most the conversation's."""
         if (info := await self._chat.info()) is None:
             return
-        entries = map(Message, pieces_of(json.dumps(value), self.cipher))
+        # Readers may ask for any reply id, but never get an entry that has an id.
+        entries = [Message(piece, str(id)) for id, piece in enumerate(pieces_of(json.dumps(value), self.cipher))]
         state = REPLY_STATE | {"is_encrypted": self.cipher is not None}
-        write = Write(0, list(entries), state, ttl=min(filter(None, (ttl, info.ttl)), default=None))
+        write = Write(0, entries, state, ttl=min(filter(None, (ttl, info.ttl)), default=None))
         await despite_cancellation(self._write(name, write))
 
     async def load(self, name: str) -> Any:
         """None if the record is absent, or encrypted with another key, like an item of an EncryptedSession."""
-        if (contents := await self._log(name).read()) is None:
+        contents = await self._log(name).read(empty_if_absent=True)
+        if not (text := "".join(entry.data for entry in contents.entries if entry.id is not None)):
             return None
-        text = "".join(entry.data for entry in contents.entries)
         if not contents.state["is_encrypted"]:
             return json.loads(text)
         # InvalidToken is in an optional package.
@@ -66,10 +67,16 @@ class Store:
         await self._log(name).delete(lease=self.held._claim)
 
     async def _write(self, name: str, write: Write) -> None:
-        await staging.write(self._chat._transport, self._log(name).name, write, self.held._claim, None)
+        log = self._log(name)
+        try:
+            await staging.write(log._transport, log.name, write, self.held._claim, None)
+        except LogClosed:
+            # A reply has had the record's name as its id.
+            await self.delete(name)
+            await staging.write(log._transport, log.name, write, self.held._claim, None)
         # Afterwards, so that the record does not outlive a concurrent erasure.
         if await self._chat.info() is None:
-            await self._log(name).delete()
+            await log.delete()
             raise changed(f"write to session {self.held.name}", None)
 
     def _log(self, name: str) -> AsyncSession:

@@ -5,9 +5,10 @@
 from collections.abc import Mapping
 from typing import Any
 
-from agents import Agent, Handoff, RunContextWrapper, RunResultStreaming, RunState, handoff
+from agents import Agent, Handoff, RunContextWrapper, RunItem, RunResultStreaming, RunState, handoff
 from agents.run import DEFAULT_MAX_TURNS
 from agents.run_internal.run_steps import NextStepInterruption, NextStepRunAgain
+from agents.run_state import _deserialize_items
 
 from .. import NotFound
 from ._progress import Progress
@@ -27,13 +28,14 @@ def handoffs_of(agent: Agent[Any]) -> list[Handoff[Any, Any]]:
 
 
 def counters(result: RunResultStreaming) -> dict[str, Any]:
-    """What `max_turns`, `reset_tool_choice`, a handoff's guardrails and `add_input` depend on."""
+    """What `max_turns`, `reset_tool_choice`, a handoff's guardrails and filter, and `add_input` depend on."""
     assert result._state is not None
     return {
         "turn": result.current_turn,
         "max_turns": result.max_turns,
         "tools": result._tool_use_tracker_snapshot,
         "needs_guardrails": result._state._handoff_guardrails_pending,
+        "kinds": [each.type for each in result._model_input_items if each.type != "tool_approval_item"],
         "added": result._state.pending_input,
     }
 
@@ -61,7 +63,8 @@ async def rebuilt(
     store: Store, progress: Progress, root: Agent[Any], resumed: State | None, options: Mapping[str, Any]
 ) -> State:
     """The state before the next model call. `resumed` is the paused run from which this one has continued."""
-    context = (resumed and resumed._context) or options.get("context")
+    # The wrapper of a paused run refers to items that this state lacks.
+    context = resumed._context.context if resumed and resumed._context else options.get("context")
     context = context if isinstance(context, RunContextWrapper) else RunContextWrapper(context)
     agent = (resumed and resumed._current_agent) or root
     for each in progress.handoffs:
@@ -69,8 +72,13 @@ async def rebuilt(
     added = progress.runner.get("added", [])
     is_added = bool(added) and await store.session.get_items(len(added)) == added
     input = await store.session.get_items() if progress.input is None else progress.input + (added if is_added else [])
+    kinds = progress.runner.get("kinds", []) + ["input_item"] * (len(added) if is_added else 0)
+    generated = _run_items(agent, kinds, input) if agent.handoffs else []
+    input = input[: len(input) - len(generated)]
     max_turns = progress.runner.get("max_turns", options.get("max_turns", DEFAULT_MAX_TURNS))
     state: State = RunState(context=context, original_input=input, starting_agent=root, max_turns=max_turns)
+    state._generated_items = generated
+    state._session_items = list(generated)
     state._current_agent = agent
     state._current_step = NextStepRunAgain()
     state._current_turn = progress.runner.get("turn", 1)
@@ -79,6 +87,15 @@ async def rebuilt(
     if added and not is_added:
         state.add_input(added)
     return state
+
+
+def _run_items(agent: Agent[Any], kinds: list[str], input: list[Any]) -> list[RunItem]:
+    """The end of the input as the run's own items, which a handoff treats differently. Empty if they do not fit."""
+    owners = dict.fromkeys(("agent", "source_agent", "target_agent"), agent.name)
+    pairs = zip(kinds, input[len(input) - len(kinds) :], strict=False)
+    data = [{"type": kind, "raw_item": item, "output": item.get("output"), **owners} for kind, item in pairs]
+    items = _deserialize_items(data, {agent.name: agent})
+    return items if len(items) == len(kinds) else []
 
 
 async def _target(agent: Agent[Any], taken: Mapping[str, Any], context: RunContextWrapper[Any]) -> Agent[Any]:
