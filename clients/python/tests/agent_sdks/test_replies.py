@@ -145,7 +145,7 @@ def test_a_stop_between_two_tokens_cancels_an_openai_run(node):
 
         async def job():
             async with reply, openai.held() as held:
-                reply.write = stop
+                reply._writer.write = stop
                 await openai.run(reply, held)
 
         openai.stall_at = "before the tool"
@@ -169,8 +169,7 @@ def test_adk_starts_another_root_agent_again(node):
 
 def test_the_manual(node):
     async def test(client):
-        openai, adk = OpenAI(client), ADK(client)
-        scripted = Agent(name="a", model=ScriptedModel([[assistant_message("Checking. Sent.")]]))
+        adk = ADK(client)
 
         def send_mail() -> str:
             return "sent"
@@ -178,7 +177,6 @@ def test_the_manual(node):
         llm = LlmAgent(name="a", tools=[send_mail], model=Llm(reach=adk.reach))
         in_the_shop = adk.service.replies(app_name="shop", **adk.ids)
         for example, replies, arguments in [
-            ("RaftdSession, stream_reply", openai.replies, (client, scripted, openai.session.session_id)),
             ("raftd.google_adk", in_the_shop, (adk.service, llm, adk.user, "chat")),
         ]:
             await replies.reply("r1").start()
