@@ -2,7 +2,7 @@
 
 A generated agent first runs on the framework's own store. Then it runs in replies, once for each of its steps, with a
 fault at that step. A step is a token, either end of a tool, or a write to raftd.
-RAFTD_AGENTS sets the number of agents."""
+CI runs the same few agents for every commit. The nightly job draws others, as many as RAFTD_AGENTS says."""
 
 import asyncio
 import os

@@ -9,8 +9,8 @@ pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore:.*
 
 
 @pytest.mark.ci
-def test_a_few_agents(node, seed):
-    check_agents(AdkChat, node.url, seed, 2)
+def test_a_few_agents(node):
+    check_agents(AdkChat, node.url, 1000, 2)
 
 
 @pytest.mark.nightly(job="generated-agents")

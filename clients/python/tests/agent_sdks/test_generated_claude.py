@@ -7,11 +7,10 @@ from .generated_claude import ClaudeChat, SmallClaudeChat
 
 
 @pytest.mark.ci
-def test_a_small_agent(node, claude_home, seed):
-    check_agents(SmallClaudeChat, node.url, seed, 1)
+def test_a_small_agent(node, claude_home):
+    check_agents(SmallClaudeChat, node.url, 1, 1)
 
 
 @pytest.mark.nightly(job="generated-agents")
-@pytest.mark.timeout(3600)
 def test_many_agents(node, claude_home, seed):
     check_agents(ClaudeChat, node.url, seed, 20)

@@ -7,8 +7,8 @@ from .generated_openai import OpenAIChat
 
 
 @pytest.mark.ci
-def test_a_few_agents(node, seed):
-    check_agents(OpenAIChat, node.url, seed, 2)
+def test_a_few_agents(node):
+    check_agents(OpenAIChat, node.url, 1, 2)
 
 
 @pytest.mark.nightly(job="generated-agents")

@@ -156,7 +156,7 @@ def test_a_stop_between_two_tokens_cancels_an_openai_run(node):
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
-def test_adk_starts_another_root_agent_again(node):
+def test_adk_continues_a_sequential_agent(node):
     async def test(client):
         adk = ADK(client)
         adk.root = lambda agent: SequentialAgent(name="root", sub_agents=[agent])

@@ -5,9 +5,12 @@ from generated_replies import check_agents
 
 from .generated_graphs import GraphChat
 
-FEW = pytest.param(2, marks=pytest.mark.ci)
+
+@pytest.mark.ci
+def test_a_few_agents(node):
+    check_agents(GraphChat, node.url, 7, 2)
 
 
-@pytest.mark.parametrize("count", [FEW, pytest.param(200, marks=pytest.mark.nightly(job="generated-agents"))])
-def test_replies_agree_with_the_framework(node, seed, count):
-    check_agents(GraphChat, node.url, seed, count)
+@pytest.mark.nightly(job="generated-agents")
+def test_many_agents(node, seed):
+    check_agents(GraphChat, node.url, seed, 200)
