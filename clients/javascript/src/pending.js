@@ -17,7 +17,7 @@ export const pointerTtl = (needed, replyTtl) => needed === null ? null : Math.ma
  */
 export function settling(hasEntries, state, replyTtl) {
   if (hasEntries) return { unset: ["reply"], ttl: state.pending_ttl ?? null };
-  return { unset: ["reply", "pending_ttl", "delivery"], ttl: pointerTtl(0, replyTtl) };
+  return { unset: ["reply", "pending_ttl", "delivery", "decisions"], ttl: pointerTtl(0, replyTtl) };
 }
 
 /** @param {string} reply @param {unknown} message */

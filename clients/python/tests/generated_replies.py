@@ -2,7 +2,7 @@
 
 A generated agent first runs on the framework's own store. Then it runs in replies, once for each of its steps, with a
 fault at that step. A step is a token, either end of a tool, or a write to raftd.
-CI runs the same few agents for every commit. The nightly job draws others, as many as RAFTD_AGENTS says."""
+CI runs the same few agents for every commit. The nightly job draws others, as many as RAFTD_SEEDS says."""
 
 import asyncio
 import os
@@ -233,14 +233,14 @@ async def judge(kind, url, seed):
                 async with asyncio.timeout(LONG):
                     await Trial(kind(seed, world, client), url, fault, random).check(greets, answers, history)
             except Exception as error:
-                error.add_note(f"RAFTD_TEST_SEED={seed} RAFTD_AGENTS=1: {fault} at step {step} of {world.steps}")
+                error.add_note(f"RAFTD_TEST_SEED={seed} RAFTD_SEEDS=1: {fault} at step {step} of {world.steps}")
                 raise
             if not world.has_fault.is_set():
                 return step
 
 
 def check_agents(kind, url, seed, default_count):
-    seeds = range(seed, seed + int(os.environ.get("RAFTD_AGENTS", default_count)))
+    seeds = range(seed, seed + int(os.environ.get("RAFTD_SEEDS", default_count)))
     faults = sum(asyncio.run(judge(kind, url, each)) for each in seeds)
     print(f"seeds {seeds.start} to {seeds.stop - 1}: {faults} faults")
     assert faults >= len(seeds)

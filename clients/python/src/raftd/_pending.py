@@ -64,7 +64,7 @@ def settling(write: Write, log: SessionContents, reply_ttl: float) -> Write:
     """Adds the TTL to the write that removes the pointer. Release 0.7 recognizes an empty log only without state."""
     if write.append or log.entries:
         return replace(write, ttl=log.state.get(PENDING_TTL))
-    return replace(write, unset=[*write.unset, PENDING_TTL, DELIVERY], ttl=max(reply_ttl, POINTER_TTL))
+    return replace(write, unset=[*write.unset, PENDING_TTL, DELIVERY, "decisions"], ttl=max(reply_ttl, POINTER_TTL))
 
 
 def unstored_text(shown: str, stored: Iterable[str]) -> str:
