@@ -55,7 +55,8 @@ class Bystanders(Recorder):
             with closing(http.client.HTTPConnection(LOOPBACK, port, TIMEOUT_SECONDS)) as connection:
                 connection.request("GET", f"/v1/watch?sessions=&from_revision={self._first_revision}", headers=headers)
                 for event_id, entry in _appends(connection.getresponse()):
-                    if (entry["session"], entry["index"]) != (LOG, count):
+                    # An entry that is gone before the watch reaches it has no data.
+                    if (entry["session"], entry["index"]) != (LOG, count) or "data" not in entry:
                         raise NodeFailure(f"expected entry {count} of {LOG}, got {entry}")
                     if entry["data"] == "last":
                         return
