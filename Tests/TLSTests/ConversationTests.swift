@@ -105,16 +105,22 @@ import Tiers
                     if times % 2 == 0 { conversation.run() }
                 }
             }
-            func largestKilobytes() -> Int {
-                var usage = rusage()
-                getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)
-                return usage.ru_maxrss
+            func usedKilobytes() -> Int {
+                // A sanitizer keeps freed memory resident.
+                if let counter = dlsym(nil, "__sanitizer_get_current_allocated_bytes") {
+                    return unsafeBitCast(counter, to: (@convention(c) () -> Int).self)() / 1024
+                }
+                let file = open("/proc/self/statm", O_RDONLY)
+                defer { close(file) }
+                let line = String(unsafeUninitializedCapacity: 256) { read(file, $0.baseAddress, $0.count) }
+                guard let pages = Int(line.split(separator: " ")[1]) else { preconditionFailure(line) }
+                return pages * Int(getpagesize()) / 1024
             }
             try talk(100)
-            let before = largestKilobytes()
+            let before = usedKilobytes()
             try talk(1000)
             // A session that stayed would take more than 10 KB.
-            let growth = largestKilobytes() - before
+            let growth = usedKilobytes() - before
             precondition(growth < 2000, "1000 sessions left \(growth) KB behind")
         }
     }
