@@ -165,8 +165,8 @@ def test_streams_get_502_when_all_nodes_are_dead(proxy, channel_to, post):
     nginx = proxy(*free_ports(3))
     assert post(nginx, "/v3/watch", create_request={"key": b"key"}).getresponse().status == 502
     channel_to(nginx).start(WATCH, request(message(b"key")))
-    eventually("both requests in the log", lambda: len(nginx.passages()) == 2)
-    assert [passage.status for passage in nginx.passages()] == [502, 502]
+    eventually("both requests in the log", lambda: len(nginx.requests()) == 2)
+    assert [status for status, _ in nginx.requests()] == [502, 502]
 
 
 @pytest.mark.parametrize("breaks", [True, False], ids=["connection breaks", "node hangs"])
@@ -178,7 +178,7 @@ def test_a_write_that_was_sent_is_not_retried(node, proxy, channel_to, hung, bre
         assert connection.recv(3) == b"PRI"
         if breaks:
             connection.close()
-        (passage,) = eventually("the request in the log", nginx.passages)
-    assert (passage.status, len(passage.nodes)) == (502 if breaks else 504, 1)
+        (logged,) = eventually("the request in the log", nginx.requests)
+    assert logged == (502 if breaks else 504, 1)
     assert api(node).get("key").status == 404
     assert channel.ask(RANGE, request(b"key")) == OK

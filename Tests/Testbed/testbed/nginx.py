@@ -18,6 +18,7 @@ START_SECONDS = 10.0
 CONFIGURATION = REPOSITORY / "deploy" / "nginx.conf"
 DEFAULT_TIMEOUTS = ["client_body_timeout", "send_timeout", "proxy_read_timeout", "grpc_read_timeout"]
 LOGGED_POST = re.compile(r'"POST .* sent="(?P<sent>[^"]*)"')
+LOGGED = re.compile(r'" (?P<status>\d+) nodes="(?P<nodes>[^"]*)"')
 
 
 class Nginx:
@@ -60,6 +61,11 @@ class Nginx:
         finally:
             self._process.send_signal(signal.SIGCONT)
         cluster.wait_ready()
+
+    def requests(self) -> list[tuple[int, int]]:
+        """The status of each request in the access log, and the number of nodes that nginx has tried for it."""
+        logged = LOGGED.finditer((self.folder / "access.log").read_text())
+        return [(int(each["status"]), len(each["nodes"].split(", "))) for each in logged]
 
     def resent_posts(self) -> list[str]:
         """The lines of the access log in which a POST went to another node after one had received a part of it."""
