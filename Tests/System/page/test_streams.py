@@ -87,5 +87,6 @@ def test_tokens_are_shown_as_text(world: World) -> None:
     reply.append("ne \ud83d", "\ude00")
     expect(turns.last.locator(".parts")).to_have_text("Done 😀")
     reply.write(close=True)
+    reply.release()
     page.reload()
     expect(turns.locator(".stamp button")).to_have_text(["#0–1199", "#1200", "#1201–1203"])
