@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 from . import _session_writes as writes
 from . import _sessions as sessions
 from ._messages import Answer, Call, Page
-from ._pending import PENDING_TTL
+from ._pending import DECISIONS, PENDING_TTL
 from ._replies import POINTER, pointer_log
 from ._session_views import page_of
 from ._sessions import ATTACHED, PAUSED, Order, SessionInfo, has_attachment_name
@@ -100,7 +100,7 @@ def _is_reply_or_pointer(log: Log) -> bool:
         return True
     if not log["name"].endswith(pointer_log("")):
         return False
-    return PENDING_TTL in names or (log["next_index"] == 0 and bool(log["ttl"]) and names <= {POINTER, "decisions"})
+    return PENDING_TTL in names or (log["next_index"] == 0 and bool(log["ttl"]) and names <= {POINTER, DECISIONS})
 
 
 def _is_head_of_paused_run(data: object) -> bool:

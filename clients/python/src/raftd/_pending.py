@@ -4,7 +4,8 @@ They are the entries of `CHAT/@raftd/replies`, each with the fields of `Pending`
 
 - `pending_ttl`, the conversation's TTL or null, while the log has entries or the open reply may add one. Listings and
   deletions recognize the log by it.
-- `delivery`, from the moment when a job may have passed some of the entries on."""
+- `delivery`, from the moment when a job may have passed some of the entries on.
+- `decisions`, on tool calls, until the open reply has applied them."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -18,6 +19,7 @@ T = TypeVar("T")
 
 PENDING_TTL = "pending_ttl"
 DELIVERY = "delivery"
+DECISIONS = "decisions"
 POINTER_TTL = 86400.0
 
 
@@ -64,7 +66,7 @@ def settling(write: Write, log: SessionContents, reply_ttl: float) -> Write:
     """Adds the TTL to the write that removes the pointer. Release 0.7 recognizes an empty log only without state."""
     if write.append or log.entries:
         return replace(write, ttl=log.state.get(PENDING_TTL))
-    return replace(write, unset=[*write.unset, PENDING_TTL, DELIVERY, "decisions"], ttl=max(reply_ttl, POINTER_TTL))
+    return replace(write, unset=[*write.unset, PENDING_TTL, DELIVERY, DECISIONS], ttl=max(reply_ttl, POINTER_TTL))
 
 
 def unstored_text(shown: str, stored: Iterable[str]) -> str:

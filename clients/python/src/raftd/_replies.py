@@ -111,6 +111,10 @@ def tool_call(name: str | None, call_id: str | None) -> dict[str, Any]:
     return {"type": "tool_call", "name": name, "call_id": call_id}
 
 
+def approval(name: str | None, call_id: str | None) -> dict[str, Any]:
+    return {"type": "approval", "name": name, "call_id": call_id}
+
+
 def tool_result(call_id: str | None) -> dict[str, Any]:
     return {"type": "tool_result", "call_id": call_id}
 

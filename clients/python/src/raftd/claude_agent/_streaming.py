@@ -8,6 +8,7 @@ import claude_agent_sdk as claude
 from .. import AsyncReply, ReplyError
 from .._conversations.run import Run, framework_run
 from .._pending import Pending
+from .._replies import approval
 from . import _entries as new
 from . import _transcript as transcript
 from ._mirror import Mirror
@@ -82,7 +83,7 @@ class _Turn:
         result = await (self._ask(messages) if messages else self._continue())
         await self._reconcile()
         for call in transcript.deferred_calls(self.entries):
-            await self.run.add({"type": "approval", "name": call["name"], "call_id": call["id"]})
+            await self.run.add(approval(call["name"], call["id"]))
         if result and not result.deferred_tool_use and not (self._is_asked() and transcript.is_finished(self.added)):
             # For example, a hook has blocked the question.
             await self.run.remember(is_finished=True)

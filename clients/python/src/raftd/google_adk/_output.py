@@ -9,7 +9,7 @@ from google.adk.plugins.base_plugin import BasePlugin
 
 from .._conversations.output import Activity, Item
 from .._conversations.run import Run
-from .._replies import tool_call, tool_result
+from .._replies import approval, tool_call, tool_result
 from ._calls import CONFIRMATION, Calls, Source, confirmed_call, parts_of
 
 
@@ -90,7 +90,7 @@ def _tool_activities(event: Event) -> Iterator[Activity]:
 def _pauses(event: Event) -> Iterator[Activity]:
     for call in event.get_function_calls():
         if call.name == CONFIRMATION:
-            yield {"type": "approval", "name": confirmed_call(call).get("name"), "call_id": call.id}
+            yield approval(confirmed_call(call).get("name"), call.id)
         elif call.id in (event.long_running_tool_ids or ()):
             yield {"type": "interrupt", "name": call.name, "call_id": call.id}
 

@@ -14,12 +14,12 @@ from .. import AsyncReply, Delete, NotFound, Put, SessionChanged
 from .._arguments import check, list_of
 from .._async.logs import Retries
 from .._messages import new_key
+from .._pending import DECISIONS
 from .._replies import pointer_of
 from .._session_writes import Write
 from . import _paused as paused
 from ._session import RaftdSession
 
-KEY = "decisions"
 ENDING_SECONDS = 5.0
 """How long a decision waits for the end of the reply that has asked for it, before superseding that reply."""
 INTERRUPTED = "The call was approved and then interrupted, so it may have been executed. A retry was rejected."
@@ -71,7 +71,7 @@ async def decide(
                     return None
                 if calls != record["calls"]:
                     record |= {"calls": calls, "pending": sorted({*record["pending"], *wanted})}
-                    await pointer.write(set={KEY: record}, keys=keys, if_revision=seen.revision)
+                    await pointer.write(set={DECISIONS: record}, keys=keys, if_revision=seen.revision)
                 return replies.reply(current)
             if not wanted.keys() <= set(pending) or current not in (None, head.get("reply")):
                 if (await pointer.read(last=1, empty_if_absent=True)).revision == seen.revision:
@@ -80,7 +80,7 @@ async def decide(
                 if reply.id == current or ((info := await reply._log.log.info()) and info.closed):
                     raise ValueError(f"reply {reply.name}: it has had its run. Pass a new reply_id, or none.")
                 record = {"reply": reply.id, "calls": wanted, "pending": pending}
-                write = Write(set={KEY: record}, keys=keys)
+                write = Write(set={DECISIONS: record}, keys=keys)
                 await reply._log.start(write, state, log_ttl, seen.revision, False)
                 return reply
         await retries.pause()
@@ -102,7 +102,7 @@ async def take(held: RaftdSession, reply: AsyncReply, applied: Collection[str]) 
         if others := {id: each for id, each in record["calls"].items() if id not in applied}:
             return others
         with suppress(SessionChanged):
-            await pointer.write(unset=KEY, if_revision=seen.revision, lease=reply.lease)
+            await pointer.write(unset=DECISIONS, if_revision=seen.revision, lease=reply.lease)
             break
     return {}
 
@@ -128,7 +128,7 @@ async def apply(held: RaftdSession, state: RunState[Any, Any] | None, decisions:
 
 
 def _record_of(state: Mapping[str, Any], reply: str) -> dict[str, Any] | None:
-    record: dict[str, Any] = state.get(KEY, {})
+    record: dict[str, Any] = state.get(DECISIONS, {})
     return record if record.get("reply") == reply else None
 
 

@@ -8,6 +8,7 @@ from agents import Agent, ItemHelpers, RunResultStreaming
 from .. import AsyncReply, ReplyError
 from .._conversations.run import Run
 from .._pending import Pending, merged
+from .._replies import approval
 from . import _decisions as deciding
 from . import _paused as paused
 from . import _state as states
@@ -47,7 +48,7 @@ class Job:
                 await paused.store(self._held, progress.paused, self._store.cipher, self._run.id)
             if not (decisions := await deciding.take(self._held, self._reply, progress.decided)):
                 calls = await paused.approvals_of(self._held)
-                approvals = [{"type": "approval", "name": each.tool, "call_id": each.call_id} for each in calls]
+                approvals = [approval(each.tool, each.call_id) for each in calls]
                 await self._run.reconcile([*progress.shown, *approvals])
                 return result
             result = await self._resume(decisions, [])
