@@ -37,9 +37,9 @@ public enum Search {
     }
 
     /// - Parameter text: the argument `match`; `nil` for the default.
-    public static func mode(_ text: [UInt8]?) throws(ArgumentFailure) -> SessionSearch.Mode {
+    public static func mode(_ text: [UInt8]?) throws(ArgumentFailure) -> SearchMode {
         let name: String = text.map { String(decoding: $0, as: UTF8.self) } ?? "substring"
-        if let mode = SessionSearch.Mode(rawValue: name) { return mode }
+        if let mode = SearchMode(rawValue: name) { return mode }
         throw ArgumentFailure("match", "must be `substring` or `words`")
     }
 

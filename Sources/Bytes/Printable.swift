@@ -1,5 +1,11 @@
 /// Makes text from outside safe to print within one line.
 public enum Printable {
+    /// The text in parentheses. Its own parentheses become clauses after a colon, so that none are nested.
+    public static func parenthesized(_ text: String) -> String {
+        let clauses = text.filter { $0 != ")" }.split(separator: "(").map { $0.last == " " ? $0.dropLast() : $0 }
+        return "(\(clauses.joined(separator: ": ")))"
+    }
+
     /// `text` itself if it is not empty and has no blanks or control characters; otherwise in single quotes, control characters escaped.
     public static func text(_ text: String) -> String {
         let isPlain = text.unicodeScalars.allSatisfy { $0 != " " && isVisible($0) }

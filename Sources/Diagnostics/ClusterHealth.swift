@@ -29,6 +29,7 @@ public struct ClusterHealth {
     private let reports: [MemberReport]
     /// The members at whose addresses nodes of another cluster answer.
     private let strangers: [Trouble]
+    private let brokenLinks: [BrokenLink]
     /// False for a node that has no part in a cluster, and so cannot judge it.
     private let isMember: Bool
     private let leaderID: String?
@@ -81,6 +82,12 @@ public struct ClusterHealth {
                 name: name, address: address, isVoter: configuration.isVoter(named: name), report: report,
                 silence: silence, isSilent: isHeard.map { !$0 } ?? isUnheard)
         }.sorted { $0.name < $1.name }
+        brokenLinks = BrokenLink.all(among: members.filter { !$0.isSilent }.map { ($0.name, $0.report) })
+            .filter { link in
+                // A read replica needs only its link to the leader.
+                let ends = [link.sender, link.recipient]
+                return ends.allSatisfy(configuration.isVoter(named:)) || ends.contains { $0 == node.status.leaderID }
+            }
         self.node = node
         self.reports = reports
         let newest = reports.filter { $0.leaderID != nil }.max { $0.number("term") < $1.number("term") }
@@ -107,8 +114,15 @@ public struct ClusterHealth {
         if isMember, leaderID == nil, !node.status.reason.isEmpty {
             found.append(.unready(node.status.nodeID, reason: node.status.reason))
         }
-        for trouble in reports.flatMap(\.troubles) where !found.contains(trouble) { found.append(trouble) }
-        if found.isEmpty { return redundancyTroubles }
+        for trouble in reports.flatMap(\.troubles) + brokenLinks.map(Trouble.broken) where !found.contains(trouble) {
+            found.append(trouble)
+        }
+        if found.isEmpty { found = redundancyTroubles }
+        if found.isEmpty {
+            found = members.compactMap { member in
+                (member.report?.document["failure"]?.string).map { .notServing(member.name, reason: $0) }
+            }
+        }
         return found.filter { $0.severity == .critical } + found.filter { $0.severity != .critical }
     }
 
@@ -126,18 +140,29 @@ public struct ClusterHealth {
             guard empty.isEmpty || !unreachable.isEmpty else { return explanation }
             return [.noLeader(heardBy: node.status.nodeID, silent: unreachable)] + explanation
         }
+        // A node that hears the leader, but cannot reach it, is no judge of the others.
+        if leaderReport == nil, node.status.leaderID == leaderID,
+            let reason = node.status.peers.first(where: { $0.name == leaderID })?.linkFailure
+        {
+            return [.broken(BrokenLink(sender: node.status.nodeID, recipient: leaderID, reason: reason))]
+        }
         guard !silent.isEmpty else { return [] }
         guard members.count(where: { $0.isVoter && !$0.isSilent }) >= node.status.configuration.quorum else {
             return [.noMajority(for: leaderID, silent: silentVoters)]
         }
         if silent.count == 1, isCutOff(silent[0]) { return [.cutOff(silent[0].name, leader: leaderID)] }
-        let diagnoses: [Trouble] = silent.compactMap { leaderReport?.diagnosis(of: $0.name)?.adding(outlook) }
+        let diagnoses: [Trouble] = silent.compactMap { diagnosis(of: $0.name)?.adding(outlook) }
         let others: [String] = silent.map(\.name).filter {
-            leaderReport?.diagnosis(of: $0) == nil && !strangers.contains(Trouble.suspended($0).degraded)
+            diagnosis(of: $0) == nil && !strangers.contains(Trouble.suspended($0).degraded)
         }
         guard !others.isEmpty else { return diagnoses }
         let areVacant: Bool = others.allSatisfy { node.status.configuration.member(named: $0)?.instance == nil }
         return [areVacant ? .vacant(others, outlook: outlook) : .silent(others, outlook: outlook)] + diagnoses
+    }
+
+    /// The leader knows best, but a node that waits for a place may have asked any member.
+    private func diagnosis(of name: String) -> Trouble? {
+        leaderReport?.diagnosis(of: name) ?? reports.lazy.compactMap { $0.diagnosis(of: name) }.first
     }
 
     private func hasEmptyDisk(_ member: Member) -> Bool {
@@ -194,7 +219,11 @@ public struct ClusterHealth {
         let serving: Int = members.count { $0.isVoter && !$0.isSilent && $0.report?.role != "starting" }
         let spare: Int = leaderID == nil ? -1 : serving - node.status.configuration.quorum
         redundancy.spareVoters = min(redundancy.spareVoters, spare)
-        redundancy.faultTolerance = max(0, min(redundancy.faultTolerance, spare))
+        // The two ends of a broken link may be unable to form a majority together.
+        let isLinkBroken = brokenLinks.contains {
+            [$0.sender, $0.recipient].allSatisfy(node.status.configuration.isVoter(named:))
+        }
+        redundancy.faultTolerance = max(0, min(redundancy.faultTolerance, spare - (isLinkBroken ? 1 : 0)))
         return redundancy
     }
 

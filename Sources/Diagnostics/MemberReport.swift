@@ -56,10 +56,11 @@ public struct MemberReport {
             var lagging = JSONObject()
             for peer in status.peers { if let bytes = peer.lagBytes { lagging[peer.name] = JSONValue(bytes) } }
             document["lagging"] = .object(lagging)
-            var diagnoses: JSONObject = JSONObject()
-            for peer in status.peers { diagnoses[peer.name] = peer.diagnosis?.document }
-            document["diagnoses"] = .object(diagnoses)
         }
+        var diagnoses: JSONObject = JSONObject()
+        for peer in status.peers { diagnoses[peer.name] = peer.diagnosis?.document }
+        document["diagnoses"] = .object(diagnoses)
+        if status.isFailing, !status.isReady { document["failure"] = .string(status.reason) }
         if let redundancy = status.redundancy { document["redundancy"] = redundancy.document }
         document["troubles"] = .array(figures.troubles.map(\.document))
         document["events"] = .array(figures.events.map { $0.document(of: status.nodeID) })
@@ -144,7 +145,8 @@ public struct MemberReport {
             links[peer.name] = [
                 "round_trip": peer.roundTripMicroseconds.map { .number(Double($0) / 1e6) } ?? .null,
                 "backlog": peer.backlogBytes.map { JSONValue($0) } ?? .null, "saturated": .bool(peer.isSaturated),
-                "leaderless": .bool(peer.isLeaderless),
+                "leaderless": .bool(peer.isLeaderless), "steady": .bool(peer.isSteady),
+                "failure": peer.linkFailure.map { .string($0) } ?? .null, "inbound": .bool(peer.reachesThisNode),
             ]
         }
         return links

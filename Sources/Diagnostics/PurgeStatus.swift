@@ -63,7 +63,8 @@ extension ClusterHealth {
         guard latest.erasedThrough >= index, report.number("last_applied") < latest.entry else {
             return "it has not started yet"
         }
-        return "it is behind the leader" + (report.troubles.first.map { " (\($0.message))" } ?? "")
+        return "it is behind the leader"
+            + (report.troubles.first.map { " \(Printable.parenthesized($0.message))" } ?? "")
     }
 }
 

@@ -26,6 +26,8 @@ public struct ReplicaStatus: Sendable {
     public let isReady: Bool
     /// The reason why it is not ready; empty if it is.
     public let reason: String
+    /// True if its clients' requests have been failing for some seconds, although it may know a leader.
+    public var isFailing = false
     /// The time for which it has known no leader, in milliseconds; 0 while it knows one.
     public var leaderlessMilliseconds: UInt64 = 0
     public var peers: [PeerStatus] = []
@@ -108,7 +110,13 @@ public struct PeerStatus: Sendable {
     public var isSaturated: Bool = false
     /// True if it responds to pings, and has had no leader for ``leaderlessMilliseconds``.
     public var isLeaderless: Bool = false
-    /// The leader's explanation of its silence, if there is a better one than that it is unreachable.
+    /// The reason why this node's pings or checks of it have been failing for some seconds.
+    public var linkFailure: String?
+    /// False if it reports that its last ping or check of this node has failed.
+    public var reachesThisNode = true
+    /// True if it has been responding to pings for some seconds.
+    public var isSteady = false
+    /// An explanation of its silence, if there is a better one than that it is unreachable.
     public var diagnosis: Trouble?
 
     public init(

@@ -43,6 +43,16 @@ extension Trouble {
             cure: "Stop it, and start it on its newer data directory or on an empty one")
     }
 
+    /// An empty node has the ID of an unreachable member, but another address.
+    /// - Parameter address: `nil` if the node does not know its address, and so cannot ask for the vacant place.
+    public static func applicant(_ name: String, at address: String?) -> Trouble {
+        let join = address == nil ? ", then raftctl join \(name) HOST:PORT with the new address" : ""
+        return Trouble(
+            .degraded,
+            "\(name) is unreachable, and an empty node with its ID is waiting at \(address ?? "another address").",
+            cure: "If the old disk is lost, admit the new node: run raftctl replace \(name)\(join)")
+    }
+
     public static func joiningElsewhere(_ name: String) -> Trouble {
         Trouble(
             .degraded, "the node at the address of \(name) is empty, and is joining or forming another cluster.",

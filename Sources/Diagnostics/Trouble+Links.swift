@@ -1,4 +1,17 @@
 extension Trouble {
+    static func broken(_ link: BrokenLink) -> Trouble {
+        Trouble(
+            .degraded, "\(link.sender) cannot reach \(link.recipient), which is running: \(link.reason).",
+            cure: "Check the firewalls and the MTU between the two, their certificates, and their limits of open files")
+    }
+
+    /// A member that hears the leader, but fails its clients' requests.
+    static func notServing(_ name: String, reason: String) -> Trouble {
+        Trouble(
+            .degraded, "\(name) does not serve its clients: \(reason).",
+            cure: "Send clients to another member. If this persists, check the network, disk and CPU of \(name)")
+    }
+
     /// A member that is running and reaches other members, but not the leader.
     public static func cutOff(_ name: String, leader: String) -> Trouble {
         Trouble(

@@ -111,8 +111,8 @@ extension Trouble {
         Trouble(
             .critical, "\(name) is the leader, but its entries are not acknowledged: \(reason). Writes fail.",
             cure: """
-                Fix the reported cause, such as a certificate, a host name or a firewall: existing connections still \
-                work, but new ones fail. No acknowledged write is lost
+                Fix the reported cause, such as a certificate, a host name, a firewall or the MTU: heartbeats still \
+                arrive, but entries do not. No acknowledged write is lost
                 """)
     }
 
@@ -272,7 +272,7 @@ extension Trouble {
     public static func noRoomForContents(_ name: String, missing: UInt64, reason: String) -> Trouble {
         Trouble(
             .degraded,
-            "\(name) has no space for heap contents or archived entries (\(reason)): \(Printable.size(missing)) are stored only on other members.",
+            "\(name) has no space for heap contents or archived entries \(Printable.parenthesized(reason)): \(Printable.size(missing)) are stored only on other members.",
             cure: roomCure)
     }
 

@@ -18,4 +18,6 @@ public enum Channel: Int, Sendable, CaseIterable {
     case fetch
     /// Proposals that the leader may hold back for flow control.
     case proposeLarge
+    /// Link checks: each has a new connection.
+    case check
 }

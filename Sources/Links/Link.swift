@@ -13,6 +13,7 @@ public struct Link: Sendable {
     /// score, which decays at half that rate.
     private static let saturationScore: ClosedRange<UInt64> = 1_500...2_000
 
+    public internal(set) var health = LinkHealth()
     /// In microseconds, the newest last.
     private var samples: [UInt32] = []
     private var response: (condition: MemberCondition, at: Instant)?
@@ -33,6 +34,16 @@ public struct Link: Sendable {
     /// True if a transfer is slow, because of the link or of a busy process.
     public func isDelayed(now: Instant) -> Bool {
         delayedAt.map { now.milliseconds(since: $0) < Self.congestionMilliseconds } ?? false
+    }
+
+    /// False if it fails in either direction. Pings and checks may time out behind a transfer that is advancing.
+    func isUsable(now: Instant) -> Bool {
+        isDelayed(now: now) || !health.isFailing && condition(now: now)?.links.reachesRequester != false
+    }
+
+    /// True if this node could replicate to the member, by a recent check.
+    func isVerified(now: Instant) -> Bool {
+        isUsable(now: now) && health.hasPassedCheck(now: now) && condition(now: now)?.links.hasWorkingDisk == true
     }
 
     /// True if this node sends more than the link carries.

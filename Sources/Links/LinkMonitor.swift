@@ -5,13 +5,20 @@ public import Raft
 public struct LinkMonitor: Sendable {
     /// The longest time that a write may wait for congested links.
     public static let maximumWaitMilliseconds: UInt64 = 30_000
-    private static let pingMilliseconds: UInt64 = 1_000
+    /// The interval of pings: normally, and after a failure.
+    private static let pingMilliseconds: (normal: UInt64, urgent: UInt64) = (1_000, 250)
+    /// The interval of checks between the leader and the voters while nothing fails.
+    private static let routineCheckMilliseconds: UInt64 = 7_000
+    /// The time after a failure in which all links are checked.
+    private static let suspicionMilliseconds: UInt64 = 3_000
     /// Shorter round trips count as a LAN, and longer ones lengthen no limit further.
     private static let distantMilliseconds: ClosedRange<UInt64> = 4...500
 
     /// Looked up.
     private var links: [InstanceID: Link] = [:]
-    private var nextPing: Instant = .zero
+    private var lastPing: Instant?
+    private var nextRoutineCheck = Instant.zero
+    private var suspicionEnd = Instant.zero
     /// The time from which on ``update(_:now:)`` is due.
     public private(set) var nextUpdate: Instant = .zero
     public private(set) var roundTrips: RoundTrips = RoundTrips()
@@ -28,19 +35,22 @@ public struct LinkMonitor: Sendable {
 
     /// - Returns: true if a round of pings is due, which then counts as sent.
     public mutating func takePingRound(now: Instant) -> Bool {
-        guard now >= nextPing else { return false }
-        nextPing = now.advanced(byMilliseconds: Self.pingMilliseconds)
+        let interval = isCheckingAll(now: now) ? Self.pingMilliseconds.urgent : Self.pingMilliseconds.normal
+        if let lastPing, now.milliseconds(since: lastPing) < interval { return false }
+        lastPing = now
         return true
     }
 
-    /// - Parameter condition: `nil` if the ping has failed.
+    /// - Parameter condition: `nil` if the ping has failed, for the reason `failure`.
     /// - Returns: true if the member is to be pinged again at once, since its round trip is not known yet.
     public mutating func pingEnded(
-        of instance: InstanceID, _ condition: MemberCondition?, sentAt: Instant, now: Instant
+        of instance: InstanceID, _ condition: MemberCondition?, failure: String?, sentAt: Instant, now: Instant
     )
         -> Bool
     {
+        precondition((condition == nil) != (failure == nil), "a ping has either a response or a failure")
         links[instance, default: Link()].pingEnded(condition, sentAt: sentAt, now: now)
+        links[instance]?.health.pingEnded(failure: failure, now: now)
         nextUpdate = now
         return condition != nil && links[instance]?.needsSamples == true
     }
@@ -91,6 +101,54 @@ public struct LinkMonitor: Sendable {
     private static func distance(_ microseconds: UInt32?) -> UInt64 {
         let milliseconds: UInt64 = UInt64(microseconds ?? 0) / 1000
         return milliseconds < distantMilliseconds.lowerBound ? 0 : min(milliseconds, distantMilliseconds.upperBound)
+    }
+
+    // MARK: Checks
+
+    /// Something has failed for which a link may be the cause.
+    public mutating func suspect(now: Instant) {
+        suspicionEnd = now.advanced(byMilliseconds: Self.suspicionMilliseconds)
+    }
+
+    private func isCheckingAll(now: Instant) -> Bool {
+        now < suspicionEnd || links.values.contains { $0.condition(now: now)?.links.requestsChecks == true }
+    }
+
+    /// The members to check in this round of pings. Each result goes to ``checkEnded(of:failure:now:)``.
+    /// - Parameter voters: those that know checks.
+    public mutating func takeChecks(of voters: [Member], leader: InstanceID?, isLeader: Bool, now: Instant) -> [Member]
+    {
+        if leader == nil && !links.isEmpty || self[leader]?.health.isFailing == true { suspect(now: now) }
+        for instance in links.keys where !voters.contains(where: { $0.instance == instance }) {
+            links[instance]?.health.forgetChecks()
+        }
+        let checksAll = isCheckingAll(now: now)
+        guard checksAll || now >= nextRoutineCheck else { return [] }
+        nextRoutineCheck = now.advanced(byMilliseconds: Self.routineCheckMilliseconds)
+        return voters.filter { voter in
+            guard let instance = voter.instance, checksAll || isLeader || instance == leader else { return false }
+            return links[instance]?.health.beginCheck(now: now) ?? false
+        }
+    }
+
+    public mutating func checkEnded(of instance: InstanceID, failure: String?, now: Instant) {
+        links[instance]?.health.checkEnded(failure: failure, now: now)
+        if failure != nil { suspect(now: now) }
+    }
+
+    /// This node's account of its links, for the response to a ping.
+    public func report(_ raft: borrowing Raft, to requester: InstanceID?, now: Instant) -> LinkReport {
+        let own = raft.identity.instance
+        let others = raft.configuration.voters.filter { $0.instance != own }.map { self[$0.instance] }
+        var report = LinkReport()
+        report.requestsChecks = now < suspicionEnd
+        report.reachesRequester = self[requester].map { !$0.health.isFailing || $0.isDelayed(now: now) } ?? true
+        report.hasWorkingDisk = raft.storage == .healthy
+        report.unreachedVoters = UInt32(others.count { $0?.isUsable(now: now) != true })
+        if isCheckingAll(now: now) {
+            report.unverifiedVoters = UInt32(others.count { $0?.isVerified(now: now) != true })
+        }
+        return report
     }
 
     // MARK: Consequences

@@ -26,6 +26,7 @@ public struct PeerTimeouts: Sendable {
         case .propose, .proposeLarge, .read: requestMilliseconds
         // A chunk has to be transferred and written to a busy disk.
         case .bulk, .hold: 30_000
+        case .check: max(1_000, electionMilliseconds)
         case .fetch: 15_000
         case .administration: Self.administrationMilliseconds
         }

@@ -7,7 +7,7 @@ public struct PlacementSettings: Sendable {
     public var priority: UInt32 = 0
     /// The time for which another voter must have been the better leader.
     public var patienceMilliseconds: UInt64 = 30_000
-    /// The time after a transfer, or an attempt at one, in which leadership moves only for space.
+    /// The time after a transfer, or an attempt at one, in which leadership moves only for space or reach.
     public var holdMilliseconds: UInt64 = 600_000
 
     public init() {}
@@ -16,12 +16,13 @@ public struct PlacementSettings: Sendable {
 /// Decides when a leader hands over to a voter that is better placed: docs/decisions/0051-leader-placement.md.
 public struct Placement: Sendable {
     public enum Reason: Sendable {
-        case space, priority, distance
+        case space, reach, priority, distance
 
         /// The target's advantage, for the log.
         public var phrase: String {
             switch self {
             case .space: "has space for the archive"
+            case .reach: "reaches more voters"
             case .priority: "has a higher --leader-priority"
             case .distance: "is nearer to a majority"
             }
@@ -49,23 +50,31 @@ public struct Placement: Sendable {
     private static let leastGainMicroseconds: UInt32 = 10_000
     /// The time between two attempts to hand over for space.
     private static let spaceRetryMilliseconds: UInt64 = 5_000
+    /// The time for which another voter must have reached more voters, and that between two attempts for this reason.
+    private static let reachMilliseconds: (patience: UInt64, retry: UInt64) = (4_000, 10_000)
 
     private let settings: PlacementSettings
     /// The last transfer to this node that a leader has announced, and the term that it would begin.
     private var announced: (transfer: Ping.Handover, term: Term) = (.none, 0)
+    /// The end of the pause after any leader's move. Elections do not end it.
+    private var pauseEnd = Instant.zero
     /// The term to which the following apply.
     private var term: Term = 0
     /// True if an operator has chosen this leader.
     private var isPinned: Bool = false
     private var holdEnd: Instant = .zero
     private var nextSpaceAttempt: Instant = .zero
+    private var nextReachAttempt = Instant.never
     /// Since when each voter has been better than this node. Looked up.
     private var betterSince: [Member.Number: Instant] = [:]
 
     public init(_ settings: PlacementSettings) { self.settings = settings }
 
-    /// The leader of `term` is about to hand over to this node.
-    public mutating func noteTransfer(_ transfer: Ping.Handover, from term: Term) { announced = (transfer, term + 1) }
+    /// The leader of `term` is about to hand over: for an operator to this node, or for placement to any voter.
+    public mutating func noteTransfer(_ transfer: Ping.Handover, from term: Term, now: Instant) {
+        announced = (transfer, term + 1)
+        if transfer == .forPlacement { pauseEnd = now.advanced(byMilliseconds: settings.holdMilliseconds) }
+    }
 
     /// A voter has closed a connection, so it may have restarted between two pings. Its advantage counts anew.
     public mutating func noteInterruption(of number: Member.Number) { betterSince[number] = nil }
@@ -76,7 +85,8 @@ public struct Placement: Sendable {
     private mutating func begin(_ term: Term, after transfer: Ping.Handover, now: Instant) {
         self.term = term
         isPinned = transfer == .byOperator
-        holdEnd = transfer == .none ? .zero : now.advanced(byMilliseconds: settings.holdMilliseconds)
+        holdEnd = isPinned ? now.advanced(byMilliseconds: settings.holdMilliseconds) : .zero
+        nextReachAttempt = .never
         betterSince = [:]
     }
 
@@ -92,17 +102,33 @@ public struct Placement: Sendable {
             nextSpaceAttempt = now.advanced(byMilliseconds: Self.spaceRetryMilliseconds)
             return (best.number, .space)
         }
+        if let wider = takeWider(than: own, among: able, now: now) { return (wider.number, .reach) }
         let better: [Voter] = able.filter { voter in
-            Self.advantage(of: voter.condition, over: own).map { $0 != .distance || !isPinned } ?? false
+            voter.condition.links.unreachedVoters <= own.links.unreachedVoters
+                && Self.advantage(of: voter.condition, over: own).map { $0 != .distance || !isPinned } ?? false
         }
         betterSince = Dictionary(uniqueKeysWithValues: better.map { ($0.number, betterSince[$0.number] ?? now) })
         // A better voter that is not ready is worth waiting for, since the hold follows.
-        guard now >= holdEnd, !own.isCongested, let best = Self.best(of: better), best.isReady,
+        guard now >= max(holdEnd, pauseEnd), !own.isCongested, let best = Self.best(of: better), best.isReady,
             now.milliseconds(since: betterSince[best.number] ?? now) >= settings.patienceMilliseconds,
             let reason = Self.advantage(of: best.condition, over: own)
         else { return nil }
-        holdEnd = now.advanced(byMilliseconds: settings.holdMilliseconds)
+        pauseEnd = now.advanced(byMilliseconds: settings.holdMilliseconds)
         return (best.number, reason)
+    }
+
+    /// A voter that has been reaching more voters than this leader, which cannot serve the clients of the others.
+    private mutating func takeWider(than own: MemberCondition, among voters: [Voter], now: Instant) -> Voter? {
+        let wider = voters.filter { $0.condition.links.unverifiedVoters < own.links.unreachedVoters }
+        if wider.isEmpty {
+            nextReachAttempt = .never
+        } else if nextReachAttempt == .never {
+            nextReachAttempt = now.advanced(byMilliseconds: Self.reachMilliseconds.patience)
+        }
+        guard now >= nextReachAttempt, let best = Self.best(of: wider.filter(\.isReady)) else { return nil }
+        nextReachAttempt = now.advanced(byMilliseconds: Self.reachMilliseconds.retry)
+        pauseEnd = now.advanced(byMilliseconds: settings.holdMilliseconds)
+        return best
     }
 
     /// The best leader among voters; of equal ones, the first.
@@ -110,6 +136,9 @@ public struct Placement: Sendable {
         voters.reduce(nil) { (best: Voter?, voter: Voter) -> Voter? in
             guard let best else { return voter }
             guard voter.isAble == best.isAble else { return voter.isAble ? voter : best }
+            let unreached = voter.condition.links.unreachedVoters
+            let fewest = best.condition.links.unreachedVoters
+            guard unreached == fewest else { return unreached < fewest ? voter : best }
             return advantage(of: voter.condition, over: best.condition) == nil ? best : voter
         }
     }

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// The last answer or failure of each peer, by address: for people, never for decisions.
@@ -37,7 +38,7 @@ public struct Reachability {
     }
 
     public func describe(_ address: String, now: Instant, settings: RaftSettings) -> String {
-        if let failure = states[address]?.failure { return "unreachable (\(failure))" }
+        if let failure = states[address]?.failure { return "unreachable \(Printable.parenthesized(failure))" }
         guard let silence = silence(address, now: now) else { return "not contacted yet" }
         return isReachable(address, now: now, settings: settings) ? "reachable" : "unreachable for \(silence) ms"
     }

@@ -3,10 +3,6 @@ import StateMachine
 
 // Feeds the link monitor with pings and slow transfers, and the engine with its results.
 extension Replica {
-    public var timeouts: PeerTimeouts {
-        PeerTimeouts(settings.raft, requestMilliseconds: settings.requestTimeoutMilliseconds)
-    }
-
     /// See ``Links/LinkMonitor/timeoutExtension(for:to:now:)``.
     public func timeoutExtension(for channel: Channel?, to address: String, now: Instant) -> UInt64 {
         links.timeoutExtension(for: channel, to: instance(at: address), now: now)
@@ -19,21 +15,56 @@ extension Replica {
 
     /// Once a turn. Heartbeats and election timeouts cause enough turns.
     func driveLinks(now: Instant, wallClock: UInt64) {
+        if confirmation.moved(to: raft.commitIndex) { report(.info, "entries are being acknowledged again") }
         guard now >= links.nextUpdate else { return }
         links.update(raft, now: now)
+        if let obstacle = confirmation.update(raft, isDelayed: links.isDelayed, now: now) {
+            report(.error, "\(Trouble.unconfirmed(identity.nodeID, reason: obstacle))")
+        }
+        if confirmation.isStalled(now: now) { links.suspect(now: now) }
         if links.roundTrips != raft.roundTrips { raft.step(.roundTrips(links.roundTrips), now: now) }
         guard !admission.isRemoved, !isStopping, links.takePingRound(now: now) else { return }
-        guard takeover.state != .suspended else { return suspendCompanions() }
+        guard !discovery.isSuspended else {
+            for member in raft.configuration.members where member.instance != identity.instance {
+                if let instance = member.instance { send(.companion, to: instance, at: address(of: member)) }
+            }
+            return
+        }
         for member in raft.configuration.members { ping(member, now: now) }
+        checkLinks(now: now)
         driveHealing(now: now, wallClock: wallClock)
         drivePlacement(now: now)
+    }
+
+    /// Sends the link checks that are due, and gives up leadership if their results demand it. With every round of pings.
+    private func checkLinks(now: Instant) {
+        let voters = raft.configuration.voters.filter { $0.instance.map(knowsLinkChecks) ?? false }
+        for voter in links.takeChecks(of: voters, leader: raft.leader?.instance, isLeader: raft.isLeader, now: now) {
+            let instance = voter.instance ?? .none
+            let check = Ping(padding: Array(repeating: 0, count: LinkHealth.checkBytes))
+            let request = PeerRequest(header: raft.header(for: instance), body: .ping(check))
+            effects.append(.send(request, to: address(of: voter), .check, .linkCheck(instance)))
+        }
+        let finding = Succession.examine(raft, links, confirmation, checked: voters, now: now)
+        guard leadershipTransfer.succession.takeResignation(for: finding?.failure, in: raft.currentTerm, now: now),
+            let finding, let successor = raft.configuration[finding.successor]
+        else { return }
+        report(.warning, "stepping down as leader in favor of \(successor.name): \(finding.failure.phrase)")
+        raft.step(.resign(to: successor.number), now: now)
+    }
+
+    /// A voter that has announced no release counts as one of this release: a failing leader prevents announcements.
+    private func knowsLinkChecks(_ instance: InstanceID) -> Bool {
+        guard attributes?.isAtLeast(.withLinkChecks) == true else { return false }
+        return stateMachine.attributes(of: instance)?.isAtLeast(.withLinkChecks) ?? raft.configuration.isVoter(instance)
     }
 
     func ping(_ member: Member, announcing transfer: Ping.Handover = .none, now: Instant) {
         guard let instance = member.instance, instance != identity.instance else { return }
         // Without a leader it also asks those that may run an older release, since it may have been removed.
         let isKnown: Bool = runs(.withPings, instance)
-        guard isKnown || raft.leader == nil && stateMachine.attributes(of: instance) != nil else { return }
+        guard isKnown || knowsLinkChecks(instance) || raft.leader == nil && stateMachine.attributes(of: instance) != nil
+        else { return }
         let own: Member.Number = raft.committedNumber ?? 0
         let request: PeerRequest = PeerRequest(
             header: raft.header(for: instance), body: .ping(Ping(transfer: transfer, member: own)))
@@ -43,15 +74,20 @@ extension Replica {
                 .ping(instance, from: own, sentAt: now)))
     }
 
-    /// - Parameter response: `nil` if there was none.
-    func pingEnded(of instance: InstanceID, _ response: PeerResponse?, sentAt: Instant, now: Instant) {
+    /// - Parameter response: `nil` if there was none, for the reason `failure`.
+    func pingEnded(
+        of instance: InstanceID, _ response: PeerResponse?, failure: String? = nil, sentAt: Instant, now: Instant
+    ) {
         guard let member = raft.configuration.member(of: instance) else { return }
         if let response { noteResponder(response, at: member, now: now) }
         let condition: MemberCondition? = if case .ping(let condition) = response?.body { condition } else { nil }
-        if links.pingEnded(of: instance, condition, sentAt: sentAt, now: now) { ping(member, now: now) }
+        let failure = condition == nil ? failure ?? "the node at its address rejects pings" : nil
+        if links.pingEnded(of: instance, condition, failure: failure, sentAt: sentAt, now: now) {
+            ping(member, now: now)
+        }
     }
 
-    func condition(now: Instant) -> MemberCondition {
+    func condition(for requester: InstanceID? = nil, now: Instant) -> MemberCondition {
         var condition: MemberCondition = MemberCondition()
         condition.canLead = storageState == .healthy && archiver.hasSpace && !isCorrupt && !isStopping
         condition.isCongested = raft.isLeader && links.isCongested
@@ -59,6 +95,7 @@ extension Replica {
             raft.leader == nil && now.milliseconds(since: leaderSeen) >= PeerStatus.leaderlessMilliseconds
         condition.priority = settings.placement.priority
         condition.quorumRoundTripMicroseconds = links.quorumRoundTripMicroseconds(in: raft.configuration, now: now)
+        if requester.map(knowsLinkChecks) ?? true { condition.links = links.report(raft, to: requester, now: now) }
         return condition
     }
 

@@ -6,17 +6,15 @@ import StateMachine
 extension Replica {
     func handlePeerRequest(_ request: PeerRequest, token: UInt64, now: Instant) {
         if case .invite(let invitation) = request.body {
-            return handle(invitation, header: request.header, token: token)
+            let response = discover(now: now) { discovery.answer(invitation, header: request.header, $0) }
+            return reply(response, to: request.header, token: token)
         }
-        if case .suspend(let order) = request.body { return handle(order, header: request.header, token: token) }
-        if takeover.state == .suspended || isMistakenForMember(by: request.header) {
-            return refuse(.otherCluster, request, token: token)
+        if case .suspend(let order) = request.body {
+            let response = discover(now: now) { discovery.answer(order, header: request.header, $0) }
+            return reply(response, to: request.header, token: token)
         }
-        if isForeign(request.header) || takeover.isDiscarding {
-            // An invitation follows.
-            if !takeover.isDiscarding, objection(toJoining: request.header.clusterID) != nil {
-                reportForeign(request.header, now: now)
-            }
+        guard discovery.admit(request, to: raft.clusterID) else {
+            discover(now: now) { discovery.noteRejected(request.header, $0, now: now) }
             return refuse(.otherCluster, request, token: token)
         }
         guard isFromAnother(request) else { return refuse(.otherInstance, request, token: token) }
@@ -28,16 +26,21 @@ extension Replica {
         case .invite, .ping, .suspend: break
         case .hello(let hello):
             if raft.isFormed { noteAddresses(in: hello, from: request.header.sender) }
-            reply(.hello(answer(hello, request.header)), to: request.header, token: token)
+            membership.healer.sightings.note(hello, request.header, in: raft.configuration, now: now)
+            reply(.hello(discovery.answer(hello, request.header, discoveryView)), to: request.header, token: token)
         case .appendEntries(let append) where contradictsCommittedEntry(append, term: request.header.term):
             rejectContradiction(request.header, token: token)
         case .requestVote, .appendEntries, .heartbeat, .timeoutNow:
             raft.step(.request(request, token: token), now: now)
             if case .heartbeat(let heartbeat) = request.body {
-                noteObstacle(in: heartbeat, from: request.header.sender.instance)
+                if let view = heartbeat.view, view.obstacle != nil,
+                    raft.leader?.instance == request.header.sender.instance
+                {
+                    confirmation.note(view)
+                }
             } else if case .timeoutNow = request.body, !runs(.withPings, request.header.sender.instance) {
                 // An older leader does not tell why it hands over.
-                leadershipTransfer.placement.noteTransfer(.byOperator, from: request.header.term)
+                leadershipTransfer.placement.noteTransfer(.byOperator, from: request.header.term, now: now)
             }
         case .readIndex, .renewLeases:
             if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
@@ -69,9 +72,9 @@ extension Replica {
         if let member = raft.configuration.member(of: sender) { membership.healer.sightings.noteAlive(member.number) }
         if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
         if ping.transfer != .none {
-            leadershipTransfer.placement.noteTransfer(ping.transfer, from: request.header.term)
+            leadershipTransfer.placement.noteTransfer(ping.transfer, from: request.header.term, now: now)
         }
-        reply(.ping(condition(now: now)), to: request.header, token: token)
+        reply(.ping(condition(for: sender, now: now)), to: request.header, token: token)
     }
 
     /// True once a leader has sent entries that contradict committed ones.
@@ -102,24 +105,6 @@ extension Replica {
     private func isFromAnother(_ request: PeerRequest) -> Bool {
         if case .hello = request.body { return true }
         return request.header.sender.instance != identity.instance
-    }
-
-    private func isForeign(_ header: PeerHeader) -> Bool {
-        let own: ClusterID = raft.isFormed ? raft.clusterID : takeover.inviter
-        return header.clusterID != .none && header.clusterID != own && (own != .none || formsAlone)
-    }
-
-    /// Reports messages of another cluster: once for each cluster, and for several in turn at intervals.
-    private func reportForeign(_ header: PeerHeader, now: Instant) {
-        guard reported.foreignCluster != header.clusterID, now >= reported.nextForeign else { return }
-        reported.foreignCluster = header.clusterID
-        reported.nextForeign = now.advanced(byMilliseconds: Reported.foreignIntervalMilliseconds)
-        report(
-            .warning,
-            """
-            rejected a message from \(header.sender), which belongs to cluster \(header.clusterID); this node is in \
-            \(raft.isFormed ? raft.clusterID : takeover.inviter). Check its --peers and this node's address
-            """)
     }
 
     /// The reason to refuse requests that another node forwards for its clients: it must be a bound member, and mean this very instance.
@@ -155,6 +140,7 @@ extension Replica {
         if case .dial(let number) = context { return dialAnswered(number, response, now: now) }
         if case .invite(let number) = context { return invitationAnswered(number, response, now: now) }
         if case .reminder = context { return }
+        if case .linkCheck(let instance) = context { return links.checkEnded(of: instance, failure: nil, now: now) }
         if case .ping(let instance, let number, let time) = context {
             if response.body == .refused(.removed) {
                 raft.step(.dismissed(number), now: now)
@@ -168,13 +154,13 @@ extension Replica {
             noteResponder(response, at: member, now: now)
             if refusal == .otherCluster { remindIfMember(member, response.header, now: now) }
         }
-        if case .greeting(let address) = context { return greetingAnswered(response.header, at: address, now: now) }
+        if case .discovery(.greeting(let address)) = context {
+            return discover(now: now) { discovery.greetingAnswered(response.header, at: address, $0, now: now) }
+        }
         if case .refused(.wiped) = response.body { reportWiped(to: response.header.sender) }
-        guard !isForeign(response.header) else {
-            let remedy: String = raft.isFormed || takeover.inviter == .none ? "" : " (to join it, restart with --join)"
-            return sendFailed(
-                context, .notSent(reason: "belongs to another cluster, \(response.header.clusterID)\(remedy)"), now: now
-            )
+        guard !discovery.isForeign(response.header, to: raft.clusterID) else {
+            let reason = discovery.describeForeign(response.header, to: raft.clusterID)
+            return sendFailed(context, .notSent(reason: reason), now: now)
         }
         if isFromWipedMember(response), let address = address(of: context) {
             reachability.failed(address, "responds with another data directory", now: now)
@@ -184,7 +170,7 @@ extension Replica {
         switch (response.body, context) {
         case (.requestVote, .consensus(let member)), (.appendEntries, .append(let member)),
             (.heartbeat, .consensus(let member)), (.refused, .consensus(let member)), (.refused, .append(let member)):
-            if case .append = context { confirmation.logFailures[member] = nil }
+            if case .append = context { confirmation.appended(to: member, failure: nil) }
             guard mayBind(member, to: response.header.sender, now: now) else { return }
             raft.step(.response(response, from: member), now: now)
         case (.timeoutNow, .consensus): break
@@ -199,10 +185,8 @@ extension Replica {
             receiveForwarded(answer, batch: batch, from: response.header.sender, now: now)
         case (.readIndex(let answer), .readIndex(let round)):
             receiveReadIndex(answer, round: round, header: response.header, now: now)
-        case (.hello(let answer), .hello(let address)):
-            receiveHello(answer, header: response.header, address: address)
-        case (.hello(let answer), .knock): knockAnswered(answer, response.header, now: now)
-        case (.hello, .namesake(let address)): namesakeAnswered(response.header, at: address, now: now)
+        case (.hello(let answer), .discovery(let purpose)):
+            discover(now: now) { discovery.answered(purpose, answer, response.header, $0, now: now) }
         case (.hello(let answer), .search(let address)): searchAnswered(answer, response.header, at: address, now: now)
         default:
             sendFailed(context, .lost(reason: "sent a response to a different request"), now: now)
@@ -213,10 +197,13 @@ extension Replica {
         if let address = address(of: context) { reachability.failed(address, failure.reason, now: now) }
         switch context {
         case .consensus(let member): raft.step(.requestFailed(member), now: now)
-        case .ping(let instance, _, let time): pingEnded(of: instance, nil, sentAt: time, now: now)
+        case .ping(let instance, _, let time):
+            pingEnded(of: instance, nil, failure: failure.reason, sentAt: time, now: now)
+        case .linkCheck(let instance): links.checkEnded(of: instance, failure: failure.reason, now: now)
         case .append(let member):
+            links.suspect(now: now)
             // One that was sent and not answered in time may be with a slow disk.
-            if case .notSent(let reason) = failure { confirmation.logFailures[member] = reason }
+            if case .notSent(let reason) = failure { confirmation.appended(to: member, failure: reason) }
             raft.step(.unreachable(member), now: now)
         case .forward(let batch):
             noteRequestFailure(failure, now: now)
@@ -224,10 +211,8 @@ extension Replica {
         case .readIndex(let round):
             noteRequestFailure(failure, now: now)
             readIndexFailed(round: round, now: now)
-        case .greeting(let address): greetingAnswered(nil, at: address, now: now)
-        case .namesake(let address): namesakeAnswered(nil, at: address, now: now)
-        case .hello(let address): formation?.failed(address, reason: failure.reason)
-        case .knock: joinAnswered(.unreachable(reason: failure.reason), now: now)
+        case .discovery(let purpose):
+            discover(now: now) { discovery.failed(purpose, reason: failure.reason, $0, now: now) }
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
         case .administer(let id): adminSendFailed(id, now: now)
@@ -261,6 +246,7 @@ extension Replica {
 
     /// One that was sent and not answered tells of the leader, and not of the way to it.
     private func noteRequestFailure(_ failure: SendFailure, now: Instant) {
+        links.suspect(now: now)
         if case .notSent(let reason) = failure { confirmation.requested(failure: reason, now: now) }
     }
 
@@ -275,8 +261,12 @@ extension Replica {
         switch context {
         case .consensus(let number), .append(let number), .snapshot(let number, _):
             member(number).map { address(of: $0) }
-        case .hello(let address), .search(let address), .greeting(let address), .namesake(let address): address
-        case .forward, .readIndex, .administer, .dial, .knock, .chunks, .leaseTime, .invite, .reminder, .ping: nil
+        case .search(let address), .discovery(.hello(let address)), .discovery(.greeting(let address)),
+            .discovery(.namesake(let address)):
+            address
+        case .forward, .readIndex, .administer, .dial, .discovery(.knock), .chunks, .leaseTime, .invite, .reminder,
+            .ping, .linkCheck:
+            nil
         }
     }
 }

@@ -17,7 +17,7 @@ extension Replica {
     /// The troubles of this node, and, if it leads, of the cluster.
     public var troubles: [Trouble] {
         var troubles = comparisonStatus.troubles
-        if takeover.state == .suspended { troubles.append(.suspended(identity.nodeID)) }
+        if discovery.isSuspended { troubles.append(.suspended(identity.nodeID)) }
         switch storageState {
         case .healthy: break
         case .full: troubles.append(.diskFull(identity.nodeID))
@@ -25,11 +25,11 @@ extension Replica {
         }
         if let copies = reported.copies { troubles.append(copies) }
         if let trouble = purge.trouble { troubles.append(trouble) }
-        if let others = otherClusters { troubles.append(others) }
+        if let others = discovery.otherClusters(discoveryView) { troubles.append(others) }
         if let snapshotTrouble { troubles.append(.notCompacted(identity.nodeID, reason: snapshotTrouble)) }
         guard raft.isLeader else { return troubles }
         if spaceRefusal != nil { troubles.append(.noSpace(votersWithoutSpace.map(\.name))) }
-        if let trouble = confirmationTrouble { troubles.append(trouble) }
+        if let obstacle = confirmation.obstacle { troubles.append(.unconfirmed(identity.nodeID, reason: obstacle)) }
         troubles += releaseTroubles
         let percent = Int(
             100 * Double(admission.contentBytes - reclaimableBytes) / Double(max(1, admission.stateLimit)))
@@ -45,7 +45,7 @@ extension Replica {
 
     public func status(now: Instant) -> ReplicaStatus {
         // Before there is a cluster, its members are the listed ones.
-        let listed = formation?.formation.listedMembers ?? .none
+        let listed = discovery.listedMembers
         let configuration = raft.configuration.isEmpty ? listed : raft.configuration
         let reason = unreadiness(now: now)
         var status: ReplicaStatus = ReplicaStatus(
@@ -57,6 +57,10 @@ extension Replica {
             clientAddresses: clientAddresses(of: configuration),
             faultTolerance: faultTolerance(now: now), isReady: reason == nil, reason: reason ?? "")
         status.leaderlessMilliseconds = raft.leader == nil ? now.milliseconds(since: leaderSeen) : 0
+        status.isFailing =
+            confirmation.obstruction(leader: raft.leader, now: now) != nil
+            || !raft.isLeader
+                && now.milliseconds(since: freshness.awaited?.since ?? now) >= 2 * settings.requestTimeoutMilliseconds
         status.peers = peerStatuses(configuration, now: now)
         status.backlogBytes = raft.uncommittedBytes
         status.leaderPriority = settings.placement.priority
@@ -73,7 +77,7 @@ extension Replica {
         status.spaceAlarms = stateMachine.etcdAlarms.map(\.memberID)
         status.backups = stateMachine.backups
         status.purges = stateMachine.purges
-        status.isSuspended = takeover.state == .suspended
+        status.isSuspended = discovery.isSuspended
         status.removedDisks = stateMachine.removedDisks
         status.purge = purge.status
         status.purge.unrecordedDisks = membership.healer.unrecorded
@@ -84,12 +88,14 @@ extension Replica {
     /// The reason why clients should use another node; `nil` if this one is ready.
     private func unreadiness(now: Instant) -> String? {
         if isStopping { return "shutting down" }
-        if let suspension { return suspension }
+        if let suspension = discovery.suspension { return suspension }
         if raft.isRemoved || raft.leader == nil || stateMachine.lastApplied == 0 { return unavailability(now: now) }
         if raft.isMissingEntries { return "its disk has lost entries, which the leader is sending again" }
-        if let obstruction = obstruction(now: now) { return obstruction }
+        if let obstruction = confirmation.obstruction(leader: raft.leader, now: now) { return obstruction }
         if let staleness = staleness(now: now) { return staleness }
-        if isAlone, let otherClusters { return otherClusters.message }
+        if discovery.isAlone(discoveryView), let others = discovery.otherClusters(discoveryView) {
+            return others.message
+        }
         return isUnknownToOthers ? "it has not reported its release to the other members yet" : nil
     }
 
@@ -145,7 +151,7 @@ extension Replica {
         var standing = ReplicaStanding()
         (standing.clusterID, standing.term, standing.hasLeader) = (raft.clusterID, raft.currentTerm, raft.leader != nil)
         standing.member = raft.configuration.member(of: identity.instance)?.number ?? 0
-        standing.mayRecover = !isStopping && !admission.isRemoved && !isCorrupt && suspension == nil
+        standing.mayRecover = !isStopping && !admission.isRemoved && !isCorrupt && discovery.suspension == nil
         standing.revision = stateMachine.etcdRevision
         return standing
     }

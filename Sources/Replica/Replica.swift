@@ -26,10 +26,7 @@ public final class Replica {
     var snapshotTransfers = SnapshotTransfers()
     var receiver = SnapshotReceiver()
     public let chunks: ChunkStore
-    /// The forming of a cluster, and the joining of an existing one. A node may try both; both are `nil` once it belongs to a cluster.
-    var formation: FormationDriver?
-    var clusterJoin: ClusterJoin?
-    var takeover: Takeover
+    let discovery: Discovery
     public internal(set) var statistics = ReplicaStatistics()
 
     var writes = PendingWrites()
@@ -68,12 +65,9 @@ public final class Replica {
     var recordedCluster: ClusterID
     /// The contents of the log that `FORMAT` permits, once it is written.
     var recordedLogContents: FormatFile.LogContents
-    /// The cluster that knows this node with another disk, which is lost; `.none` once this disk is a member's.
-    var formerCluster: ClusterID
     var reported = Reported()
     var confirmation = Confirmation()
     var audit: VoterAudit = VoterAudit()
-    var listedNodes: ListedNodes
     var releaseChecks = ReleaseChecks()
     var upgrade = Upgrade()
     var history: HistoryUpkeep = HistoryUpkeep()
@@ -107,42 +101,24 @@ public final class Replica {
         raft = Raft(
             identity: start.identity, settings: settings.raft, hardState: start.hardState, log: start.engineLog,
             configurations: start.configurations, commitIndex: start.commitIndex, seed: seed, now: now)
-        let listed = start.formation.peers.map(\.address) + (settings.join.map { [$0.target] } ?? [])
-        addressBook = AddressBook(places: listed)
-        listedNodes = ListedNodes(listed)
+        discovery = Discovery(start.discovery, settings.discovery, Discovery.View(raft), seed: seed, now: now)
+        addressBook = AddressBook(places: discovery.listedAddresses)
         leaderSeen = now
         if isAddressExplicit, let own = raft.configuration.member(of: identity.instance), own.address != address {
             addressBook.note(identity.instance, at: address)
         }
         forwards = Forwards(instance: start.identity.instance, boot: boot)
         flowControl = FlowControl(window: WriteWindow(maximum: settings.maxBacklogBytes))
-        leadershipTransfer = LeadershipTransfer(placement: Placement(settings.placement))
+        leadershipTransfer = LeadershipTransfer(
+            placement: Placement(settings.placement), succession: Succession(settings.timeouts))
         storage = Storage(logContents: start.logContents)
         recordedLogContents = start.logContents
         recordedConfiguration = .none
         recordedCluster = start.recordedCluster
-        formerCluster = start.formerCluster
-        // `--join` overrides an invitation, since the inviting cluster may be gone.
-        let inviter: String? = settings.join == nil ? start.inviter : nil
-        takeover = Takeover(
-            state: start.isSuspended ? .suspended : inviter == nil ? .none : .invited(start.formerCluster),
-            hasData: start.hasData, formationStart: now.advanced(byMilliseconds: settings.loneStartMilliseconds))
         reported.term = start.hardState.currentTerm
-        let mayForm = start.formerCluster == .none
-        if settings.join != nil && start.mayJoin || !mayForm && !raft.isFormed {
-            clusterJoin = ClusterJoin(
-                settings.join, peers: start.formation.peers.map(\.address), seed: seed ^ 0x6A6F_696E)
-            clusterJoin?.hasMetCluster = !mayForm
-            if let inviter { clusterJoin?.prefer(inviter) }
-            if mayForm, !start.formation.peers.isEmpty { formation = FormationDriver(start.formation) }
-        } else if !raft.isFormed {
-            formation = FormationDriver(start.formation.listing(raft.configuration))
-        }
         updateAdmission()
         reportExceededMaxFormat()
         if let warning = settings.purge.warning { report(.warning, warning) }
-        if let suspension { report(.error, suspension) }
-        prepareJoinRequest(seed: seed)
     }
 
     /// Takes an input. The work that follows is collected until `flush`.
@@ -172,7 +148,7 @@ public final class Replica {
         case .snapshotLoaded(let id, let result): snapshotLoaded(id, result)
         case .snapshotRead(let read, let bytes): snapshotRead(read, bytes, now: now)
         case .administer(let request, let id): administer(request, id: id, now: now)
-        case .joinAnswered(let answer): joinAnswered(answer, now: now)
+        case .joinAnswered(let answer): discover(now: now) { _ in discovery.joinAnswered(answer, now: now) }
         case .probed(let context, let result): probed(context, result, now: now)
         case .releaseTold(let instance, let told): releaseTold(instance, told, now: now)
         case .connectionClosed(let instance): connectionClosed(instance)
@@ -193,15 +169,10 @@ public final class Replica {
         driveLinks(now: now, wallClock: wallClock)
         noteCorruptMembers(now: now)
         noteLaggingMembers(now: now)
-        driveConfirmation(now: now)
         driveLeadershipTransfer(now: now)
         driveSnapshotTransfers(now: now)
-        driveFormation(now: now)
-        if !admission.isRemoved, !isStopping {
-            driveSearch(now: now)
-            driveListedNodes(now: now)
-        }
-        driveClusterJoin(now: now)
+        if discovery.isDue(now: now) { discover(now: now) { discovery.drive($0, now: now) } }
+        if !admission.isRemoved, !isStopping { driveSearch(now: now) }
         publishAttributes(now: now)
         driveMembership(now: now)
         driveCorruptionCheck(now: now)
@@ -243,12 +214,13 @@ public final class Replica {
 
     private func nextDeadline(of ready: Ready, now: Instant) -> Instant {
         let own = min(
-            requestDeadline(now: now), sealDeadline, formationDeadline(now: now), snapshots.deadline(now: now),
+            requestDeadline(now: now), sealDeadline, snapshots.deadline(now: now),
             snapshotTransferDeadline)
         let retried = min(
-            storageDeadline, transferAttemptDeadline, clusterJoinDeadline, publicationDeadline, membershipDeadline,
+            storageDeadline, transferAttemptDeadline, publicationDeadline, membershipDeadline,
             corruptionCheckDeadline, tokenDeadline, flowControl.deadline, chunks.deadline, history.deadline,
             purge.deadline, archiver.deadline,
+            isStopping ? .never : discovery.deadline(hasEntries: raft.log.lastIndex > 0, now: now),
             raft.isLeader ? min(leaseDeadline, upgradeDeadline, sessionExpiry.deadline) : .never)
         // A step that is due and could not be taken waits for another input.
         return min(ready.deadline, own, max(retried, now.advanced(byMilliseconds: 1)))

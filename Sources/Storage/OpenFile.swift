@@ -25,6 +25,14 @@ public final class OpenFile: Sendable {
         _ = close(descriptor)
     }
 
+    /// True if the path leads to another file or to none, as after a mount, a rename or a removal.
+    public func isDetached(from path: String) -> Bool {
+        var opened = stat()
+        var named = stat()
+        guard stat(path, &named) == 0 else { return errno == ENOENT || errno == ENOTDIR }
+        return fstat(descriptor, &opened) == 0 && (opened.st_dev, opened.st_ino) != (named.st_dev, named.st_ino)
+    }
+
     /// The status of the open file itself, so that nobody can swap it in between.
     public func status(fullPath: String) throws(DiskFailure) -> stat {
         var status = stat()

@@ -5,16 +5,29 @@ import Testing
     @Test func theReplicaTargetDoesNotGrow() throws {
         let files = try Repository.files(under: "Sources/Replica", extensions: ["swift"])
         let lineCount = files.reduce(0) { $0 + $1.text.count(where: \.isNewline) }
-        #expect((1...8_100).contains(lineCount), "move a concern out of Sources/Replica")
+        #expect((1...7_700).contains(lineCount), "move a concern out of Sources/Replica")
     }
 
-    @Test func theReplicaClassGetsNoMoreStoredProperties() throws {
-        let lines = SwiftCode(try RepositoryFile(path: "Sources/Replica/Replica.swift").text).lines
-        let stored = lines.filter { line in
-            let words = line.split(separator: " ").drop { $0 != "var" && $0 != "let" }
-            let isMember = line.prefix { $0 == " " }.count == 4
-            return isMember && !words.isEmpty && !line.prefix { $0 != "=" }.contains("{")
+    @Test func theReplicaClassGetsNoMoreMembers() throws {
+        var stored = 0
+        var others = 0
+        for file in try Repository.files(under: "Sources/Replica", extensions: ["swift"]) {
+            var isInReplica = false
+            for line in SwiftCode(file.text).lines where !line.isEmpty {
+                let words = line.split { " :".contains($0) }
+                let indentation = line.prefix { $0 == " " }.count
+                if indentation == 0 { isInReplica = words.contains("Replica") }
+                guard isInReplica, indentation == 4, !Set(words).isDisjoint(with: ["var", "let", "func"]) else {
+                    continue
+                }
+                if words.contains("func") || line.prefix(while: { $0 != "=" }).contains("{") {
+                    others += 1
+                } else {
+                    stored += 1
+                }
+            }
         }
-        #expect((1...64).contains(stored.count), "keep new state in the type that owns its concern")
+        #expect((1...60).contains(stored), "keep new state in the type that owns its concern")
+        #expect((1...400).contains(others), "put methods and computed properties where their state is")
     }
 }

@@ -6,7 +6,7 @@ import Tiers
 
 @Suite struct SearchTests {
     private var log = Applied()
-    private var mode: SessionSearch.Mode = .substring
+    private var mode: SearchMode = .substring
 
     init() { log.apply(.upgrade(to: .format9)) }
 

@@ -77,7 +77,7 @@ extension QueryParameter {
         "text", #"{"type": "string", "minLength": 1, "maxLength": \#(SessionSearch.textBytes.upperBound)}"#,
         "The text to find in the values of entries, ignoring case.", isRequired: true)
     static let match = QueryParameter(
-        "match", choice(SessionSearch.Mode.allCases.map(\.rawValue), default: "substring"),
+        "match", choice(SearchMode.allCases.map(\.rawValue), default: "substring"),
         "`words` finds all words in any order in messages and titles, ignoring accents, images and system prompts.")
     static let before = QueryParameter("before", "index", "The index of the first entry to keep.", isRequired: true)
     static let stageID = QueryParameter("id", "Name", "The id of the stage.", isRequired: true)

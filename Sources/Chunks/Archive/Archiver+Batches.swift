@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 import ReplicaTypes
 import StateMachine
@@ -114,7 +115,8 @@ extension Archiver {
         if isLasting, lacksMajority, batch.work == .archiving { noteWaste(now: now) }
         batch.next = now.advanced(
             byMilliseconds: isLasting && !lacksMajority ? timeout : settings.stallRetryMilliseconds)
-        let failure: String = "no majority has stored the packs (\(reasons.joined(separator: "; ")))"
+        let failure: String =
+            "no majority has stored the packs \(Printable.parenthesized(reasons.joined(separator: "; ")))"
         endBatch(failure: isFailure ? failure : nil, now: now)
     }
 

@@ -221,7 +221,7 @@ extension ChunkStore {
         guard full.isEmpty else {
             return .noSpace(
                 reason: """
-                    no majority has space for the contents (\(full.joined(separator: "; "))). Delete heaps or \
+                    no majority has space for the contents \(Printable.parenthesized(full.joined(separator: "; "))). Delete heaps or \
                     conversations, add disk space, or raise --max-contents-size; nothing was changed
                     """)
         }

@@ -1,5 +1,5 @@
 import Bytes
-public import Raft
+import Raft
 
 /// `--join`: the cluster that a node shall be taken into.
 public struct JoinSettings: Sendable {
@@ -13,42 +13,50 @@ public struct JoinSettings: Sendable {
     }
 }
 
+/// The answer to a request to join.
+public enum JoinAnswer: Sendable, Equatable {
+    case accepted
+    /// - Parameter isFinal: true if the answer stays the same until somebody does what the message says
+    case refused(message: String, isFinal: Bool)
+    case unreachable(reason: String)
+}
+
 /// The joining of an existing cluster by an empty node (`--join`): it asks again and again until it is a member. Before that it starts no
 /// election, since it knows no configuration in which it is a voter.
 ///
 /// It first says hello. A node of a cluster is then asked to let it in. Nodes that are only forming a cluster are helped if they list
 /// this node. A node whose id the cluster knows with another disk waits until that disk was replaced, whatever flags it was started with.
-public struct ClusterJoin {
+struct ClusterJoin {
     /// The pauses between two attempts grow from the first to the longest, in milliseconds.
     private static let firstWait: UInt64 = 100
     private static let longestWait: UInt64 = 5000
     /// The attempts, about a second, for which an invited node expects to be added without an operator.
-    public static let quietAttempts: UInt64 = 4
+    static let quietAttempts: UInt64 = 4
 
     private let settings: JoinSettings?
     /// True while `--auto-join` applies: until a cluster has known this disk, so that an operator's leave is final.
-    public var isVolunteer: Bool = false
+    var isVolunteer: Bool = false
     /// The address in `--join` and the listed peers: each is asked when the one before it was silent or unavailable.
     private var targets: [String]
     private var random: SeededRandom
-    public private(set) var failures: UInt64 = 0
-    public private(set) var isAsking = false
-    public private(set) var nextTry = Instant.zero
+    private(set) var failures: UInt64 = 0
+    private(set) var isAsking = false
+    private(set) var nextTry = Instant.zero
     /// The result of the last attempt, for people.
-    public private(set) var state: String
+    private(set) var state: String
     /// The address under which nodes that form a cluster list this node.
-    public var listedAddress: String?
+    var listedAddress: String?
     /// True once a node has told of a cluster: then this node forms none, whatever others say later.
-    public var hasMetCluster = false
+    var hasMetCluster = false
     /// The cluster of the last node that has responded as a member of one.
-    public var lastCluster: ClusterID?
+    var lastCluster: ClusterID?
     /// The cluster in which this node's id belongs to another disk.
-    public var knownAs: Formation.Cluster?
+    var knownAs: Formation.Cluster?
 
     /// - Parameters:
     ///   - settings: `--join`, if it was given
     ///   - peers: the other addresses to ask
-    public init(_ settings: JoinSettings?, peers: [String], seed: UInt64) {
+    init(_ settings: JoinSettings?, peers: [String], seed: UInt64) {
         self.settings = settings
         let target = settings.map { [$0.target] } ?? []
         targets = target + peers.filter { !target.contains($0) }
@@ -57,24 +65,24 @@ public struct ClusterJoin {
     }
 
     /// True if the node asks to be added. Otherwise it takes the place that is kept for its id, and no other.
-    public var isNewcomer: Bool { settings != nil || isVolunteer }
+    var isNewcomer: Bool { settings != nil || isVolunteer }
 
     /// A node that takes its old place again is the learner or voter that the place says.
-    public var asLearner: Bool { settings?.asLearner ?? !isVolunteer }
+    var asLearner: Bool { settings?.asLearner ?? !isVolunteer }
 
     /// The address to ask now.
-    public var target: String? { targets.first }
+    var target: String? { targets.first }
 
-    public mutating func ask() { isAsking = true }
+    mutating func ask() { isAsking = true }
 
     /// Asks this address first from now on.
-    public mutating func prefer(_ address: String) { targets = [address] + targets.filter { $0 != address } }
+    mutating func prefer(_ address: String) { targets = [address] + targets.filter { $0 != address } }
 
-    public mutating func askAnother() { if !targets.isEmpty { targets.append(targets.removeFirst()) } }
+    mutating func askAnother() { if !targets.isEmpty { targets.append(targets.removeFirst()) } }
 
     /// Removes the present target, which is this node itself, as in a list that serves all nodes.
     /// - Returns: false if there is no other address
-    public mutating func passOverItself() -> Bool {
+    mutating func passOverItself() -> Bool {
         guard targets.count > 1 else { return false }
         targets.removeFirst()
         isAsking = false
@@ -84,7 +92,7 @@ public struct ClusterJoin {
     /// Notes the result of an attempt.
     /// - Parameter isSlow: true if the result can change only after somebody does something: then the longest pause follows
     /// - Returns: true if the result differs from the last one
-    public mutating func answered(_ news: String, isSlow: Bool, now: Instant) -> Bool {
+    mutating func answered(_ news: String, isSlow: Bool, now: Instant) -> Bool {
         isAsking = false
         let wait =
             isSlow ? ClusterJoin.longestWait : min(ClusterJoin.longestWait, ClusterJoin.firstWait << min(failures, 6))

@@ -50,11 +50,13 @@ public struct Healer: Sendable {
 
     /// The pause after a change that failed.
     private static let retryMilliseconds: UInt64 = 5_000
+    /// The silence after which a joining member no longer holds back replacements.
+    private static let joinerMilliseconds: UInt64 = 10_000
 
     public var sightings: Sightings = Sightings()
     /// Removed disks that the log could not record yet, since its format is too old; with Unix times in milliseconds.
     public var unrecorded: [(identity: Identity, timestamp: UInt64)] = []
-    /// The time since which each read replica has shown this leader no sign of life. Looked up.
+    /// The time since which each learner has shown this leader no sign of life. Looked up.
     private var silentSince: [Member.Number: Instant] = [:]
     /// The member that the current change is about, and what to log when that is done.
     private var attempt: (member: Member.Number, success: String)?
@@ -75,15 +77,16 @@ public struct Healer: Sendable {
         if sightings[number, now: now] == nil { silentSince[number] = nil }
     }
 
-    /// Once a second.
+    /// With every round of pings.
     /// - Parameter mayChange: false while another change of the members is pending.
     public mutating func step(_ view: View, mayChange: Bool, now: Instant) -> [Output] {
         let members: [Member] = view.configuration.members
         sightings.keepMembers(of: view.configuration)
         for number in view.responding { sightings.noteAlive(number) }
         let dead: [Member] = members.filter {
-            view.settings.learnerExpiryMilliseconds != nil && $0.isLearner && !$0.isToBePromoted
-                && !view.responding.contains($0.number)
+            let delay =
+                $0.isToBePromoted ? view.settings.replacementMilliseconds : view.settings.learnerExpiryMilliseconds
+            return delay != nil && $0.isLearner && !view.responding.contains($0.number)
         }
         silentSince = Dictionary(uniqueKeysWithValues: dead.map { ($0.number, silentSince[$0.number] ?? now) })
         var outputs: [Output] = dead.map { .probe($0) } + reportNews(view, now: now)
@@ -150,9 +153,17 @@ public struct Healer: Sendable {
             sighting.kind == .emptyDisk
         else { return nil }
         // A member that was wiped again while it caught up goes first.
-        let joining: Member? = member.isToBePromoted ? nil : view.configuration.members.first(where: \.isToBePromoted)
+        let joining: Member? =
+            member.isToBePromoted ? nil : view.configuration.members.first { isJoining($0, now: now) }
         let obstacle: String? = joining.map { "\($0.name) must first catch up and vote, or be removed" }
         return plan(for: member, dueAt: sighting.since.advanced(byMilliseconds: delay), obstacle, view, now: now)
+    }
+
+    /// True for a member that is to vote, unless it is dead.
+    private func isJoining(_ member: Member, now: Instant) -> Bool {
+        let silence = now.milliseconds(since: silentSince[member.number] ?? now)
+        return member.isToBePromoted
+            && (silence < Self.joinerMilliseconds || sightings[member.number, now: now]?.kind == .emptyDisk)
     }
 
     private func expiry(of member: Member, _ view: View, now: Instant) -> Plan? {

@@ -1,6 +1,7 @@
+public import Diagnostics
 public import Raft
 
-/// The nodes that respond at members' addresses in place of the members' disks.
+/// The nodes that respond at members' addresses in place of the members' disks, or ask for their places from elsewhere.
 public struct Sightings: Sendable {
     public enum Kind: Sendable {
         /// It has the member's ID, and belongs to no cluster.
@@ -23,9 +24,12 @@ public struct Sightings: Sendable {
 
     /// The longest pause within a series. Members ping each other once a second.
     private static let gapMilliseconds: UInt64 = 5_000
+    /// The time for which an applicant is remembered. It asks every five seconds.
+    private static let applicantMilliseconds: UInt64 = 15_000
 
     /// Looked up.
     private var all: [Member.Number: Sighting] = [:]
+    private var applicants: [Member.Number: (address: String?, last: Instant)] = [:]
 
     public init() {}
 
@@ -46,6 +50,23 @@ public struct Sightings: Sendable {
             kind: kind, instance: header.sender.instance, cluster: header.clusterID, since: since ?? now, last: now)
     }
 
+    /// Takes the hello of a node that may be empty and have a member's ID.
+    public mutating func note(_ hello: Hello, _ header: PeerHeader, in configuration: Configuration, now: Instant) {
+        guard header.clusterID == .none, let member = configuration.member(named: header.sender.nodeID),
+            let disk = member.instance, disk != header.sender.instance, hello.address != member.address
+        else { return }
+        applicants[member.number] = (hello.isAddressExplicit ? hello.address : nil, now)
+    }
+
+    /// Describes the empty node that asks for the member's place from another address.
+    public func applicant(for member: Member, now: Instant) -> Trouble? {
+        guard let (address, last) = applicants[member.number], member.instance != nil,
+            now.milliseconds(since: last) < Self.applicantMilliseconds,
+            self[member.number, now: now]?.kind != .emptyDisk
+        else { return nil }
+        return .applicant(member.name, at: address)
+    }
+
     /// The member's own disk was heard, at any address.
     public mutating func noteAlive(_ number: Member.Number) { all[number] = nil }
 
@@ -59,5 +80,8 @@ public struct Sightings: Sendable {
         return clusters.allSatisfy { $0 == clusters[0] && $0 != .none && $0 != own }
     }
 
-    mutating func keepMembers(of configuration: Configuration) { all = all.filter { configuration[$0.key] != nil } }
+    mutating func keepMembers(of configuration: Configuration) {
+        all = all.filter { configuration[$0.key] != nil }
+        applicants = applicants.filter { configuration[$0.key] != nil }
+    }
 }

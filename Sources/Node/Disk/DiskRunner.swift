@@ -29,8 +29,8 @@ final class DiskRunner {
     var logReserve: () -> LogReserve = { LogReserve() }
     /// Called when the free space was measured.
     var onSpaceMeasured: (() -> Void)?
-    /// Called when the data directory has been removed: the log is written to a file without a name.
-    var onDirectoryGone: (() -> Void)?
+    private let root: OpenFile
+    private var isCheckingDirectory = false
 
     /// Measured every few seconds while the node writes or is asked for its health, and after each change of contents.
     private(set) var space: FreeSpace
@@ -43,6 +43,7 @@ final class DiskRunner {
         worker.startThreads()
         throttle = DiskThrottle(now: { loop.nowNanoseconds })
         image = directory.image
+        root = directory.root
         space = FreeSpace(of: directory.path) ?? FreeSpace()
         executors = try DiskFailure.atStart { () throws(DiskFailure) in
             var executors: [DiskWorker.JobClass: DiskExecutor] = [:]
@@ -119,15 +120,22 @@ final class DiskRunner {
     /// The duration of the last slow sync, while the disk is slow; else `nil`.
     var slowSyncMilliseconds: UInt64? { slowSyncs.slowness(now: loop.nowNanoseconds) }
 
+    /// Calls `onDetached` if the path no longer leads to the directory that the node writes to.
+    func checkDirectory(onDetached: @escaping () -> Void) {
+        guard !isCheckingDirectory else { return }
+        isCheckingDirectory = true
+        worker.submit(.side, { [root, image] in root.isDetached(from: image.directory) }) { [self] isDetached in
+            isCheckingDirectory = false
+            if isDetached { onDetached() }
+        }
+    }
+
     func measureSpace(isUrgent: Bool = false) {
         guard isUrgent || loop.nowNanoseconds >= nextMeasurement else { return }
         nextMeasurement = loop.nowNanoseconds + DiskRunner.measurementInterval
         let directory = image.directory
         worker.submit(.side, { FreeSpace(of: directory) }) { [self] measured in
-            guard let measured else {
-                onDirectoryGone?()
-                return
-            }
+            guard let measured else { return }
             space = measured
             onSpaceMeasured?()
         }

@@ -118,6 +118,15 @@ extension ReplicaDriver {
         stopAtOnce("\(failure). The node stops: \(cure), then start it again")
     }
 
+    /// Ends the process, which would write to one directory and read from another.
+    func stopWithoutDirectory() {
+        stopAtOnce(
+            """
+            \(disk.image.directory) was removed, moved or mounted over. The node stops: start it again once its volume \
+            is mounted. If its data is lost, run raftctl replace \(replica.identity.nodeID) first
+            """)
+    }
+
     /// Logs a slow sync, which delays all writes.
     func reportSlowSync(milliseconds: UInt64) {
         guard let skipped = slowSyncLines.admit(at: loop.nowNanoseconds) else { return }

@@ -49,6 +49,7 @@ final class ReplicaDriver: ReplicaAccess {
     var turns: TurnMonitor
     private var answerSlice: TimeSlice = TimeSlice()
     private var backupTimer: Timer?
+    private var directoryTimer: Timer?
     private var deadlineTimer: Timer?
     private var armedDeadline = Instant.never
     /// True once the node is shutting down.
@@ -93,11 +94,10 @@ final class ReplicaDriver: ReplicaAccess {
         disk.logReserve = {
             LogReserve(segmentSize: replica.settings.log.segmentSize, stateBytes: replica.stateMachine.approximateBytes)
         }
-        disk.onDirectoryGone = { [unowned self] in
-            stopAtOnce(
-                "\(disk.image.directory) was removed, with all of this node's data. The node stops: run raftctl replace \(replica.identity.nodeID), and start it again"
-            )
+        directoryTimer = Timer(on: loop) { [unowned self] in
+            self.disk.checkDirectory { [weak self] in self?.stopWithoutDirectory() }
         }
+        directoryTimer?.start(afterMilliseconds: 500, repeatingMilliseconds: 500)
     }
 
     var now: Instant { Instant(nanoseconds: loop.nowNanoseconds) }
@@ -272,6 +272,7 @@ final class ReplicaDriver: ReplicaAccess {
         loop.onTurnMeasured = nil
         onFlushed = nil
         backupTimer?.close()
+        directoryTimer?.close()
         deadlineTimer?.close()
         links.close()
     }

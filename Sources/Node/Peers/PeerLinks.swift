@@ -61,6 +61,7 @@ final class PeerLinks {
             let input = PeerLinks.input(from: result, of: client.serverNames, context)
             // Somebody else has the IP address that the name had, and would keep this connection alive for ever.
             if case .success = result, !input.isAnswer(of: recipient) { client.followName() }
+            if channel == .check { client.reconnect() }
             self?.onInput?(input)
         }
     }
@@ -228,7 +229,7 @@ final class PeerLinks {
     /// The time limit for a response, which progress restarts on all lanes but `join`.
     private func timeout(of lane: Lane) -> UInt64 {
         switch lane {
-        case .channel(let channel): replica.timeouts.milliseconds(for: channel)
+        case .channel(let channel): replica.settings.timeouts.milliseconds(for: channel)
         case .join: JoinCall.timeoutMilliseconds
         case .relay: settings.requestTimeoutMilliseconds
         case .report: max(300, settings.raft.electionTimeoutMinMilliseconds)

@@ -341,7 +341,10 @@ final class APIServer {
         case .peer(let path):
             let message = try path.message(in: request.http)
             try authenticator.check(message.header.sender, against: handle.client)
-            if handle.connectionTag == nil { handle.connectionTag = message.header.sender.instance }
+            // A check closes its connection, which must not look like the end of its sender's process.
+            if handle.connectionTag == nil, !message.isLinkCheck {
+                handle.connectionTag = message.header.sender.instance
+            }
             replica.submit(message, for: handle)
         }
     }

@@ -43,8 +43,8 @@ public enum Event: Sendable {
     /// at once if the target is unreachable, has no space or is corrupt, otherwise after the longest election timeout. Nothing may be
     /// proposed while `raft.isHandingOver`, which begins when the target has answered.
     case transfer(to: Member.Number)
-    /// Lets another node lead, if `raft.canResign`: one that holds the whole log, or one that the others can elect.
-    case resign
+    /// Steps down in favor of one of `raft.successors`, and starts no election for several election timeouts.
+    case resign(to: Member.Number)
     /// The leader's port refused a connection, so its process has probably ended. This node starts an election within milliseconds
     /// instead of an election timeout, and grants votes to others. If the leader lives after all, its next message cancels that.
     case leaderRefused(leader: InstanceID, term: Term)
@@ -76,6 +76,6 @@ public enum StorageState: Sendable, Equatable {
     case healthy
     /// No space for entries: the node votes, but neither appends nor starts elections.
     case full
-    /// A write does not return: the node starts no election, and a leader steps down.
+    /// A write does not return: the node starts no election, and a leader steps down if the others commit without it.
     case hung
 }

@@ -13,7 +13,7 @@ extension Raft {
     mutating func electionTimedOut(now: Instant) {
         leader = nil
         resetElectionDeadline(now: now)
-        guard isPromotable else { return }
+        guard isPromotable, now >= abstentionEnd else { return }
         // The only voter waits for its disk: another election would make it wait longer.
         if isOnlyVoter {
             if role != .candidate { startElection(now: now) }
@@ -209,14 +209,9 @@ extension Raft {
         scheduleFastElection(1...2, now: now)
     }
 
-    mutating func noteStorage(_ state: StorageState, now: Instant) {
+    mutating func noteStorage(_ state: StorageState) {
         storage = state
-        guard state != .healthy, !isOnlyVoter else { return }
-        switch role {
-        case .leader: if state == .hung { stepDown(now: now) }
-        case .candidate, .preCandidate: role = .follower
-        case .follower: break
-        }
+        if state != .healthy, !isOnlyVoter, role == .candidate || role == .preCandidate { role = .follower }
     }
 
     var isCorrupt: Bool { corrupt.contains(identity.instance) }

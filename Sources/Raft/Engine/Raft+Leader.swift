@@ -28,6 +28,7 @@ extension Raft {
         uncommittedBytes = 0
         transfer = nil
         quorumProof = nil
+        outpacedSince = nil
     }
 
     mutating func propose(_ payloads: [[UInt8]]) {
@@ -205,6 +206,7 @@ extension Raft {
         guard hearsQuorum(within: silenceMilliseconds, now: now) else {
             return becomeFollower(term: currentTerm, leader: nil, now: now)
         }
+        if hangsAlone(now: now) { return stepDown(for: bestTransferee(now: now), now: now) }
         endRemovalNotices(now: now)
         // Entries are never resent behind themselves: on a slow link that would only add to the queue.
         for place in progress.indices where progress[place].isStalled(now: now, afterMilliseconds: silenceMilliseconds)

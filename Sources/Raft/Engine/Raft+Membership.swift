@@ -123,12 +123,12 @@ extension Raft {
     /// starts an election at once.
     mutating func stepDownIfRemoved(now: Instant) {
         guard isLeader, !isVoter, hasCommittedInTerm, configurationIndex <= commitIndex else { return }
-        stepDown(now: now)
+        stepDown(for: bestTransferee(now: now), now: now)
     }
 
-    /// Steps down, and asks the voter that is most likely to win to start an election at once.
-    mutating func stepDown(now: Instant) {
-        if let transferee = bestTransferee(now: now), let member = configuration[transferee] {
+    /// Steps down, and asks this voter to start an election at once.
+    mutating func stepDown(for transferee: Member.Number?, now: Instant) {
+        if let transferee, let member = configuration[transferee] {
             send(.timeoutNow, to: member)
         }
         becomeFollower(term: currentTerm, leader: nil, now: now)

@@ -48,23 +48,27 @@ extension Raft {
         broadcastHeartbeat(now: now)
     }
 
-    /// The successor of a leader that cannot replicate its entries, and whether it holds all of them. One that does not can only be elected by a majority
-    /// without this node, whose log is longer.
-    private func successor(now: Instant) -> (number: Member.Number, holdsLog: Bool)? {
-        guard isLeader, transfer == nil, let best = bestTransferee(now: now) else { return nil }
-        if progress.contains(where: { $0.number == best && $0.matchIndex == log.lastIndex }) { return (best, true) }
-        let others = progress.count {
-            !$0.isLearner && $0.isHeard(withinMilliseconds: contactMilliseconds, now: now)
-        }
-        return others >= configuration.quorum ? (best, false) : nil
+    /// The voters that can be elected although this leader replicates nothing more, those with the most entries first.
+    /// One that lacks entries needs a majority without this node, whose log is longer.
+    public func successors(now: Instant) -> [Progress] {
+        guard transfer == nil else { return [] }
+        let others = progress.count { !$0.isLearner && $0.isHeard(withinMilliseconds: contactMilliseconds, now: now) }
+        return transferees(now: now).filter { others >= configuration.quorum || $0.matchIndex == log.lastIndex }
+            .sorted { $0.matchIndex > $1.matchIndex }
     }
 
-    /// True if another node may lead although this one does not get its entries confirmed.
-    public func canResign(now: Instant) -> Bool { successor(now: now) != nil }
+    mutating func resign(to target: Member.Number, now: Instant) {
+        guard successors(now: now).contains(where: { $0.number == target }) else { return }
+        // Limited, since this node may turn out to be the only one that can win.
+        abstentionEnd = now.advanced(byMilliseconds: 6 * silenceMilliseconds)
+        stepDown(for: target, now: now)
+    }
 
-    mutating func resign(now: Instant) {
-        guard let (number, holdsLog) = successor(now: now) else { return }
-        if holdsLog { transfer(to: number, now: now) } else { stepDown(now: now) }
+    /// True if this leader's disk hangs, and those of a majority have been working for an election timeout.
+    mutating func hangsAlone(now: Instant) -> Bool {
+        let isCommitting = commitIndex == log.lastIndex || now.milliseconds(since: lastCommit) < silenceMilliseconds
+        outpacedSince = isCommitting && commitIndex > persistedIndex ? outpacedSince ?? now : nil
+        return storage == .hung && now.milliseconds(since: outpacedSince ?? now) >= silenceMilliseconds
     }
 
     /// Sends TimeoutNow once the target's log is this leader's.

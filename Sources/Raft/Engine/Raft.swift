@@ -68,6 +68,8 @@ public struct Raft: Sendable {
     /// The number of elections that this node may still start without waiting for an election timeout, after its leader's port has
     /// refused a connection.
     var fastElectionAttempts = 0
+    /// The time until which this node leaves elections to the others, after it has resigned.
+    var abstentionEnd = Instant.zero
 
     // Candidate state: the instances that have answered, each once.
     var votesGranted: [InstanceID] = []
@@ -79,6 +81,8 @@ public struct Raft: Sendable {
     var termStartIndex: LogIndex = 0
     /// The time at which this leader last advanced the commit index.
     var lastCommit: Instant = .zero
+    /// The time since which the others have been committing entries that this leader's disk lacks.
+    var outpacedSince: Instant?
     var readRounds = ReadRounds()
     var transfer: Transfer?
     var quorumProof: QuorumProof?
@@ -165,11 +169,11 @@ public struct Raft: Sendable {
         case .dismissed(let number): dismissedNumber = number
         case .reconfigure(let configuration): reconfigure(configuration, now: now)
         case .transfer(let member): transfer(to: member, now: now)
-        case .resign: resign(now: now)
+        case .resign(let member): resign(to: member, now: now)
         case .leaderRefused(let leader, let term): leaderRefused(leader, term: term, now: now)
         // discarded: the replica has looked at the term before
         case .leaderHeard(let header): _ = follow(header, now: now)
-        case .storage(let state): noteStorage(state, now: now)
+        case .storage(let state): noteStorage(state)
         case .corrupt(let instances): noteCorruptMembers(instances)
         case .lagging(let members): lagging = members
         case .unpromotable(let members): unpromotable = members

@@ -1,6 +1,6 @@
 /// The message that members exchange once a second. It measures the round trip, and keeps the connection for votes open.
 public struct Ping: Sendable, Equatable {
-    /// The reason for the leadership transfer to the recipient that the sender is about to begin.
+    /// The reason for the leadership transfer that the sender is about to begin.
     public enum Handover: UInt8, Sendable {
         case none = 0
         case byOperator = 1
@@ -10,11 +10,33 @@ public struct Ping: Sendable, Equatable {
     public let transfer: Handover
     /// The sender's number in its committed configuration, or 0. The recipient can tell from it that the sender was removed.
     public let member: Member.Number
+    /// Empty, except in a link check, which came with release 0.8.
+    public let padding: [UInt8]
 
-    public init(transfer: Handover = .none, member: Member.Number = 0) {
+    public init(transfer: Handover = .none, member: Member.Number = 0, padding: [UInt8] = []) {
         self.transfer = transfer
         self.member = member
+        self.padding = padding
     }
+}
+
+extension PeerRequest {
+    public var isLinkCheck: Bool { if case .ping(let ping) = body { !ping.padding.isEmpty } else { false } }
+}
+
+/// A member's account of its links: docs/decisions/0058-partial-failures.md.
+public struct LinkReport: Sendable, Equatable {
+    /// True if it has seen a failure lately, so that all members should check their links.
+    public var requestsChecks = false
+    /// False if its last ping or check of the node that asks has failed.
+    public var reachesRequester = true
+    public var hasWorkingDisk = true
+    /// The other voters with a link that fails in either direction.
+    public var unreachedVoters: UInt32 = 0
+    /// The other voters that lack a working disk, or a link that has just passed a check.
+    public var unverifiedVoters: UInt32 = .max
+
+    public init() {}
 }
 
 /// The response to a ``Ping``.
@@ -29,6 +51,8 @@ public struct MemberCondition: Sendable, Equatable {
     public var priority: UInt32 = 0
     /// Its round trip to the nearest majority of the voters; `nil` unless it reaches one.
     public var quorumRoundTripMicroseconds: UInt32?
+    /// The default while nothing is wrong, and from or to a release before 0.8.
+    public var links = LinkReport()
 
     public init() {}
 }

@@ -16,12 +16,15 @@ extension Replica {
     func driveSearch(now: Instant) {
         // Also a node that does not know yet whether the entry with the members is committed.
         guard raft.log.lastIndex > 0 else { return }
-        if raft.leader != nil { (leaderSeen, takeover.hasHadLeader) = (now, true) }
+        if raft.leader != nil {
+            leaderSeen = now
+            discovery.noteLeader()
+        }
         if now >= reported.copiesEnd { reported.copies = nil }
         recordMoves(now: now)
         guard isSomebodyMissing(now: now) || addressBook.hasNews else { return addressBook.rest() }
         for address in addressBook.beginRound(raft.configuration, now: now) {
-            send(hello(to: address), .search(address: address))
+            send(discovery.hello(to: address), .search(address: address))
         }
     }
 

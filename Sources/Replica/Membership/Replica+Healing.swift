@@ -14,9 +14,9 @@ extension Replica {
             completeVoters: redundancy.completeVoters)
     }
 
-    /// Once a second.
+    /// With every round of pings.
     func driveHealing(now: Instant, wallClock: UInt64) {
-        guard suspension == nil, let view = healingView(now: now) else {
+        guard discovery.suspension == nil, let view = healingView(now: now) else {
             return membership.healer.pause(in: raft.configuration)
         }
         let unrecorded = membership.healer.unrecorded
@@ -57,15 +57,6 @@ extension Replica {
     /// Notes the node that has responded at a member's address.
     func noteResponder(_ response: PeerResponse, at member: Member, now: Instant) {
         membership.healer.sightings.note(response, at: member, of: raft.clusterID, now: now)
-    }
-
-    /// True if this node is empty and bound for one cluster, and another looks for a member's disk at its address.
-    /// That one must not take it for the member's new disk.
-    func isMistakenForMember(by header: PeerHeader) -> Bool {
-        guard !raft.isFormed, let goal = clusterJoin?.lastCluster ?? formation?.formation.cluster?.id else {
-            return false
-        }
-        return ![.none, goal].contains(header.clusterID) && ![.none, identity.instance].contains(header.recipient)
     }
 
     /// True if the empty disk that led to an automatic replacement has responded to its dial. Silence proves nothing.

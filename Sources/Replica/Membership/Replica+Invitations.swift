@@ -38,12 +38,12 @@ extension Replica {
         let number = membership.takeDial()
         membership.current?.step = .dialling(number)
         if membership.current?.invitation == nil { membership.current?.invitation = InvitationProgress() }
-        takeover.openInvitations += 1
+        discovery.noteInvitationSent()
         sendInvitation(to: node, at: address, isMember: false, .invite(number))
     }
 
     func invitationAnswered(_ number: UInt64, _ response: PeerResponse, now: Instant) {
-        if response.body != .invite(.accepted) { takeover.openInvitations -= 1 }
+        if response.body != .invite(.accepted) { discovery.noteInvitationDeclined() }
         guard let change = membership.current, change.step == .dialling(number),
             case .join(let nodeID, let address, _) = change.request
         else { return }
@@ -52,7 +52,7 @@ extension Replica {
     }
 
     func invitationFailed(_ number: UInt64, _ failure: SendFailure, now: Instant) {
-        if case .notSent = failure { takeover.openInvitations -= 1 }
+        if case .notSent = failure { discovery.noteInvitationDeclined() }
         guard let change = membership.current, change.step == .dialling(number),
             case .join(let nodeID, let address, _) = change.request
         else { return }
@@ -77,7 +77,7 @@ extension Replica {
 
     /// Notifies a node that has a member's ID and address, but a cluster of its own.
     func remindIfMember(_ member: Member, _ node: PeerHeader, now: Instant) {
-        guard raft.isFormed, !admission.isRemoved, suspension == nil, node.clusterID != raft.clusterID,
+        guard raft.isFormed, !admission.isRemoved, discovery.suspension == nil, node.clusterID != raft.clusterID,
             member.nodeID == node.sender.nodeID
         else { return }
         let number: Member.Number = member.number
@@ -102,7 +102,7 @@ extension Replica {
         if raft.isLeader || unconfirmed.count < raft.configuration.quorum { return true }
         // A majority of the disks is lost, and nobody is left who could know better.
         if membership.healer.sightings.areInOneCluster(unconfirmed, otherThan: raft.clusterID, now: now) { return true }
-        guard takeover.hasHadLeader, let since = membership.healer.sightings[member.number, now: now]?.since else {
+        guard discovery.hasHadLeader, let since = membership.healer.sightings[member.number, now: now]?.since else {
             return false
         }
         return now.milliseconds(since: since) >= InvitationProgress.doubtMilliseconds

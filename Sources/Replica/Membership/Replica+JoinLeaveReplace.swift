@@ -18,7 +18,7 @@ extension Replica {
     func dial(_ address: String) {
         let number = membership.takeDial()
         membership.current?.step = .dialling(number)
-        send(hello(to: address), .dial(number))
+        send(discovery.hello(to: address), .dial(number))
     }
 
     func dialAnswered(_ number: UInt64, _ response: PeerResponse, now: Instant) {

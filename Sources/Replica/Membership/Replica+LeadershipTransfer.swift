@@ -16,6 +16,7 @@ struct LeadershipTransfer {
     static let stopMilliseconds: UInt64 = 1000
 
     var placement: Placement
+    var succession: Succession
     /// The end of that time; `nil` when nothing is left to transfer.
     var stopDeadline: Instant?
     /// The time of the last attempt for another reason: such attempts are a pause apart.
@@ -72,7 +73,7 @@ extension Replica {
         }
     }
 
-    /// Hands over to a voter that is better placed. Once a second.
+    /// Hands over to a voter that is better placed. With every round of pings.
     func drivePlacement(now: Instant) {
         guard raft.canReconfigure, membership.current == nil, runs(.withPings, identity.instance),
             let (number, reason) = leadershipTransfer.placement.takeMove(
@@ -82,7 +83,7 @@ extension Replica {
             let member = raft.configuration[number]
         else { return }
         report(.info, "transferring leadership to \(member.name), which \(reason.phrase)")
-        ping(member, announcing: .forPlacement, now: now)
+        for voter in raft.configuration.voters { ping(voter, announcing: .forPlacement, now: now) }
         raft.step(.transfer(to: number), now: now)
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 import Raft
 
 // Members that answer, fall silent, die, or lose entries that their disks had synced.
@@ -25,7 +26,7 @@ extension Replica {
         if !new.isEmpty {
             let trouble = Trouble.silent(new.map(\.name), outlook: redundancy(now: now)?.outlook)
             let causes = new.map { "\($0.name) \(cause(ofSilent: $0, now: now))" }
-            report(.warning, "\(trouble) (\(causes.joined(separator: ", ")))")
+            report(.warning, "\(trouble) \(Printable.parenthesized(causes.joined(separator: ", ")))")
         }
         for number in reported.silent where !silent.contains(where: { $0.number == number }) {
             // One that has left is not back.
@@ -44,7 +45,7 @@ extension Replica {
     /// Reports that nobody leads, once it lasts longer than an election.
     private func reportMissingLeader(now: Instant) {
         let isMissing =
-            raft.leader == nil && raft.isFormed && !raft.isRemoved && !isStopping && takeover.state != .suspended
+            raft.leader == nil && raft.isFormed && !raft.isRemoved && !isStopping && !discovery.isSuspended
         guard isMissing != reported.isLeaderMissing else { return }
         guard !isMissing || now.milliseconds(since: leaderSeen) >= 4 * settings.raft.electionTimeoutMaxMilliseconds
         else { return }
@@ -52,7 +53,9 @@ extension Replica {
         guard isMissing else { return }
         let silent = silentVoters(now: now)
         let trouble = Trouble.noLeader(heardBy: identity.nodeID, silent: silent.map(\.name))
-        report(.error, silent.isEmpty ? "\(trouble)" : "\(trouble) (\(states(of: silent, now: now)))")
+        report(
+            .error,
+            silent.isEmpty ? "\(trouble)" : "\(trouble) \(Printable.parenthesized(states(of: silent, now: now)))")
     }
 
     /// The members, each with its reachability: `n2 unreachable (…), n3 silent for 4000 ms`.
@@ -85,7 +88,12 @@ extension Replica {
             status.roundTripMicroseconds = link?.condition(now: now) == nil ? nil : link?.roundTripMicroseconds
             status.isSaturated = link?.isSaturated(now: now) ?? false
             status.isLeaderless = link?.condition(now: now)?.isLeaderless ?? false
-            status.diagnosis = view.flatMap { membership.healer.diagnosis(of: member, $0, now: now) }
+            status.linkFailure = link?.isDelayed(now: now) == false ? link?.health.lastingFailure(now: now) : nil
+            status.reachesThisNode = link?.condition(now: now)?.links.reachesRequester ?? true
+            status.isSteady = link?.health.isSteady(now: now) ?? false
+            status.diagnosis =
+                view.flatMap { membership.healer.diagnosis(of: member, $0, now: now) }
+                ?? membership.healer.sightings.applicant(for: member, now: now)
             return status
         }
     }
@@ -120,15 +128,9 @@ extension Replica {
 
     /// The reason why nothing can be confirmed at present, for a person: the term, and the peers that answer.
     func unavailability(now: Instant) -> String {
-        if let reason = suspension ?? removal { return reason }
-        if raft.configuration.isEmpty, case .refused(.stranger(_, let cluster))? = formation?.formation.state {
-            return joinInstructions(for: cluster)
-        }
+        if let reason = discovery.suspension ?? removal { return reason }
         if raft.isLeader, let corruptionReason { return corruptionReason }
-        if clusterJoin != nil || formation != nil && raft.configuration.isEmpty {
-            let states = [clusterJoin?.state, formation?.describe()].compactMap(\.self)
-            return "this node belongs to no cluster yet: \(states.joined(separator: "; "))"
-        }
+        if let progress = discovery.progress(hasMembers: !raft.configuration.isEmpty) { return progress }
         let others = raft.configuration.members.filter { $0.instance != identity.instance }
         let leader = raft.leader.map { "leader \($0) has not confirmed its leadership" } ?? "no leader"
         let peers = others.isEmpty ? "no other members" : states(of: others, now: now)

@@ -210,7 +210,7 @@ extension Replica {
 
     /// Hands the next configuration to the engine, which may demand a proof first.
     func reconfigure(to next: Configuration, now: Instant) {
-        if next.members.count > 1 { takeover.hasData = true }
+        if next.members.count > 1 { discovery.noteData() }
         raft.step(.reconfigure(next), now: now)
         membership.current?.step = raft.isProvingQuorum ? .proving : .committing(raft.log.lastPosition)
     }

@@ -58,7 +58,7 @@ extension Replica {
 
     private func schedulePurge(now: Instant, wallClock: UInt64) {
         // A snapshot would keep an empty node from accepting an invitation.
-        guard raft.isLeader, mayLog(format: .format8), takeover.hasData || raft.configuration.members.count > 1 else {
+        guard raft.isLeader, mayLog(format: .format8), discovery.hasData || raft.configuration.members.count > 1 else {
             purge.packs = (nil, .zero)
             purge.lastDiscard = 0
             return purge.mark = nil

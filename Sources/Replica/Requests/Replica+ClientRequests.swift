@@ -12,8 +12,11 @@ extension Replica {
         guard !refusesClients else {
             return answer(.failed(.unavailable(reason: "node \(identity.nodeID) is shutting down")), to: request.id)
         }
-        if let suspension { return answer(.failed(.unavailable(reason: suspension)), to: request.id) }
-        if request.isStaleRead, awaitsFirstEntry {
+        if let suspension = discovery.suspension {
+            return answer(.failed(.unavailable(reason: suspension)), to: request.id)
+        }
+        // Stale reads of a joining node would report every key as missing.
+        if stateMachine.lastApplied == 0, discovery.awaitsReplacement || request.isStaleRead && discovery.expectsData {
             return answer(.failed(.unavailable(reason: unavailability(now: now))), to: request.id)
         }
         // Also stale reads: no purge reaches this node any more.

@@ -162,7 +162,7 @@ extension Replica {
     /// True if the leader is to be asked although no client needs it.
     private func isQuestionDue(now: Instant) -> Bool {
         if raft.isLeader { return links.roundTrips.isDistant && freshness.isQuestionDue(now: now) }
-        return raft.leader != nil && (freshness.isQuestionDue(now: now) || confirmation.isTrialDue(now: now))
+        return raft.leader != nil && freshness.isQuestionDue(now: now)
     }
 
     var nextQuestion: Instant { reads.pacer.nextRequest(inFlight: reads.asked.count, unpaced: 1, links.roundTrips) }
@@ -172,7 +172,6 @@ extension Replica {
             let address = address(of: leader.instance)
         else { return }
         guard reads.pause.finish(for: leader.instance, now: now) else { return }
-        if reads.queue.isEmpty { confirmation.tried(now: now) }
         freshness.asked(isDistant: links.roundTrips.isDistant, now: now)
         reads.pacer.sent(now: now)
         let (ids, leases) = takeQuestion()

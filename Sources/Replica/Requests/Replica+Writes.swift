@@ -104,7 +104,7 @@ extension Replica {
             if let client { answer(.failed(.overloaded(reason: reason)), to: client) }
             return nil
         }
-        if client != nil, !takeover.hasData { takeover.hasData = !operation.isHousekeeping }
+        if client != nil, !discovery.hasData, !operation.isHousekeeping { discovery.noteData() }
         upgradeIfAlone(before: operation, now: now)
         // The call copies the state machine, and few keys need it.
         let key = key.map { $0.formerFingerprints.isEmpty ? $0 : stateMachine.asRecorded($0) }

@@ -111,7 +111,7 @@ extension Replica {
 
     /// Writes `raft_peers` and `FORMAT` anew when the log has changed what they say.
     func recordConfiguration() {
-        guard !takeover.isDiscarding else { return }
+        guard !discovery.isDiscarding else { return }
         // Most turns end here without a look at the members.
         let place = raft.configurationPosition
         if place != recordedPlace, raft.log.lastIndex > 0 {
@@ -119,7 +119,7 @@ extension Replica {
             recordMembers(raft.configuration)
         }
         guard raft.isFormed else { return }
-        if formation != nil { formation = nil }
+        discovery.noteFormed()
         let isNewCluster = recordedCluster != raft.clusterID
         // Asked in every turn: what the members run is looked up only as long as it matters.
         guard isNewCluster || recordedLogContents < formatLimit && recordedLogContents < logContents else { return }

@@ -132,8 +132,8 @@ extension Replica {
         switch storageState {
         case .healthy: report(.info, "the disk of this node accepts writes again")
         case .full:
-            report(.warning, "\(Trouble.diskFull(identity.nodeID)) (\(storage.reason))")
-        case .hung: report(.warning, "\(Trouble.diskHangs(identity.nodeID)) (\(storage.reason))")
+            report(.warning, "\(Trouble.diskFull(identity.nodeID)) \(Printable.parenthesized(storage.reason))")
+        case .hung: report(.warning, "\(Trouble.diskHangs(identity.nodeID)) \(Printable.parenthesized(storage.reason))")
         }
     }
 

@@ -64,14 +64,7 @@ public enum SendContext: Sendable, Equatable {
     case append(Member.Number)
     case forward(batch: UInt64)
     case readIndex(round: UInt64)
-    /// The question of a forming node to an address in `--peers`.
-    case hello(address: String)
-    /// The hello of a node that is to join, to the node that it will ask.
-    case knock
-    /// The hello of a member to a listed address, to learn of its cluster.
-    case greeting(address: String)
-    /// The hello to the member whose name this node bears.
-    case namesake(address: String)
+    case discovery(Discovery.Purpose)
     /// The hello to an address at which a missing member may be.
     case search(address: String)
     /// A chunk of the snapshot transfer with this number.
@@ -90,6 +83,7 @@ public enum SendContext: Sendable, Equatable {
     case leaseTime(ClientRequest.ID)
     /// A ping, and this node's member number in it.
     case ping(InstanceID, from: Member.Number, sentAt: Instant)
+    case linkCheck(InstanceID)
 }
 
 /// The reason why a request to another node has no answer.
@@ -104,14 +98,6 @@ public enum SendFailure: Sendable, Equatable {
         case .notSent(let reason), .lost(let reason): reason
         }
     }
-}
-
-/// The answer to a request to join.
-public enum JoinAnswer: Sendable, Equatable {
-    case accepted
-    /// - Parameter isFinal: true if the answer stays the same until somebody does what the message says
-    case refused(message: String, isFinal: Bool)
-    case unreachable(reason: String)
 }
 
 /// The leader whose port is probed, in its term.

@@ -79,6 +79,8 @@ public struct ReplicaSettings: Sendable {
     /// The cluster to join; `nil` if this node forms one with its peers.
     public var join: JoinSettings?
 
+    public var timeouts: PeerTimeouts { PeerTimeouts(raft, requestMilliseconds: requestTimeoutMilliseconds) }
+
     var chunks: ChunkSettings {
         ChunkSettings(
             contents: contents, archive: archive, heartbeatMilliseconds: raft.heartbeatIntervalMilliseconds,

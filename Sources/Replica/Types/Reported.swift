@@ -2,17 +2,12 @@ import Raft
 
 /// The last reports to the operator, so that only news is logged.
 struct Reported {
-    /// The time between two reports of messages from other clusters.
-    static let foreignIntervalMilliseconds: UInt64 = 60_000
     /// The time after which a copy of a data directory that was not heard again is forgotten.
     static let copiesMilliseconds: UInt64 = 30_000
 
     var role = Raft.Role.follower
     var term: Term = 0
     var leader: String?
-    var foreignCluster = ClusterID.none
-    var nextForeign = Instant.zero
-    var hasMetMajority = false
     var isWiped = false
     /// The last term whose leader has contradicted a committed entry.
     var contradictedTerm: Term?
@@ -27,6 +22,5 @@ struct Reported {
     var nextSilence = Instant.zero
     /// Two nodes on copies of one data directory, and the time until when that is taken for true: the copy says hello again and again.
     var copies: Trouble?
-    var otherClusters: Trouble?
     var copiesEnd = Instant.zero
 }

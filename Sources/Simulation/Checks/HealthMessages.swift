@@ -12,11 +12,15 @@ public struct HealthMessages {
 
     /// - Parameter earlier: the members that the node has already reported as unreachable.
     /// - Throws: if writes are said to continue while no majority is reachable, or if one message calls a member both
-    ///   unreachable and reachable.
+    ///   unreachable and reachable, or has nested parentheses.
     public func check(unreachable earlier: [String] = []) throws(Violation) {
         var unreachable: [String] = earlier
         var promise: String?
         for message in messages {
+            let parentheses = message.utf8.filter("()".utf8.contains)
+            if zip(parentheses, parentheses.dropFirst()).contains(where: ==) {
+                throw Violation("a message has nested parentheses: \(message)")
+            }
             let words: [String] = message.utf8.split { " ,.:;()".utf8.contains($0) }.map {
                 String(decoding: $0, as: UTF8.self)
             }

@@ -1,6 +1,6 @@
 import Bytes
-import Raft
-import Replica
+public import Raft
+public import Replica
 
 /// The quality of a link, in each direction.
 public struct LinkSettings: Sendable {
@@ -27,6 +27,17 @@ public final class SimulatedLinks {
         case event(Simulation.Event, at: Instant)
         /// A large transfer is advancing. `channel` is `nil` at the node that has accepted the connection.
         case progress(at: Int, peer: Int, Channel?, isSending: Bool)
+    }
+
+    /// A message as a firewall sees it.
+    public struct Traffic {
+        /// The nodes that have opened and accepted the connection.
+        public let client: Int
+        public let server: Int
+        public let channel: Channel
+        public let connectedAt: Instant
+        public let byteCount: Int
+        public let isResponse: Bool
     }
 
     /// One direction of a connection.
@@ -73,6 +84,8 @@ public final class SimulatedLinks {
     /// A byte of a large message stands for so many, so that a run needs little memory and time.
     public let scale: Int
     public var hasTLS: Bool = false
+    /// Selects the messages whose packets vanish. Each blocks its direction of the connection.
+    public var drops: ((Traffic) -> Bool)?
     /// The connections that a timeout has closed.
     public private(set) var timeouts: [String] = []
     private let nodes: Int
@@ -111,6 +124,9 @@ public final class SimulatedLinks {
         _ request: PeerRequest, as exchange: SimulatedNetwork.Exchange, id: UInt64, now: Instant,
         using random: inout SeededRandom
     ) {
+        connections.removeAll { $0.channel == .check && $0.exchanges.isEmpty }
+        // A check has its real size.
+        let size = PeerCodec.encode(request).count / (request.isLinkCheck ? scale : 1)
         let known: Connection? = connections.first {
             $0.sender == exchange.sender && $0.recipient == exchange.recipient && $0.channel == exchange.channel
         }
@@ -119,7 +135,7 @@ public final class SimulatedLinks {
         if known == nil { connections.append(connection) }
         connection.exchanges.append((id, now, nil, false))
         enqueue(
-            (.request(request, exchange: id, recipient: exchange.recipient), id, PeerCodec.encode(request).count),
+            (.request(request, exchange: id, recipient: exchange.recipient), id, size),
             on: connection.requests, link: exchange.sender * nodes + exchange.recipient, now: now, using: &random)
     }
 
@@ -163,7 +179,9 @@ public final class SimulatedLinks {
         var outputs: [Output] = []
         connections.removeAll { connection in
             guard let reason = failure(of: connection, network, now: now, timeout: timeout) else { return false }
-            outputs += connection.exchanges.map { .event(.failure(.lost(reason: reason), exchange: $0.id), at: now) }
+            let isUnconnected = connection.lastProgress == .zero && isDropped(0, on: connection)
+            let failure: SendFailure = isUnconnected ? .notSent(reason: "connect timed out") : .lost(reason: reason)
+            outputs += connection.exchanges.map { .event(.failure(failure, exchange: $0.id), at: now) }
             return true
         }
         let active: [Connection] = connections.filter {
@@ -196,6 +214,18 @@ public final class SimulatedLinks {
         return "no response in time"
     }
 
+    private func canSend(_ stream: Stream, of connection: Connection) -> Bool {
+        stream.messages.first.map { !isDropped($0.size, on: connection, isResponse: stream === connection.responses) }
+            ?? false
+    }
+
+    private func isDropped(_ byteCount: Int, on connection: Connection, isResponse: Bool = false) -> Bool {
+        drops?(
+            Traffic(
+                client: connection.sender, server: connection.recipient, channel: connection.channel,
+                connectedAt: connection.connectedAt, byteCount: byteCount, isResponse: isResponse)) ?? false
+    }
+
     private func transmit(_ active: [Connection], over link: Int, now: Instant, into outputs: inout [Output]) {
         var busy: [(Connection, Stream)] = []
         for connection in active {
@@ -207,7 +237,7 @@ public final class SimulatedLinks {
                 busy.append((connection, connection.responses))
             }
         }
-        busy.removeAll { $1.messages.isEmpty || now < $1.stalledUntil }
+        busy.removeAll { !canSend($1, of: $0) || now < $1.stalledUntil }
         let rate: Int = settings[link].megabitsPerSecond
         var budget: Int = rate == 0 ? .max : rate * 125
         let delay: UInt64 = settings[link].roundTripMilliseconds * 500 + queueMilliseconds[link] * 1000
@@ -228,7 +258,7 @@ public final class SimulatedLinks {
                 stream.sentBytes = 0
                 outputs.append(.event(message.event, at: now.advanced(byMicroseconds: delay)))
             }
-            busy.removeAll { $1.messages.isEmpty }
+            busy.removeAll { !canSend($1, of: $0) }
         }
         let queue: UInt64 = queueMilliseconds[link]
         queueMilliseconds[link] =

@@ -12,6 +12,8 @@ public final class SimulatedNode {
     public var aliases: [String] = []
     /// The release of its program.
     public var version = Version.current
+    /// `--leader-priority`
+    public var leaderPriority: UInt32 = 0
     /// `--max-format`
     public var maxFormat: FormatFile.LogContents = .newest
     /// True if `--advertise-addr` gives the address.
@@ -29,6 +31,8 @@ public final class SimulatedNode {
     public internal(set) var stopMessage: String?
     /// Replaces the settings' disk time, in microseconds.
     public var diskMicroseconds: ClosedRange<UInt64>?
+    /// The time before which the disk completes nothing that it starts.
+    public var diskHangsUntil = Instant.zero
     /// True while nothing on the disk may grow.
     public var hasNoSpace = false
     /// True if the power goes as soon as the node has sent what its next turn led to.

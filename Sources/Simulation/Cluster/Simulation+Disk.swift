@@ -8,7 +8,7 @@ import StateMachine
 extension Simulation {
     func diskTime(_ node: SimulatedNode) -> Instant {
         let range = node.diskMicroseconds ?? settings.diskMicroseconds
-        return now.advanced(byMicroseconds: UInt64.random(in: range, using: &random))
+        return max(now, node.diskHangsUntil).advanced(byMicroseconds: UInt64.random(in: range, using: &random))
     }
 
     // MARK: Jobs

@@ -15,7 +15,7 @@ extension Simulation {
     private func step(_ links: SimulatedLinks) {
         let outputs: [SimulatedLinks.Output] = links.step(network, now: now) { [nodes, now] place, peer, channel in
             guard let replica = nodes[place].replica else { return 0 }
-            return replica.timeouts.milliseconds(for: channel)
+            return replica.settings.timeouts.milliseconds(for: channel)
                 + replica.timeoutExtension(for: channel, to: nodes[peer].address, now: nodes[place].clock.local(now))
         }
         for output in outputs {

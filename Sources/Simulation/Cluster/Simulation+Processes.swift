@@ -72,6 +72,7 @@ extension Simulation {
         var settings = settings.replica
         settings.join = node.joinSettings
         settings.maxFormat = node.maxFormat
+        settings.placement.priority = node.leaderPriority
         settings.maxHistorySize = settings.maxHistorySize.map { $0 * UInt64(node.place + 1) }
         let replica = Replica(
             start, settings: settings, boot: node.boot, seed: random.next(), now: node.clock.local(now))

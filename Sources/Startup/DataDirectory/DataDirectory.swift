@@ -5,6 +5,8 @@ public import Storage
 public final class DataDirectory {
     /// `{session-db-path}/cluster-{node-id}` or `{session-db-path}/sessions`.
     public let path: String
+    /// The directory that the path led to at the start.
+    public let root: OpenFile
     /// The contents of `FORMAT` at the start.
     public let format: FormatFile
     /// See ``OpenDirectory``.
@@ -37,6 +39,7 @@ public final class DataDirectory {
             try PendingRestore.check(beside: path, options)
         }
         let folder = try DataFolder(making: path)
+        root = folder.root
         let isMember = options.cluster != nil
         // Another process may briefly test a member's lock; the last standalone node may still be stopping.
         let usualWait: UInt64 = isMember ? 100 : 5000

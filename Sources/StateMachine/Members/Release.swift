@@ -56,6 +56,9 @@ public struct Release: Sendable, Comparable, CustomStringConvertible {
     /// The first whose nodes know pings, announce commits at once, and queue the pieces of a snapshot.
     public static let withPings: Release = Release(0, 7)
 
+    /// The first whose nodes know link checks, and report their links in the response to a ping.
+    public static let withLinkChecks = Release(0, 8)
+
     public var description: String { "\(major).\(minor).\(patch)" }
 
     /// The text of a node whose directory an earlier program could still use: without the patch number. All releases read it as the same one.

@@ -7,13 +7,13 @@ struct TextFolder {
         return Dictionary(words.map { ($0[$0.startIndex], Array($0.dropFirst())) }) { $1 }
     }()
 
-    let mode: SessionSearch.Mode
+    let mode: SearchMode
     /// The result of the last call of ``fold(_:upTo:)``.
     private(set) var folded: [UInt8] = []
     /// Recent scalars beyond ASCII, indexed by their low bits.
     private var cache: [(value: UInt32, folded: [Unicode.Scalar])] = Array(repeating: (0, []), count: 4096)
 
-    init(_ mode: SessionSearch.Mode) { self.mode = mode }
+    init(_ mode: SearchMode) { self.mode = mode }
 
     /// Folds valid UTF-8 until the result has `limit` bytes, and returns the number of bytes that it has read.
     @discardableResult

@@ -11,7 +11,7 @@ struct TextMatcher {
     private var folder: TextFolder
     private let terms: [BytePattern]
 
-    init(_ text: [UInt8], _ mode: SessionSearch.Mode) {
+    init(_ text: [UInt8], _ mode: SearchMode) {
         folder = TextFolder(mode)
         folder.fold(text[...])
         terms = (mode == .words ? Self.words(of: folder.folded) : [folder.folded]).prefix(64).map(BytePattern.init)

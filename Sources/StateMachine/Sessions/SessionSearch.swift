@@ -5,13 +5,6 @@ public struct SessionSearch: Sendable, Equatable {
     /// The sizes that the text may have, in bytes.
     public static let textBytes: ClosedRange<Int> = 1...1024
 
-    public enum Mode: String, CaseIterable, Sendable {
-        /// The whole text in any value, ignoring case.
-        case substring
-        /// All words in the visible text and the title, also ignoring accents and Unicode forms.
-        case words
-    }
-
     /// The place at which a search continues.
     public struct Cursor: Sendable, Equatable {
         let log: SessionCursor
@@ -35,14 +28,14 @@ public struct SessionSearch: Sendable, Equatable {
 
     public var prefix: [UInt8]
     let text: [UInt8]
-    let mode: Mode
+    let mode: SearchMode
     var start: Cursor?
     var limit: Int
     /// True if the caller scans the entries itself.
     var defersScan: Bool = false
 
     /// - Precondition: `text` is valid UTF-8, and `limit` at least 1.
-    public init(for text: [UInt8], mode: Mode, prefix: [UInt8], after start: Cursor?, limit: Int) {
+    public init(for text: [UInt8], mode: SearchMode, prefix: [UInt8], after start: Cursor?, limit: Int) {
         self.text = text
         self.mode = mode
         self.prefix = prefix

@@ -40,7 +40,7 @@ public final class HTTPClient {
     private var failure: HTTPClientError?
     /// The TLS of the next connection; nil for plain HTTP. After a change the present one closes as soon as it has answered all it was asked.
     public var tls: ClientTLS? {
-        didSet { outdate() }
+        didSet { reconnect() }
     }
     private var isOutdated = false
     /// True if the next connection is made without TLS; see ``ClientTLS/mayFallBack``.
@@ -119,9 +119,10 @@ public final class HTTPClient {
     }
 
     /// Connects anew if the host's name leads elsewhere by now. Requests that were sent are answered first.
-    public func followName() { dialler.ifNameHasMoved { [weak self] in self?.outdate() } }
+    public func followName() { dialler.ifNameHasMoved { [weak self] in self?.reconnect() } }
 
-    private func outdate() {
+    /// Uses a new connection for the next request. Requests that were sent are answered first.
+    public func reconnect() {
         isOutdated = isConnected
         closeIfOutdated()
     }

@@ -62,6 +62,7 @@ enum Samples {
         request(header, .ping(Ping(transfer: .byOperator, member: 3))),
         request(header, .suspend(.claim(members: peers, isCertain: true))),
         request(header, .suspend(.companion)),
+        request(header, .ping(Ping(padding: [0, 0]))),
     ]
 
     static let responses: [PeerResponse] = [
@@ -113,6 +114,7 @@ enum Samples {
             header,
             .ping(condition { ($0.isCongested, $0.priority, $0.quorumRoundTripMicroseconds) = (true, 5, 100_000) })),
         response(header, .ping(condition { ($0.canLead, $0.isLeaderless) = (false, true) })),
+        response(header, .ping(condition { ($0.links.reachesRequester, $0.links.unreachedVoters) = (false, 1) })),
     ]
 
     private static func condition(_ change: (inout MemberCondition) -> Void) -> MemberCondition {

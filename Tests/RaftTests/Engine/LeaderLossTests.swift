@@ -138,14 +138,31 @@ import Testing
         #expect(peer.raft.isLeader)
     }
 
-    @Test func aLeaderWhoseDiskHangsHandsOver() {
+    @Test(arguments: [StorageState.full, .hung], [false, true])
+    func aLeaderHandsOverIfOnlyItsDiskHangs(state: StorageState, doOthersWrite: Bool) {
         var peer = Peer()
         peer.becomeLeader()
-        peer.step(.storage(.full))
-        #expect(peer.raft.isLeader)
-        let ready = peer.step(.storage(.hung))
-        #expect(!peer.raft.isLeader)
-        #expect(ready.requests.count { $0.request.body == .timeoutNow } == 1)
+        peer.isDiskFast = false
+        peer.step(.propose([[1]]))
+        peer.step(.storage(state))
+        let written = peer.raft.log.lastIndex - (doOthersWrite ? 0 : 1)
+        var handovers = 0
+        for _ in 0..<10 where peer.raft.isLeader {
+            for member: Member.Number in [2, 3] { peer.acknowledge(written, by: member) }
+            peer.wait(100)
+            handovers += peer.step(.tick).requests.count { $0.request.body == .timeoutNow }
+        }
+        #expect(handovers == (state == .hung && doOthersWrite ? 1 : 0))
+        #expect(peer.raft.isLeader == (handovers == 0))
+    }
+
+    @Test func aLeaderThatHasResignedCampaignsOnlyIfNobodyTakesOver() {
+        var peer = Peer()
+        peer.becomeLeader()
+        #expect(peer.step(.resign(to: 3)).requests.map(\.request.body) == [.timeoutNow])
+        for _ in 0..<4 { #expect(peer.timeOut().requests.isEmpty) }
+        peer.wait(3_000)
+        #expect(peer.timeOut().requests.count == 2)
     }
 
     @Test func aFullFollowerAppendsNothingAndSaysSo() {

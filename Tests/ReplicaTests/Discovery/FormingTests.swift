@@ -104,7 +104,7 @@ import Tiers
             simulation.run(withinMilliseconds: 5000) {
                 late = simulation.nodes.first {
                     guard let replica = $0.replica else { return false }
-                    return replica.raft.log.lastIndex > 0 && replica.formation != nil && !replica.raft.isLeader
+                    return replica.raft.log.lastIndex > 0 && replica.discovery.isForming && !replica.raft.isLeader
                 }
                 return late != nil
             })
@@ -116,7 +116,7 @@ import Tiers
         let header = PeerHeader(
             clusterID: replica.raft.clusterID, sender: other.identity, recipient: replica.identity.instance, term: 1)
         replica.receive(
-            .peerResponse(PeerResponse(header: header, body: .hello(answer)), .hello(address: "n9:7000")),
+            .peerResponse(PeerResponse(header: header, body: .hello(answer)), .discovery(.hello(address: "n9:7000"))),
             now: simulation.now)
         simulation.run(forMilliseconds: 100)
         #expect(node.stopMessage == nil)

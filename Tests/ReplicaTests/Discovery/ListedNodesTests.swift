@@ -37,7 +37,7 @@ import Testing
             clusterID: random.nextID(), sender: Identity(nodeID: "n\(address.prefix(1))", instance: random.nextID()),
             recipient: replica.identity.instance, term: 1)
         let answer = PeerResponse(header: header, body: .refused(.otherCluster))
-        replica.receive(.peerResponse(answer, .greeting(address: address)), now: simulation.now)
+        replica.receive(.peerResponse(answer, .discovery(.greeting(address: address))), now: simulation.now)
     }
 
     /// As after a backup was restored on each machine: clients behind one balancer would write into several stores.
@@ -50,7 +50,8 @@ import Testing
             trouble.severity == .critical && trouble.message.contains("na at a:1") && trouble.cure.contains("--join"))
         // Once they have made room, it is well.
         for address in Self.strangers {
-            replica.receive(.sendFailed(.greeting(address: address), .notSent(reason: "refused")), now: simulation.now)
+            replica.receive(
+                .sendFailed(.discovery(.greeting(address: address)), .notSent(reason: "refused")), now: simulation.now)
         }
         #expect(replica.status(now: simulation.now).isReady)
     }

@@ -58,7 +58,7 @@ import Tiers
         let isFormed = simulation.run(withinMilliseconds: 10_000) {
             for replica in joining where !replica.raft.isFormed {
                 sawFounder = sawFounder || replica.raft.configuration.isMember(replica.identity.instance)
-                hasStopped = hasStopped || replica.clusterJoin == nil
+                hasStopped = hasStopped || !replica.discovery.isJoining
             }
             return simulation.hasConverged
         }

@@ -95,11 +95,45 @@ import Tiers
         let simulation = try Self.cluster(5)
         for place in 0...1 { simulation.emptyDisk(of: place) }
         try simulation.wait { simulation.committed.voters.count == 4 }
-        simulation.crash(0)
+        simulation.network.losesRequest = { request, _, recipient in
+            if case .appendEntries = request.body { recipient == 0 } else { false }
+        }
         simulation.run(forMilliseconds: 30_000)
         #expect(try simulation.problems(at: 2).contains("n2 has an empty disk, and cannot be replaced yet: n1 must"))
-        simulation.start(0)
+        simulation.network.losesRequest = nil
         try simulation.wait { simulation.isVoter(0) && simulation.isVoter(1) }
+    }
+
+    @Test(.slow) func aDeadJoinerDoesNotBlockHealing() throws {
+        let simulation = try Self.cluster(5)
+        for place in 0...1 { simulation.emptyDisk(of: place) }
+        try simulation.wait { simulation.committed.voters.count == 4 }
+        simulation.crash(0)
+        simulation.run(forMilliseconds: 20_000)
+        #expect(simulation.isVoter(1), "\(simulation.troubles)")
+        simulation.start(0)
+        try simulation.wait { simulation.isVoter(0) }
+    }
+
+    @Test(.slow) func aWipedMemberRejectsRequestsAtOnce() throws {
+        let simulation = try Self.cluster()
+        simulation.emptyDisk(of: 0)
+        simulation.run(forMilliseconds: 2_000)
+        let requests = [.put("key", "new"), .get("key")].map { simulation.submit($0, to: 0) }
+        simulation.run(forMilliseconds: 1)
+        for id in requests { #expect("\(simulation.answers[id] as Any)".contains("raftctl replace n1")) }
+    }
+
+    @Test(.slow, arguments: 0..<3) func aMachineAtANewAddressIsNamedWithTheCommandThatAdmitsIt(place: Int) throws {
+        let simulation = try Self.cluster()
+        let (node, other) = (simulation.nodes[place], (place + 1) % 3)
+        node.address = "elsewhere:7000"
+        node.isAddressExplicit = true
+        simulation.emptyDisk(of: place)
+        simulation.run(forMilliseconds: 30_000)
+        #expect(try simulation.problems(at: other).contains("with its ID is waiting at elsewhere:7000"))
+        try simulation.change(.replace(nodeID: node.nodeID, instance: .none), at: other)
+        try simulation.wait { simulation.isVoter(place) }
     }
 
     @Test(.slow) func aMajorityOfEmptyDisksNeedsAnOperator() throws {

@@ -66,6 +66,20 @@ import Tiers
         #expect(try !simulation.replica(leader).status(now: simulation.now).peers.contains(where: \.isSaturated))
     }
 
+    @Test(.slow, arguments: 1...4 as ClosedRange<UInt64>) func thePauseBetweenMovesSurvivesElections(seed: UInt64)
+        throws
+    {
+        let cluster = try WatchedCluster(nodes: 3, seed: seed) { $0.nodes[0].leaderPriority = 10 }
+        let simulation = cluster.simulation
+        for _ in 0..<3 {
+            simulation.network.isolate(0)
+            simulation.run(forMilliseconds: 2_000)
+            simulation.network.heal()
+            simulation.run(forMilliseconds: 7_000)
+        }
+        #expect(simulation.reports.count { $0.contains("higher --leader-priority") } == 1, "\(simulation.troubles)")
+    }
+
     // MARK: The rules
 
     private static func condition(priority: UInt32 = 0, milliseconds: UInt32 = 1, canLead: Bool = true)
@@ -84,7 +98,7 @@ import Tiers
         others: (UInt64) -> [MemberCondition]
     ) -> [String] {
         var placement = Placement(PlacementSettings())
-        placement.noteTransfer(transfer, from: 1)
+        placement.noteTransfer(transfer, from: 1, now: .zero)
         return (0...seconds).compactMap { second in
             let voters = zip(2..., others(second)).map { Placement.Voter(number: $0, condition: $1, isReady: true) }
             let now = Instant.zero.advanced(byMilliseconds: second * 1000)
@@ -113,6 +127,16 @@ import Tiers
             Placement.Voter(number: $0, condition: $1, isReady: true)
         }
         #expect(Placement.best(of: voters)?.number == 3 && Placement.best(of: voters.reversed())?.number == 3)
+    }
+
+    @Test func reachOutranksPriorityOnceItIsVerified() {
+        var (preferred, wider) = (Self.condition(priority: 9), Self.condition())
+        preferred.links.unreachedVoters = 1
+        #expect(moves(preferred) { _ in [wider] }.isEmpty)
+        #expect(moves(wider) { _ in [preferred] }.isEmpty)
+        wider.links.unverifiedVoters = 0
+        #expect(moves(preferred, after: .forPlacement, seconds: 15) { _ in [wider] } == ["4:2", "14:2"])
+        #expect(moves(preferred) { [$0 % 4 == 0 ? Self.condition() : wider] }.isEmpty)
     }
 
     @Test func anAdvantageMustLast() {

@@ -1,53 +1,51 @@
-import Raft
+import Diagnostics
+public import Raft
 
-extension Replica {
+extension Discovery {
     /// Asks the peers, and acts on their answers.
-    func driveFormation(now: Instant) {
-        guard formation != nil, !isStopping, !takeover.isDiscarding else { return }
+    func driveFormation(_ view: View, now: Instant) {
+        guard formation != nil, !takeover.isDiscarding else { return }
         if formsAlone, now < takeover.formationStart { return }
-        if isAsking { askPeers(now: now) }
+        // A node whose log holds an entry waits for a leader instead.
+        if !view.hasEntries { askPeers(now: now) }
         guard let state = formation?.takeNews(now: now) else { return }
         switch state {
         case .gathering: break
         case .ready(let configuration):
             reportMet(configuration)
-            raft.step(.bootstrap(configuration), now: now)
+            outputs.append(.engine(.bootstrap(configuration)))
         case .awaitingLeader(let mayVote):
             report(.info, "the peers have formed a cluster; waiting for its leader")
-            if mayVote { raft.step(.admitted, now: now) }
+            if mayVote { outputs.append(.engine(.admitted)) }
             // The leader looks for this node at its listed address, which may be an old one.
             if !mayVote, isAddressExplicit, let cluster = formation?.formation.cluster { join(cluster) }
         case .refused(.wiped(_, let cluster)): join(cluster)
         case .refused(.stranger(_, let cluster)) where clusterJoin != nil || settings.join != nil: join(cluster)
         case .refused(.stranger(_, let cluster)) where settings.healing.joinsPeers:
-            if reported.hasMetMajority { raft.step(.bootstrap(.none), now: now) }
+            if reported.hasMetMajority { outputs.append(.engine(.bootstrap(.none))) }
             join(cluster)
             clusterJoin?.isVolunteer = true
         case .refused(.stranger(_, let cluster)):
-            if reported.hasMetMajority { raft.step(.bootstrap(.none), now: now) }
+            if reported.hasMetMajority { outputs.append(.engine(.bootstrap(.none))) }
             report(.warning, joinInstructions(for: cluster))
         case .refused(let reason):
-            if reason.isFatal { stop(reason.description) } else { report(.warning, reason.description) }
+            if reason.isFatal {
+                outputs.append(.stop(message: reason.description))
+            } else {
+                report(.warning, reason.description)
+            }
         }
     }
 
-    /// True while peers are asked. A node whose log holds an entry waits for a leader instead.
-    private var isAsking: Bool { raft.log.lastIndex == 0 && !isStopping }
-
     /// The time of the next questions to peers.
     func formationDeadline(now: Instant) -> Instant {
-        guard isAsking, !takeover.isDiscarding, let formation else { return .never }
+        guard !takeover.isDiscarding, let formation else { return .never }
         return formsAlone && now < takeover.formationStart ? takeover.formationStart : formation.deadline
     }
 
     private func askPeers(now: Instant) {
         let due = formation?.due(now: now, intervalMilliseconds: settings.helloIntervalMilliseconds) ?? []
         for hello in due { send(hello, .hello(address: hello.recipientAddress)) }
-    }
-
-    func send(_ hello: Hello, _ context: SendContext) {
-        let request = PeerRequest(header: raft.header(for: .none), body: .hello(hello))
-        effects.append(.send(request, to: hello.recipientAddress, .control, context))
     }
 
     /// Reports the members once: later answers only add details.
@@ -57,17 +55,17 @@ extension Replica {
         report(.info, "a majority is in contact; members: \(configuration.members.map(\.name).joined(separator: ", "))")
     }
 
-    func receiveHello(_ response: HelloResponse, header: PeerHeader, address: String) {
+    func receiveHello(_ response: HelloResponse, header: PeerHeader, address: String, _ view: View) {
         // An entry has arrived since the question: a late answer may say that this node is no member, and it waits for a leader now.
-        guard isAsking else {
+        guard !view.hasEntries, !view.isStopping else {
             formation?.ignored(address)
             return
         }
         formation?.answered(address, response, header: header)
     }
 
-    func answer(_ hello: Hello, _ header: PeerHeader) -> HelloResponse {
-        if !raft.isFormed {
+    public func answer(_ hello: Hello, _ header: PeerHeader, _ view: View) -> HelloResponse {
+        if !view.isFormed {
             if clusterJoin != nil, !hello.peers.isEmpty { clusterJoin?.listedAddress = hello.recipientAddress }
             if let answer = formation?.answer(hello, from: header.sender) { return answer }
             if clusterJoin != nil {
@@ -75,7 +73,7 @@ extension Replica {
             }
         }
         return Formation.answer(
-            hello, from: header.sender, by: identity, in: raft.configuration, address: address,
+            hello, from: header.sender, by: identity, in: view.configuration, address: address,
             isAddressExplicit: isAddressExplicit)
     }
 }

@@ -1,12 +1,13 @@
-import Raft
+import Diagnostics
+public import Raft
 
-extension Replica {
+extension Discovery {
     /// Asks to become a member when the next attempt is due, until this node is among the committed members.
-    func driveClusterJoin(now: Instant) {
-        guard let target = clusterJoin?.target, !isStopping else { return }
+    func driveClusterJoin(_ view: View, now: Instant) {
+        guard let target = clusterJoin?.target else { return }
         // Before there is a cluster, the configuration is only the one that this node would found it with.
-        if raft.isFormed, raft.committedConfiguration.configuration.isMember(identity.instance) {
-            report(.info, "joined cluster \(raft.clusterID)")
+        if view.isFormed, view.isCommittedMember {
+            report(.info, "joined cluster \(view.clusterID)")
             clusterJoin = nil
             return
         }
@@ -16,16 +17,16 @@ extension Replica {
     }
 
     /// The hello of a node that lists no peers.
-    func hello(to address: String) -> Hello {
+    public func hello(to address: String) -> Hello {
         Hello(address: self.address, isAddressExplicit: isAddressExplicit, recipientAddress: address, peers: [])
     }
 
     var clusterJoinDeadline: Instant {
-        guard let clusterJoin, clusterJoin.target != nil, !clusterJoin.isAsking, !isStopping else { return .never }
+        guard let clusterJoin, clusterJoin.target != nil, !clusterJoin.isAsking else { return .never }
         return clusterJoin.nextTry
     }
 
-    func knockAnswered(_ answer: HelloResponse, _ header: PeerHeader, now: Instant) {
+    func knockAnswered(_ answer: HelloResponse, _ header: PeerHeader, _ view: View, now: Instant) {
         guard let clusterJoin, let target = clusterJoin.target else { return }
         guard header.sender.instance != identity.instance else {
             guard self.clusterJoin?.passOverItself() == false else { return }
@@ -40,9 +41,10 @@ extension Replica {
         let cluster = Formation.Cluster(
             id: header.clusterID, peer: PeerSpecification(nodeID: header.sender.nodeID, address: target))
         if membership == .bound || membership == .boundToAnother { self.clusterJoin?.isVolunteer = false }
+        awaitsReplacement = membership == .boundToAnother && !view.hasEntries
         switch membership {
         case .boundToAnother:
-            noteFormerCluster(header.clusterID)
+            if !view.hasEntries { noteFormerCluster(header.clusterID) }
             let namesake =
                 header.sender.nodeID == identity.nodeID
                 ? target : answer.peers.first { $0.nodeID == identity.nodeID }?.address
@@ -55,7 +57,7 @@ extension Replica {
                 return note("invited by \(cluster); waiting to be added", .info, isSlow: false, now: now)
             }
             return note(joinInstructions(for: cluster), .warning, isSlow: true, now: now)
-        case .bound: raft.step(.admitted, now: now)
+        case .bound: outputs.append(.engine(.admitted))
         case .stranger, .unbound: break
         }
         // The leader looks for this node at its old address. Only an address that the operator gave is news to it.
@@ -64,8 +66,7 @@ extension Replica {
                 "\(target) already lists this node as a member; waiting for the leader's entries", .info, isSlow: false,
                 now: now)
         }
-        effects.append(
-            .requestJoin(to: target, nodeID: identity.nodeID, address: address, asLearner: clusterJoin.asLearner))
+        outputs.append(.requestJoin(to: target, asLearner: clusterJoin.asLearner))
     }
 
     /// The member whose name this node bears has answered or not. If it runs, its disk is not lost: there are two nodes of one name.
@@ -85,12 +86,11 @@ extension Replica {
     /// Records that a cluster knows this node with another disk. This disk must never help to form another cluster, also not after a
     /// restart.
     private func noteFormerCluster(_ cluster: ClusterID) {
-        guard formerCluster != cluster, raft.log.lastIndex == 0 else { return }
+        guard formerCluster != cluster else { return }
         formerCluster = cluster
-        recordedLogContents = .first
-        record(
-            FormatFile(
-                nodeID: identity.nodeID, instance: identity.instance, clusterID: .none, formerClusterID: cluster))
+        let format = FormatFile(
+            nodeID: identity.nodeID, instance: identity.instance, clusterID: .none, formerClusterID: cluster)
+        outputs.append(.record(format))
     }
 
     /// Asks for membership in the cluster of a listed peer, instead of forming one.
@@ -128,7 +128,7 @@ extension Replica {
         note("\(target) is forming a cluster with \(names), including this node", .info, isSlow: false, now: now)
     }
 
-    func joinAnswered(_ answer: JoinAnswer, now: Instant) {
+    public func joinAnswered(_ answer: JoinAnswer, now: Instant) {
         guard let target = clusterJoin?.target else { return invitationRequestEnded(answer, now: now) }
         switch answer {
         case .accepted:

@@ -1,0 +1,87 @@
+public import Raft
+
+/// Decides when a leader gives way: it does not serve a majority, and another voter has shown that it could.
+/// See docs/decisions/0058-partial-failures.md.
+public struct Succession: Sendable {
+    /// The way in which a leader fails, the most certain first.
+    public enum Failure: Sendable {
+        case unreachable
+        /// Commits stall, and connections for the log cannot be opened.
+        case disconnected
+        case stalled
+
+        public var phrase: String {
+            self == .unreachable ? "its links to a majority fail" : "no majority acknowledges its entries"
+        }
+    }
+
+    public struct Finding: Sendable {
+        public let failure: Failure
+        public let successor: Member.Number
+    }
+
+    /// The longest pause between two acknowledgements of a voter that is catching up.
+    private static let catchUpMilliseconds: UInt64 = 3_000
+    /// The least time between two resignations. It is longer for an unknown cause, which the successor may share.
+    private static let pauseMilliseconds: (known: UInt64, unknown: UInt64) = (5_000, 60_000)
+
+    private let patienceMilliseconds: UInt64
+    private let stallMilliseconds: UInt64
+    private var failing: (failure: Failure, term: Term, since: Instant)?
+    private var lastResignation: Instant?
+
+    public init(_ timeouts: PeerTimeouts) {
+        // Long enough to learn that a fault has begun or ended for all members.
+        patienceMilliseconds = timeouts.milliseconds(for: .check) + 1_000
+        // A connection that stalls is replaced before the leader is.
+        stallMilliseconds = timeouts.milliseconds(for: .log) + 1_000
+    }
+
+    /// `nil` unless this node leads, fails, and has a successor.
+    /// - Parameter checked: the voters that know link checks.
+    public static func examine(
+        _ raft: Raft, _ links: LinkMonitor, _ confirmation: Confirmation, checked: [Member], now: Instant
+    ) -> Finding? {
+        guard raft.isLeader else { return nil }
+        let spare = raft.configuration.voters.count - raft.configuration.quorum
+        let isStalled = confirmation.isStalled(now: now) && !isFeedingVoter(raft, now: now)
+        let isDisconnected = isStalled && confirmation.hasConnectFailures
+        let isUnreachable = links.report(raft, to: nil, now: now).unreachedVoters > spare
+        guard isUnreachable || isStalled else { return nil }
+        let candidates = raft.successors(now: now)
+        let verified = candidates.first { voter in
+            guard let report = links[voter.instance]?.condition(now: now)?.links else { return false }
+            return report.hasWorkingDisk && report.unverifiedVoters <= spare
+        }
+        if let verified {
+            let failure: Failure = isUnreachable ? .unreachable : isDisconnected ? .disconnected : .stalled
+            return Finding(failure: failure, successor: verified.number)
+        }
+        // An older release cannot show that it would do better.
+        let unchecked = candidates.first { voter in !checked.contains { $0.number == voter.number } }
+        return isDisconnected ? unchecked.map { Finding(failure: .disconnected, successor: $0.number) } : nil
+    }
+
+    /// True if a voter is catching up. Another leader would have to wait for it too.
+    private static func isFeedingVoter(_ raft: Raft, now: Instant) -> Bool {
+        raft.transferees(now: now).contains { voter in
+            voter.state == .snapshot
+                || voter.matchIndex < raft.commitIndex
+                    && now.milliseconds(since: voter.lastAdvance) < catchUpMilliseconds
+        }
+    }
+
+    /// Takes the failure of the latest ``Finding``, with every round of pings.
+    /// - Returns: true if the leader is to resign now.
+    public mutating func takeResignation(for failure: Failure?, in term: Term, now: Instant) -> Bool {
+        precondition(term >= failing?.term ?? 0, "the term has fallen to \(term)")
+        if failure != failing?.failure || term != failing?.term { failing = failure.map { ($0, term, now) } }
+        let patience = failure == .stalled ? stallMilliseconds : patienceMilliseconds
+        let pause = failure == .unreachable ? Self.pauseMilliseconds.known : Self.pauseMilliseconds.unknown
+        guard let since = failing?.since, now.milliseconds(since: since) >= patience,
+            lastResignation.map({ now.milliseconds(since: $0) >= pause }) ?? true
+        else { return false }
+        lastResignation = now
+        return true
+    }
+}

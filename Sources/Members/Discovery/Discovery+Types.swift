@@ -1,0 +1,78 @@
+public import Diagnostics
+public import Raft
+
+extension Discovery {
+    /// `ReplicaSettings` describes these.
+    public struct Settings: Sendable {
+        public var join: JoinSettings?
+        public var healing = HealingSettings()
+        public var helloIntervalMilliseconds: UInt64 = 100
+        public var loneStartMilliseconds: UInt64 = 0
+        public var acceptsInvitations = true
+        public var hasClusterTLS = false
+
+        public init() {}
+    }
+
+    /// The node's peers, and the facts in its directory. `ReplicaStart` describes them.
+    public struct Start: Sendable {
+        let formation: Formation
+        public var formerCluster = ClusterID.none
+        public var inviter: String?
+        public var hasData = false
+        public var isSuspended = false
+        public var mayJoin = true
+
+        public init(_ formation: Formation) { self.formation = formation }
+    }
+
+    /// The node's present state.
+    public struct View: Sendable {
+        var clusterID = ClusterID.none
+        var term: Term = 0
+        var configuration = Configuration.none
+        var configurationIndex: LogIndex = 0
+        var hasEntries = false
+        var isCommittedMember = false
+        var isRemoved = false
+        var isStopping = false
+        /// True while it executes an operator's request.
+        var isAdministering = false
+
+        var isFormed: Bool { clusterID != .none }
+    }
+
+    /// The reason for a hello.
+    public enum Purpose: Sendable, Equatable {
+        /// To form a cluster with an address in `--peers`.
+        case hello(address: String)
+        /// To the node that a join request would go to.
+        case knock
+        /// To learn the cluster at a listed address.
+        case greeting(address: String)
+        /// To the member that has this node's ID.
+        case namesake(address: String)
+    }
+
+    public enum Output: Sendable {
+        case report(Report)
+        case engine(Event)
+        case send(Hello, Purpose)
+        /// Its result goes to ``Discovery/joinAnswered(_:now:)``.
+        case requestJoin(to: String, asLearner: Bool)
+        case record(FormatFile)
+        /// The node restarts once these are durable.
+        case restart(after: [DiskOperation])
+        case stop(message: String)
+    }
+}
+
+extension Discovery.View {
+    public init(_ raft: borrowing Raft, isStopping: Bool = false, isAdministering: Bool = false) {
+        self.init(
+            clusterID: raft.clusterID, term: raft.currentTerm, configuration: raft.configuration,
+            configurationIndex: raft.configurationIndex, hasEntries: raft.log.lastIndex > 0,
+            isCommittedMember: raft.committedConfiguration.configuration.isMember(raft.identity.instance),
+            isRemoved: raft.isRemoved, isStopping: isStopping, isAdministering: isAdministering)
+    }
+}

@@ -1,0 +1,126 @@
+import Diagnostics
+public import Raft
+
+/// Decides which cluster a node belongs to: it forms one, joins one, accepts an invitation, or is suspended.
+///
+/// Each call gets a ``View`` of the node. The owner then executes ``takeOutputs()``.
+public final class Discovery {
+    let settings: Settings
+    let identity: Identity
+    let address: String
+    let isAddressExplicit: Bool
+    /// A node may try both; both are `nil` once it belongs to a cluster.
+    var formation: FormationDriver?
+    var clusterJoin: ClusterJoin?
+    var takeover: Takeover
+    var listedNodes: ListedNodes
+    /// The cluster that knows this node with another disk, which is lost.
+    var formerCluster: ClusterID
+    /// True while that cluster has not removed the lost disk. Until then this node cannot serve.
+    public internal(set) var awaitsReplacement = false
+    /// The last reports, so that only news is logged.
+    var reported: (hasMetMajority: Bool, otherClusters: Trouble?) = (false, nil)
+    var reportedForeign: (cluster: ClusterID, next: Instant) = (.none, .zero)
+    var outputs: [Output] = []
+
+    public init(_ start: Start, _ settings: Settings, _ view: View, seed: UInt64, now: Instant) {
+        self.settings = settings
+        identity = start.formation.identity
+        address = start.formation.address
+        isAddressExplicit = start.formation.isAddressExplicit
+        formerCluster = start.formerCluster
+        let peers = start.formation.peers.map(\.address)
+        listedNodes = ListedNodes(peers + (settings.join.map { [$0.target] } ?? []))
+        // `--join` overrides an invitation, since the inviting cluster may be gone.
+        let inviter = settings.join == nil ? start.inviter : nil
+        takeover = Takeover(
+            state: start.isSuspended ? .suspended : inviter == nil ? .none : .invited(start.formerCluster),
+            hasData: start.hasData, formationStart: now.advanced(byMilliseconds: settings.loneStartMilliseconds))
+        let mayForm = start.formerCluster == .none
+        if settings.join != nil && start.mayJoin || !mayForm && !view.isFormed {
+            clusterJoin = ClusterJoin(settings.join, peers: peers, seed: seed ^ 0x6A6F_696E)
+            clusterJoin?.hasMetCluster = !mayForm
+            if let inviter { clusterJoin?.prefer(inviter) }
+            if mayForm, !peers.isEmpty { formation = FormationDriver(start.formation) }
+        } else if !view.isFormed {
+            formation = FormationDriver(start.formation.listing(view.configuration))
+        }
+        if let suspension { report(.error, suspension) }
+        prepareJoinRequest(view, seed: seed)
+    }
+
+    /// The addresses in `--peers` and `--join`.
+    public var listedAddresses: [String] { listedNodes.addresses }
+    /// The members of the cluster that is being formed.
+    public var listedMembers: Configuration { formation?.formation.listedMembers ?? .none }
+    public var isForming: Bool { formation != nil }
+    public var isJoining: Bool { clusterJoin != nil }
+
+    /// False if ``drive(_:now:)`` would do nothing.
+    public func isDue(now: Instant) -> Bool { isForming || isJoining || now >= listedNodes.nextRound }
+
+    /// Sends the requests that are due, and acts on the responses so far.
+    public func drive(_ view: View, now: Instant) {
+        guard !view.isStopping else { return }
+        driveFormation(view, now: now)
+        if view.isFormed, !view.isRemoved {
+            for address in listedNodes.due(now: now) { send(hello(to: address), .greeting(address: address)) }
+        }
+        driveClusterJoin(view, now: now)
+    }
+
+    /// The time at which ``drive(_:now:)`` is due without another input.
+    public func deadline(hasEntries: Bool, now: Instant) -> Instant {
+        guard isForming || isJoining else { return .never }
+        return min(hasEntries ? .never : formationDeadline(now: now), clusterJoinDeadline)
+    }
+
+    /// The node belongs to a cluster now.
+    public func noteFormed() {
+        precondition(!isDiscarding, "a directory that is being discarded has formed a cluster")
+        if isForming { formation = nil }
+        awaitsReplacement = false
+    }
+
+    /// Takes the response to an ``Output/send(_:_:)``.
+    public func answered(
+        _ purpose: Purpose, _ response: HelloResponse, _ header: PeerHeader, _ view: View, now: Instant
+    ) {
+        switch purpose {
+        case .hello(let address): receiveHello(response, header: header, address: address, view)
+        case .knock: knockAnswered(response, header, view, now: now)
+        case .greeting(let address): greetingAnswered(header, at: address, view, now: now)
+        case .namesake(let address): namesakeAnswered(header, at: address, now: now)
+        }
+    }
+
+    public func failed(_ purpose: Purpose, reason: String, _ view: View, now: Instant) {
+        switch purpose {
+        case .hello(let address): formation?.failed(address, reason: reason)
+        case .knock: joinAnswered(.unreachable(reason: reason), now: now)
+        case .greeting(let address): greetingAnswered(nil, at: address, view, now: now)
+        case .namesake(let address): namesakeAnswered(nil, at: address, now: now)
+        }
+    }
+
+    /// The reason why this node belongs to no cluster yet; `nil` for a member.
+    public func progress(hasMembers: Bool) -> String? {
+        if !hasMembers, case .refused(.stranger(_, let cluster))? = formation?.formation.state {
+            return joinInstructions(for: cluster)
+        }
+        guard isJoining || isForming && !hasMembers else { return nil }
+        let states = [clusterJoin?.state, formation?.describe()].compactMap(\.self)
+        return "this node belongs to no cluster yet: \(states.joined(separator: "; "))"
+    }
+
+    public func takeOutputs() -> [Output] {
+        defer { outputs = [] }
+        return outputs
+    }
+
+    func send(_ hello: Hello, _ purpose: Purpose) { outputs.append(.send(hello, purpose)) }
+
+    func report(_ level: Report.Level, _ message: String) {
+        outputs.append(.report(Report(level: level, message: message)))
+    }
+}

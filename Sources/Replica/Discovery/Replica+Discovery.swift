@@ -1,0 +1,66 @@
+import Raft
+
+// Gives `Discovery` its view of this node, and executes its outputs.
+extension Replica {
+    var discoveryView: Discovery.View {
+        Discovery.View(raft, isStopping: isStopping, isAdministering: !administration.requests.isEmpty)
+    }
+
+    /// Makes a call of `discovery` that may have outputs.
+    func discover<Result>(now: Instant, _ call: (Discovery.View) -> Result) -> Result {
+        let result = call(discoveryView)
+        for output in discovery.takeOutputs() {
+            switch output {
+            case .report(let report): effects.append(.report(report))
+            case .engine(let event): raft.step(event, now: now)
+            case .send(let hello, let purpose): send(hello, .discovery(purpose))
+            case .requestJoin(let target, let asLearner):
+                effects.append(
+                    .requestJoin(to: target, nodeID: identity.nodeID, address: address, asLearner: asLearner))
+            case .record(let format):
+                recordedLogContents = format.logContents
+                record(format)
+            case .restart(let operations):
+                emitSideJob(SideWork(operations: operations, logContents: nil, restarts: true))
+            case .stop(let message): stop(message)
+            }
+        }
+        return result
+    }
+
+    func send(_ hello: Hello, _ context: SendContext) {
+        let request = PeerRequest(header: raft.header(for: .none), body: .hello(hello))
+        effects.append(.send(request, to: hello.recipientAddress, .control, context))
+    }
+
+    /// Not on the control channel: an older release closes the connection.
+    func send(_ request: SuspensionRequest, to instance: InstanceID, at address: String) {
+        let message = PeerRequest(header: raft.header(for: instance), body: .suspend(request))
+        effects.append(.send(message, to: address, .administration, .reminder))
+    }
+}
+
+extension ReplicaStart {
+    var discovery: Discovery.Start {
+        var start = Discovery.Start(formation)
+        start.formerCluster = formerCluster
+        start.inviter = inviter
+        start.hasData = hasData
+        start.isSuspended = isSuspended
+        start.mayJoin = mayJoin
+        return start
+    }
+}
+
+extension ReplicaSettings {
+    var discovery: Discovery.Settings {
+        var settings = Discovery.Settings()
+        settings.join = join
+        settings.healing = healing
+        settings.helloIntervalMilliseconds = helloIntervalMilliseconds
+        settings.loneStartMilliseconds = loneStartMilliseconds
+        settings.acceptsInvitations = acceptsInvitations
+        settings.hasClusterTLS = hasClusterTLS
+        return settings
+    }
+}
