@@ -1,0 +1,1 @@
+"""Machines that half work, and probes that show which nodes still serve."""
