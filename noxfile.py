@@ -49,6 +49,8 @@ TOOL_JOBS = {
     "search": ("measure/search", None, OPTIMIZED),
 }
 """The nightly jobs that are commands in scripts: the full form, the short form, and the build unless it has its own."""
+JOB_OPTIONS = {"partial-failures": ["-v", "-n10", "--dist=worksteal"]}
+"""Of pytest, for the nightly jobs whose tests run concurrently."""
 
 
 def add(tier: str, part: str, run: Callable[[nox.Session], object]) -> None:
@@ -106,7 +108,7 @@ def suite(tier: str, part: str, session: nox.Session) -> None:
 
 
 def marked_job(job: str, marker: str, session: nox.Session) -> None:
-    pytest(session, None, "-vs", "-m", marker, *files_with(f'nightly(job="{job}"'))
+    pytest(session, None, *JOB_OPTIONS.get(job, ["-vs"]), "-m", marker, *files_with(f'nightly(job="{job}"'))
 
 
 def tool(command: str, build: Build | None, session: nox.Session) -> None:
