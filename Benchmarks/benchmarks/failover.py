@@ -1,9 +1,12 @@
 """Usage: scripts/measure/failover [--runs N] [--signal KILL|STOP] [--five]
+       scripts/measure/failover --partial [FAULT...] [--etcd FILE]
 
 Loses the leader of three nodes again and again, with default timings, and measures the time until a write through
 another node succeeds: one attempt every 10 ms at each. With STOP the old leader goes on afterwards and must not answer
 a linearizable read with an old value. --five kills two leaders of five nodes that know each other by address only, and
-starts none again. Exit status 1 when a bound does not hold or a read is stale.
+starts none again. --partial applies each partial failure to the leader of raftd and of etcd, and prints the time until
+all sound nodes serve reads and writes again; it needs root. Exit status 1 when a bound does not hold or a read is
+stale.
 """
 
 import argparse
@@ -11,6 +14,7 @@ import asyncio
 import shutil
 import signal
 import time
+from pathlib import Path
 
 from testbed.cluster import Cluster
 from testbed.figures import median
@@ -18,6 +22,8 @@ from testbed.loop_client import ask_once
 from testbed.node import Node, NodeFailure
 from testbed.programs import Programs
 from testbed.running import Arguments, fresh_folder, run
+
+from benchmarks import partial_failures
 
 # A leader whose port refuses connections is replaced at once; one that is silent, after an election time-out.
 MEDIAN_BOUND = {signal.SIGKILL: 0.1, signal.SIGSTOP: 0.7}
@@ -30,6 +36,8 @@ OLD, NEW = b"before", b"after"
 def main() -> int:
     options = parse()
     programs = Programs.find()
+    if options.partial is not None:
+        return 0 if partial_failures.compare(programs, options.etcd, options.partial or partial_failures.ROWS) else 1
     folder = fresh_folder("failover")
     count = 5 if options.five else 3
     with Cluster.on_free_ports(programs, folder, count=count, is_nameless=options.five) as cluster:
@@ -49,6 +57,10 @@ def parse() -> argparse.Namespace:
         "--signal", choices=["KILL", "STOP"], default="KILL", help="how the leader is lost (default: KILL)"
     )
     parser.add_argument("--five", action="store_true", help="kill two leaders of five nodes with nameless peers")
+    parser.add_argument(
+        "--partial", nargs="*", choices=partial_failures.ROWS, metavar="FAULT", help="all, or some of: %(choices)s"
+    )
+    parser.add_argument("--etcd", type=Path, metavar="FILE", help="for --partial (default: that of Debian unstable)")
     return parser.parse_args()
 
 

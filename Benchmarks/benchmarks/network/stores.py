@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
+from testbed.children import Child
 from testbed.client import Answer, Client, NoAnswer, NotSent
 from testbed.etcd_server import EtcdServer, to_json
 from testbed.links import CLIENT_PORT, CLUSTER_PORT, Network
@@ -91,6 +92,9 @@ class Store(ABC):
         self._members[site].kill()
         self._running.remove(site)
 
+    def process(self, site: Site) -> Child:
+        return self._members[site].process
+
     def wait_roles(self) -> tuple[Site, list[Site]]:
         """The leader and the followers, once all members agree on them and serve reads."""
         leader = wait_for("all members to follow one leader", self._agreed_leader)
@@ -118,8 +122,10 @@ class Store(ABC):
 class Raftd(Store):
     """With its default settings."""
 
-    def __init__(self, network: Network, folder: Path, programs: Programs, has_tls: bool):
-        self._cluster = network.cluster(programs, folder, has_tls=has_tls)
+    def __init__(
+        self, network: Network, folder: Path, programs: Programs, has_tls: bool, data: list[Path] | None = None
+    ):
+        self._cluster = network.cluster(programs, folder, has_tls=has_tls, folders=data)
         self._nodes = {node.site: node for node in self._cluster.nodes}
         super().__init__(network, folder, self._cluster.nodes)
 
@@ -141,12 +147,12 @@ class Raftd(Store):
 class Etcd(Store):
     """With its default settings, except that it accepts requests as large as raftd does."""
 
-    def __init__(self, network: Network, folder: Path, binary: Path, has_tls: bool):
+    def __init__(self, network: Network, folder: Path, binary: Path, has_tls: bool, data: list[Path] | None = None):
         folder.mkdir(parents=True)
         self._flags = [f"--max-request-bytes={8 << 20}", *(["--peer-auto-tls"] if has_tls else [])]
         self._servers = {
             site: EtcdServer(
-                folder / f"node{number}",
+                data[number - 1] if data else folder / f"node{number}",
                 CLIENT_PORT,
                 CLUSTER_PORT,
                 peer_scheme="https" if has_tls else "http",
