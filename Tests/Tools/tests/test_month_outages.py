@@ -1,7 +1,8 @@
 """How scripts/prove/month judges the time without a successful write."""
 
 import pytest
-from tools.month.outages import Period, gaps, too_long
+from testbed.periods import Period, gaps
+from tools.month.outages import too_long
 
 
 @pytest.mark.parametrize(
@@ -22,3 +23,8 @@ def test_outages_are_limited(outages, blackouts, violations):
     writes = [time for time in range(130, -30, -1) if not any(start < time < end for start, end in outages)]
     found = too_long(gaps(writes, Period(0, 100)), [Period(*each) for each in blackouts])
     assert [outage for outage, _ in found] == violations
+
+
+def test_only_an_outage_during_a_partial_failure_has_the_longer_limit():
+    within, over, outside = Period(10, 31), Period(40, 62), Period(80, 91)
+    assert [outage for outage, _ in too_long([within, over, outside], [], [Period(11, 70)])] == [over, outside]

@@ -2,9 +2,9 @@
 
 A month of unattended operation. Installs a cluster with the manual's commands, on two machines 2 ms apart and a third
 at 40 ms. The chat example and LangGraph workers use it while disks are wiped and filled, links are throttled and cut,
-the bucket fails and nodes restart. The operator only undoes one delete and erases one user. Exit status 1 unless the
-cluster resumes writes in time and heals after each fault, comes to rest, and has every acknowledged message but no
-erased one, also after a restore. Needs root.
+the bucket fails, machines fail partially and nodes restart. The operator only undoes one delete and erases one user.
+Exit status 1 unless the cluster resumes writes in time and heals after each fault, comes to rest, and has every
+acknowledged message but no erased one, also after a restore. Needs root.
 """
 
 from contextlib import ExitStack
@@ -14,6 +14,7 @@ from testbed import namespaces
 from testbed.links import HUB, Network
 from testbed.node import NodeFailure
 from testbed.packages import require, require_debian
+from testbed.partial_failures.faults import PACKAGES
 from testbed.programs import Programs
 from testbed.running import Arguments, conclude, fresh_folder, run
 from testbed.s3 import S3Server
@@ -35,7 +36,7 @@ def main() -> int:
     from tools.month.month import Month
 
     # Nothing can be downloaded from inside the namespaces.
-    require_debian("curl", "e2fsprogs", "iproute2", "jq", "rclone")
+    require_debian("curl", "jq", "rclone", *PACKAGES)
     programs, folder = Programs.find(), fresh_folder("month")
     print(f"seed {options.seed}", flush=True)
     violations: list[str] = []

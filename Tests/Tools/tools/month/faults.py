@@ -2,18 +2,23 @@
 
 import time
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext
 from dataclasses import replace
+from functools import partial
 from itertools import combinations
 from random import Random
 
 from testbed.links import Link, Network
 from testbed.node import NodeFailure
+from testbed.partial_failures.connections import Connections
+from testbed.partial_failures.faults import ANY_STALL, FAULTS, phases
+from testbed.periods import Period
 from testbed.s3 import S3Server
+from testbed.units import is_orderly_restart
 
 from .health import leader, wait_healthy
 from .machine import Machine
-from .outages import ROUND_TRIP_SECONDS, Period
+from .outages import ROUND_TRIP_SECONDS
 from .services import NODE, POLL_SECONDS
 
 NEAR, FAR = Link(rtt_ms=2), Link(rtt_ms=ROUND_TRIP_SECONDS * 1000)
@@ -22,6 +27,13 @@ REPLACEMENT_SECONDS = 75.0
 START_SECONDS = 30.0
 """For a node to load its data, which depends on the CPU and the disk instead of a timer."""
 PATIENT_CURL = "curl --silent --retry 120 --retry-delay 1 --retry-all-errors --cacert /etc/raftd/ca.pem"
+PARTIAL_FAULTS = {ANY_STALL.description: ANY_STALL} | {
+    FAULTS[name].description: FAULTS[name]
+    for name in (
+        *("incoming_all", "incoming_reset", "outgoing_all", "outgoing_reset", "mtu"),
+        *("disk_hangs", "disk_read_only", "disk_mounted_over", "descriptors_reset", "cpu"),
+    )
+}
 
 Fault = Callable[[Machine], None]
 Condition = Callable[[], AbstractContextManager[None]]
@@ -34,6 +46,7 @@ class Faults:
         self._machines, self._network, self._bucket = machines, network, bucket
         self.blackouts: list[Period] = []
         """From each power failure of all machines until a majority of the nodes has started."""
+        self.partial_failures: list[Period] = []
         self._random = Random(seed)
         self._conditions: dict[str, Condition] = {
             "throttled links": self._throttled,
@@ -49,6 +62,7 @@ class Faults:
             "a crash": self._crash,
             "a rolling restart": self._restart_all,
             "a power failure of all machines": self._crash_all,
+            **{name: partial(self._impair, name) for name in PARTIAL_FAULTS},
         }
         self.kinds = len(self._faults)
         self._next_fault, self._next_condition = self._rounds(list(self._faults)), self._rounds(list(self._conditions))
@@ -60,11 +74,15 @@ class Faults:
         head, other = leader(self._machines), self._random.choice(self._machines)
         victim = head if self._random.random() < 0.4 else other
         announce(f"{fault} ({victim.name}; {head.name} leads), with {condition}")
+        crashes = victim.services.crashes
+        earlier = len(crashes)
         with self._conditions[condition]():
             self._pause(3, 8)
             self._faults[fault](victim)
             self._pause(3, 8)
         wait_healthy(self._machines)
+        if fault in PARTIAL_FAULTS and PARTIAL_FAULTS[fault].may_exit:
+            crashes[earlier:] = [status for status in crashes[earlier:] if not is_orderly_restart(status)]
 
     def _rounds(self, names: list[str]) -> Iterator[str]:
         while True:
@@ -95,6 +113,21 @@ class Faults:
         self._network.cut(victim.site, other.site)
         self._pause(10, 40)
         self._network.isolate()
+
+    def _impair(self, name: str, victim: Machine) -> None:
+        """For longer than an outage may last, but too briefly for a hidden disk to be replaced."""
+        start = time.monotonic()
+        with ExitStack() as stack:
+            host, *peers = (
+                machine.as_host(stack.enter_context(closing(Connections(self._network.namespace(machine.site)))))
+                for machine in sorted(self._machines, key=lambda each: each is not victim)
+            )
+            is_flapping = self._random.random() < 0.3
+            for on, off in phases(self._random.uniform(25, 35), is_flapping, self._random):
+                with PARTIAL_FAULTS[name].inject(host, peers):
+                    time.sleep(on)
+                time.sleep(off)
+        self.partial_failures.append(Period(start, time.monotonic()))
 
     def _crash(self, victim: Machine) -> None:
         victim.power_off()

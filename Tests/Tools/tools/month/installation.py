@@ -8,9 +8,10 @@ import shutil
 from testbed.node import NodeFailure
 from testbed.operations import INSTALLATION, blocks, rclone_configuration, sections
 from testbed.s3 import S3Server
+from testbed.units import setting
 
 from .machine import Machine
-from .services import BACKUP, NODE, setting
+from .services import BACKUP, NODE
 
 
 def install(machines: list[Machine], bucket: S3Server) -> None:

@@ -10,10 +10,13 @@ from typing import Any
 
 from testbed import children, manual
 from testbed.node import NodeFailure, Site
+from testbed.partial_failures.connections import Connections
+from testbed.partial_failures.host import Host
 from testbed.programs import REPOSITORY, Programs
 from testbed.small_disk import SmallDisk
+from testbed.units import UNITS, setting
 
-from .services import BACKUP, NODE, SHIPPER, UNITS, Services, setting
+from .services import BACKUP, NODE, SHIPPER, Services
 
 DEBIAN = REPOSITORY / "deploy/debian"
 DISK_MIB = 2048
@@ -75,6 +78,10 @@ class Machine:
             raise NodeFailure(f"{self.name}: the last command exited with {shell.returncode}:\n{errors}{output}")
         return output
 
+    def as_host(self, connections: Connections) -> Host:
+        site = Site(self.site.host, launcher=self._launcher)
+        return Host(site, self.disk, lambda: self.services.process(NODE), connections, 7001, Path("/var/lib/raftd"))
+
     def completed_starts(self) -> int:
         """How often its node has loaded its data and opened its ports."""
         return (self._folder / f"{NODE}.log").read_bytes().count(b" ready ")
@@ -104,10 +111,14 @@ class Machine:
         (self.settings / "raftd.json").write_text(json.dumps(packaged | NODE_SETTINGS | {"node-id": self.name}))
         (self.settings / "backup.env").write_text((DEBIAN / "backup.env").read_text() + BACKUP_SETTINGS)
 
+    @property
+    def _launcher(self) -> tuple[str, ...]:
+        return "nsenter", f"--target={self._holder.pid}", "--mount", "--uts", "--net"
+
     def _launch(self, unit: str) -> children.Child:
         return self._start(shlex.split(setting(unit, "ExecStart") or ""), self._folder / f"{unit}.log")
 
     def _start(self, command: list[str], log: Path | None, **options: Any) -> children.Child:
-        enter = ["nsenter", f"--target={self._holder.pid}", "--mount", "--uts", "--net", "env", f"--chdir={self.home}"]
+        enter = [*self._launcher, "env", f"--chdir={self.home}"]
         variables = {"PATH": "/usr/sbin:/usr/bin", "HOME": str(self.home), "TMPDIR": str(self._folder / "tmp")}
         return children.start(command, log, enter, env=variables, **options)

@@ -4,13 +4,13 @@ import time
 from collections import Counter
 from collections.abc import Iterator
 
+from testbed.periods import Period, gaps
 from testbed.s3 import S3Server
 
 from . import health, judge, operator, outages
 from .application import Application
 from .faults import Faults
 from .machine import Machine
-from .outages import Period
 from .services import NODE
 
 QUIET_SECONDS = 10
@@ -66,13 +66,13 @@ class Month:
         print(f"{self._injected} faults in {end - self._begin:.0f} s; acknowledged messages: {dict(messages)}")
 
     def _check_outages(self, run: Period) -> Iterator[str]:
-        of_all = outages.gaps((at for user in self._application.users for at in user.write_times), run)
-        of_probe = outages.gaps(self._application.probe.write_times, run)
-        for whom, gaps in {"any client": of_all, "one client of all nodes": of_probe}.items():
-            longest = max(gaps, key=lambda gap: gap.seconds)
+        of_all = gaps((at for user in self._application.users for at in user.write_times), run)
+        of_probe = gaps(self._application.probe.write_times, run)
+        for whom, periods in {"any client": of_all, "one client of all nodes": of_probe}.items():
+            longest = max(periods, key=lambda gap: gap.seconds)
             print(f"the longest time without a successful write of {whom}: {self._describe(longest)}")
         print(f"the longest time without a majority: {max(each.seconds for each in self._faults.blackouts):.1f} s")
-        for outage, limit in outages.too_long(of_probe, self._faults.blackouts):
+        for outage, limit in outages.too_long(of_probe, self._faults.blackouts, self._faults.partial_failures):
             yield f"a client of all nodes could not write for {self._describe(outage)}; the limit is {limit:.1f} s"
 
     def _describe(self, outage: Period) -> str:

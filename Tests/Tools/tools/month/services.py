@@ -1,7 +1,6 @@
 """A substitute for systemd: runs the commands of the packaged units, and restarts them."""
 
 import os
-import re
 import signal
 import time
 from collections.abc import Callable
@@ -9,19 +8,13 @@ from contextlib import suppress
 from threading import Event, Lock, Thread
 
 from testbed import children
-from testbed.programs import REPOSITORY
+from testbed.units import setting
 
-UNITS = REPOSITORY / "deploy/systemd"
 NODE, SHIPPER, BACKUP = "raftd", "raftd-backup-follow", "raftd-backup"
 TIMER_SECONDS = 20.0
 """Between the runs of BACKUP. The packaged timer waits five minutes."""
 BACKUP_SECONDS = 600.0
 POLL_SECONDS = 0.05
-
-
-def setting(unit: str, name: str) -> str | None:
-    found = re.search(rf"(?m)^{name}=(.*)", (UNITS / f"{unit}.service").read_text())
-    return found[1] if found else None
 
 
 class Services:
@@ -46,6 +39,9 @@ class Services:
         self.kill(*self._due)
         self._is_over.set()
         self._supervisor.join()
+
+    def process(self, unit: str) -> children.Child | None:
+        return self._running.get(unit)
 
     def start(self, *units: str) -> None:
         with self._lock:
