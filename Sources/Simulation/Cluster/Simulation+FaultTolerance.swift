@@ -55,7 +55,10 @@ extension Simulation {
         guard let leader = followed ?? self.leader else { return "there is no leader" }
         let configuration: Configuration = leader.replica?.raft.configuration ?? raft.configuration
         let working: [SimulatedNode] = nodes.filter { node in
-            guard let replica = node.replica, !node.isPaused else { return false }
+            // A throttled process is paused most of the time, but still answers every heartbeat.
+            let hasJustRun =
+                now.milliseconds(since: node.resumedAt) <= settings.replica.raft.heartbeatIntervalMilliseconds
+            guard let replica = node.replica, !node.isPaused || hasJustRun else { return false }
             return configuration.voters.contains { $0.instance == node.instance }
                 && replica.storageState != .full && replica.corruptionReason == nil
                 && !network.isCut(from: node.place, to: leader.place)

@@ -45,7 +45,8 @@ class SmallDisk:
 
     def __exit__(self, *_: object) -> None:
         self.free()
-        subprocess.run(["umount", self.path], check=True)
+        # A loop device releases an image on this disk only some time after its own unmount.
+        subprocess.run(["umount", "--lazy", self.path], check=True)
 
     def fill(self) -> None:
         """Fills it to the last byte, and keeps it so: what is removed is filled again at once."""
