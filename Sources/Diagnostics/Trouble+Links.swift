@@ -5,6 +5,14 @@ extension Trouble {
             cure: "Check the firewalls and the MTU between the two, their certificates, and their limits of open files")
     }
 
+    public static func oneWay(_ name: String) -> Trouble {
+        Trouble(
+            .degraded, "\(name) is unreachable, although it is running and reaches the leader.",
+            cure:
+                "Check that its firewall admits the other members to its cluster port, and check its advertised address"
+        )
+    }
+
     /// A member that hears the leader, but fails its clients' requests.
     static func notServing(_ name: String, reason: String) -> Trouble {
         Trouble(

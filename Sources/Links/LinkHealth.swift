@@ -12,6 +12,8 @@ public struct LinkHealth: Sendable {
 
     private var failure: (probe: Probe, reason: String, since: Instant)?
     private var respondingSince: Instant?
+    /// The latest uninterrupted series of the member's own pings.
+    private var pinged: (since: Instant, last: Instant) = (.zero, .zero)
     private var passedAt: Instant?
     private var isCheckPending = false
 
@@ -25,6 +27,16 @@ public struct LinkHealth: Sendable {
     /// True if the member has responded to pings for long enough that its other links had time to recover.
     public func isSteady(now: Instant) -> Bool {
         now.milliseconds(since: respondingSince ?? now) >= Self.settleMilliseconds
+    }
+
+    /// True if the member's pings have been arriving for some seconds, while those to it fail.
+    public func isOneWay(now: Instant) -> Bool {
+        guard let failure, now.milliseconds(since: pinged.last) < Self.settleMilliseconds else { return false }
+        return pinged.last.milliseconds(since: max(pinged.since, failure.since)) >= Self.settleMilliseconds
+    }
+
+    mutating func notePing(now: Instant) {
+        pinged = (now.milliseconds(since: pinged.last) < Self.settleMilliseconds ? pinged.since : now, now)
     }
 
     func hasPassedCheck(now: Instant) -> Bool {

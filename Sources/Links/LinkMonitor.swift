@@ -55,6 +55,10 @@ public struct LinkMonitor: Sendable {
         return condition != nil && links[instance]?.needsSamples == true
     }
 
+    public mutating func notePing(from instance: InstanceID, now: Instant) {
+        links[instance]?.health.notePing(now: now)
+    }
+
     public mutating func noteSlowTransfer(with instance: InstanceID, isCongested: Bool, now: Instant) {
         links[instance, default: Link()].noteSlowTransfer(isCongested: isCongested, now: now)
         nextUpdate = now

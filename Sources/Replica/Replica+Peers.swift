@@ -71,6 +71,7 @@ extension Replica {
         if raft.hasRemoved(sender, numbered: ping.member) { return refuse(.removed, request, token: token) }
         if let member = raft.configuration.member(of: sender) { membership.healer.sightings.noteAlive(member.number) }
         if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
+        links.notePing(from: sender, now: now)
         if ping.transfer != .none {
             leadershipTransfer.placement.noteTransfer(ping.transfer, from: request.header.term, now: now)
         }

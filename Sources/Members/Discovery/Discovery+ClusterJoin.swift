@@ -78,8 +78,7 @@ extension Discovery {
             isOther == true
             ? .nameTaken(nodeID: identity.nodeID, address: address) : .wiped(nodeID: identity.nodeID, cluster)
         let isAutomatic: Bool = isOther != true && settings.healing.replacementMilliseconds != nil
-        let outlook: String =
-            isAutomatic ? ". At the member's old address, a leader with --replace-after does that" : ""
+        let outlook: String = isAutomatic ? ", which requires the member's old address" : ""
         note(reason.description + outlook, .error, isSlow: true, now: now)
     }
 

@@ -91,9 +91,10 @@ extension Replica {
             status.linkFailure = link?.isDelayed(now: now) == false ? link?.health.lastingFailure(now: now) : nil
             status.reachesThisNode = link?.condition(now: now)?.links.reachesRequester ?? true
             status.isSteady = link?.health.isSteady(now: now) ?? false
+            let oneWay: Trouble? = raft.isLeader && link?.health.isOneWay(now: now) == true ? .oneWay(member.name) : nil
             status.diagnosis =
                 view.flatMap { membership.healer.diagnosis(of: member, $0, now: now) }
-                ?? membership.healer.sightings.applicant(for: member, now: now)
+                ?? oneWay ?? membership.healer.sightings.applicant(for: member, now: now)
             return status
         }
     }

@@ -86,5 +86,6 @@ import Tiers
         }
         cluster.watch(0..<3)
         try cluster.run(seconds: 17, broken: [place])
+        try cluster.require(cluster.verdicts.allSatisfy { $0.contains("although it is running") }, "no diagnosis")
     }
 }
