@@ -38,13 +38,15 @@ public struct OperatorPage: Sendable {
     /// The texts of all elements of one name, with the line ends that browsers make of them.
     private static func contents(of element: String, in html: [UInt8]) -> [[UInt8]] {
         var found: [[UInt8]] = []
-        var rest = html[...]
-        while let begin = rest.firstRange(of: Array("<\(element)".utf8)),
-            let tagEnd = rest[begin.upperBound...].firstIndex(of: UInt8(ascii: ">")),
-            let end = rest[tagEnd...].firstRange(of: Array("</\(element)>".utf8))
+        var rest: ArraySlice<UInt8> = html[...]
+        let opening: BytePattern = BytePattern(Array("<\(element)".utf8))
+        let closing: BytePattern = BytePattern(Array("</\(element)>".utf8))
+        while let begin = opening.end(in: rest), let tagEnd = rest.dropFirst(begin).firstIndex(of: UInt8(ascii: ">")),
+            let length = closing.end(in: rest[tagEnd...])
         {
-            found.append(rest[(tagEnd + 1)..<end.lowerBound].filter { $0 != UInt8(ascii: "\r") })
-            rest = rest[end.upperBound...]
+            let end: Int = tagEnd + length - closing.bytes.count
+            found.append(rest[(tagEnd + 1)..<end].filter { $0 != UInt8(ascii: "\r") })
+            rest = rest[end...]
         }
         return found
     }

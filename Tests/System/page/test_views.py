@@ -24,6 +24,23 @@ def test_verdict_and_members(world: World) -> None:
     expect(page).to_have_title("Healthy – raftd")
 
 
+def test_events_are_folded_until_all_are_requested(world: World) -> None:
+    report = world.cluster.nodes[0].get("/v1/cluster").json()
+    report["events"] = [
+        {"time": f"2026-12-24T18:00:{59 - place}Z", "node_id": f"n{place % 3}", "level": "info", "message": message}
+        for place, message in enumerate("ababacdefg")
+    ]
+    page = world.open(report=report)
+    expect(page.locator(".members th")).to_contain_text(["Last contact", "Fsync p99"])
+    messages = page.locator(".events td.message")
+    expect(messages).to_have_text(["a \u00d73", "b \u00d72", "c", "d", "e"])
+    expect(page.locator(".events tbody").first).to_contain_text("18:00:59n0, n1, n2")
+    page.get_by_role("button", name="Show all 10 events").click()
+    expect(messages).to_have_text(list("ababacdefg"))
+    page.get_by_role("button", name="Show fewer").click()
+    expect(messages).to_have_count(5)
+
+
 def test_members_show_the_size_of_their_contents(world: World) -> None:
     node = world.cluster.nodes[0]
     stored = max(member["contents_size"] for member in node.get("/v1/cluster").json()["members"])

@@ -1,11 +1,19 @@
 // The Cluster tab.
 
+const RECENT_EVENTS = 5;
+
 function cluster() {
   const place = el("div", {}, el("div", {}));
   const limited = () => el("p", { class: "note neutral" },
     "Cluster health requires a token created with ", el("code", {}, "--read metrics"),
     ". The other tabs show the data that you may read.");
-  const content = () => (report ? [members(report), lastBackup(report), charts(), events(report)] : limited());
+  let showsAll = false;
+  const toggle = () => {
+    showsAll = !showsAll;
+    tick();
+  };
+  const content = () =>
+    report ? [members(report), lastBackup(report), charts(), events(report, showsAll, toggle)] : limited();
   const tick = () => (report || isLimited) && update(place.firstChild, el("div", {}, content()));
   tick();
   return { tab: "cluster", elements: [place], tick };
@@ -13,7 +21,7 @@ function cluster() {
 
 function members({ members }) {
   const columns = columnsOf(
-    "Node", "Addresses:addresses", "Role", "Silent", "Lag:number", "Sync p99:number", "Request p99:number",
+    "Node", "Addresses:addresses", "Role", "Last contact", "Lag:number", "Fsync p99:number", "Request p99:number",
     "Disk free:number", "State:number phrases", "Contents:number phrases", "Version", "Up since", "Round trip:number",
     "Backlog:number");
   const rows = members.map((member) => row(columns, memberCells(member)));
@@ -85,13 +93,21 @@ function continuousBackup({ restorable_through: time, needs_backup: needsBackup,
   ];
 }
 
-function events({ events }) {
+/** Unless all are shown, a row stands for all events with its message, and has the time of the newest. */
+function events({ events }, showsAll, toggle) {
   const columns = columnsOf("Time (UTC)", "Node", "Event:message rest");
-  const rows = (events ?? []).map(({ time, node_id: member, level, message }) => row(columns, [
+  const all = (events ?? []).map((event) => ({ ...event, nodes: [event.node_id] }));
+  const recent = [...new Set(all.map((event) => event.message))].slice(0, RECENT_EVENTS)
+    .map((message) => all.filter((event) => event.message === message))
+    .map((repeats) => ({ ...repeats[0], nodes: repeats.map((event) => event.node_id) }));
+  const rows = (showsAll ? all : recent).map(({ time, nodes, level, message }) => row(columns, [
     el("time", { datetime: time, title: time }, time.slice(5, 19).replace("T", " ")),
-    member,
-    [level !== "info" && el("strong", { class: level === "warning" ? "warn" : "bad" }, `${level}: `), visible(message)],
+    [...new Set(nodes)].sort().join(", "),
+    [level !== "info" && el("strong", { class: level === "warning" ? "warn" : "bad" }, `${level}: `), visible(message),
+      nodes.length > 1 && soft(` ×${nodes.length}`)],
   ]));
   const none = el("p", { class: "soft" }, events ? "No events." : "Loading …");
-  return el("section", {}, el("h2", {}, "Events"), rows.length > 0 ? table(columns, "events", rows) : none);
+  const more = all.length > recent.length &&
+    el("button", { class: "button more", onclick: toggle }, showsAll ? "Show fewer" : `Show all ${all.length} events`);
+  return el("section", {}, el("h2", {}, "Events"), rows.length > 0 ? table(columns, "events", rows) : none, more);
 }
