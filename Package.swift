@@ -106,7 +106,7 @@ let package = Package(
             "raftctl",
             [
                 "Load", "Replay", "Backups", "Export", "EtcdImport", "Bytes", "HTTP", "Reactor", "Transport", "TLS",
-                "Raft", "StateMachine", "Storage", "Console", "Etcd", argumentParser,
+                "Raft", "StateMachine", "Storage", "Startup", "Console", "Etcd", argumentParser,
             ], cold),
 
         // The same Replica under a virtual clock, network and disk.

@@ -15,6 +15,11 @@
   path: /spec/template/spec/containers/0/env/-
   value: {name: RAFTD_HTTP_CERT, value: auto}
 
+# Keeps authentication enabled even if all volumes are lost. A variable, not a flag: release 0.7 ignores it.
+- op: add
+  path: /spec/template/spec/containers/0/env/-
+  value: {name: RAFTD_REQUIRE_TOKENS, valueFrom: {secretKeyRef: {name: raftd-ca, key: require-tokens, optional: true}}}
+
 # The certificate is valid for these names, in addition to the pod's advertised name, its IP address and localhost.
 - op: add
   path: /spec/template/spec/containers/0/env/-

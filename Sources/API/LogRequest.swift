@@ -5,9 +5,12 @@ public import StateMachine
 /// `GET /v1/log`: applied entries of the Raft log (decision 0054).
 public struct LogRequest: Sendable {
     private let from: LogIndex?
+    /// The host of the `raftctl backup --follow` that sends it, percent-encoded.
+    public let shipper: String?
 
     public init(_ request: APIRequest) throws(APIError) {
         from = try request.number("from")
+        shipper = request.http.headers.first("raftd-shipper").flatMap { $0.utf8.count < 256 ? $0 : nil }
         guard from != 0 else { throw .badRequest("invalid_query", "from must be at least 1") }
     }
 

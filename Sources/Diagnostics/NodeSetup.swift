@@ -12,6 +12,10 @@ public struct NodeSetup: Sendable {
     public var replacesDisks: Bool = false
     /// True if the data directory is in memory, or under `/tmp` or `/var/tmp`.
     public var hasTemporaryData: Bool = false
+    /// True if the node would still require tokens without its data volume.
+    public var keepsAuthentication: Bool = false
+    /// The hosts whose `raftctl backup --follow` has recently polled this node.
+    public var shippers: [String] = []
     /// The settings that should be equal on all members, by flag name, in bytes or milliseconds. Those that are unset
     /// and have no fixed default are absent.
     public var limits: [String: UInt64] = [:]
@@ -25,6 +29,7 @@ public struct NodeSetup: Sendable {
             "cluster_tls": .bool(requiresClusterTLS), "plain_client_port": .bool(hasPlainClientPort),
             "rejoins": .bool(rejoins), "replaces_disks": .bool(replacesDisks),
             "temporary_data": .bool(hasTemporaryData), "limits": .object(sorted),
+            "keeps_authentication": .bool(keepsAuthentication), "shippers": .array(shippers.map(JSONValue.string)),
         ]
     }
 }

@@ -68,7 +68,7 @@ extension EtcdServer {
     /// The rest of a large request is not received from somebody who may do nothing.
     func admitLargeRequest(of call: EtcdCall) throws(EtcdError) {
         // discarded: the caller is found again when the request is whole
-        _ = try caller(with: call.credentials, isCurrent: true)
+        if !tokens.areMissing { _ = try caller(with: call.credentials, isCurrent: true) }
     }
 
     /// Runs a check of the caller's rules. etcd's error has no reason, so that goes to the audit log.

@@ -35,6 +35,15 @@ extension SocketAddress {
         return SocketAddress(host: .v4(UInt32(truncatingIfNeeded: low)), port: port)
     }
 
+    /// The addresses of a host; empty if it does not resolve. Blocks, so an event loop uses ``NameResolver``.
+    public static func all(of host: String) -> [SocketAddress] {
+        var hints: addrinfo = addrinfo()
+        var found: UnsafeMutablePointer<addrinfo>?
+        guard getaddrinfo(host, nil, &hints, &found) == 0, let found else { return [] }
+        defer { freeaddrinfo(found) }
+        return sequence(first: found) { $0.pointee.ai_next }.compactMap { SocketAddress($0.pointee.ai_addr) }
+    }
+
     /// The addresses of this machine's network interfaces, as text; empty if the system does not tell.
     public static var ofThisMachine: [String] {
         var interfaces: UnsafeMutablePointer<uv_interface_address_t>?

@@ -132,7 +132,7 @@ public final class Replica {
         if settings.join != nil && start.mayJoin || !mayForm && !raft.isFormed {
             clusterJoin = ClusterJoin(
                 settings.join, peers: start.formation.peers.map(\.address), seed: seed ^ 0x6A6F_696E)
-            clusterJoin?.hasMetCluster = !mayForm
+            clusterJoin?.hasMetCluster = !mayForm || start.formation.membershipRecord != nil
             if let inviter { clusterJoin?.prefer(inviter) }
             if mayForm, !start.formation.peers.isEmpty { formation = FormationDriver(start.formation) }
         } else if !raft.isFormed {

@@ -53,6 +53,7 @@ import Testing
         "raftctl": [
             "Bytes", "HTTP", "Reactor", "Transport", "TLS", "Raft", "StateMachine", "Storage", "ArgumentParser",
             "Glibc", "Console", "Etcd", "Load", "Replay", "Backups", "Export", "EtcdImport", "Synchronization",
+            "Startup",
         ],
         "Simulation": ["Bytes", "Raft", "StateMachine", "Replica", "History", "Etcd", "HTTP", "API", "EtcdAPI"],
         "raftsim": ["Simulation", "Console", "Glibc"],

@@ -52,6 +52,9 @@ public final class TokenVerifier {
         self.hasDigest = hasDigest
     }
 
+    /// True if this node requires tokens but has none, as on an empty disk. Only the leader can tell which are valid.
+    public var areMissing: Bool { replica.isClosed && !replica.stateMachine.isClosed }
+
     /// - Parameter isCurrent: true if the tokens are to be taken as they are known here.
     /// - Throws: 401 for credentials that are missing, wrong or expired.
     public func identify(_ credentials: Credentials, isCurrent: Bool) throws(APIError) -> Verdict {

@@ -130,6 +130,7 @@ enum ErrorCodes {
         state_too_large | 413 | The state of the session log would exceed its limit | Move large values to keys or \
         heaps
         token_exists | 409 | A token with this name and another secret exists | Rotate it, or revoke it first
+        tokens_required | 409 | This node does not allow authentication to be disabled | Follow the message
         too_large | 413 | The request body exceeds the route's size limit | Send less, or raise `--max-value-size` \
         or `--max-append-size`
         too_many_backups | 409 | Too many backups hold chunks | Wait for one to complete or expire

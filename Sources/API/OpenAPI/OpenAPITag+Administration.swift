@@ -16,7 +16,7 @@ extension OpenAPITag {
                     answer: "TokenWritten", created: true, errors: [409]),
                 .init(
                     request: "DELETE /v1/tokens", id: "disableAuthentication",
-                    summary: "Deletes all tokens and disables authentication.", answer: "Deleted"),
+                    summary: "Deletes all tokens and disables authentication.", answer: "Deleted", errors: [409]),
                 .init(
                     request: "POST /v1/tokens/{name}/rotate", id: "rotateToken",
                     summary: "Replaces the secret. The old one works for `overlap` seconds.", body: "NewSecret",

@@ -72,6 +72,8 @@ public enum Daemon {
             on: loop, replica: replica, disk: try DiskRunner(on: loop, directory: directory), resolver: resolver,
             random: SeededRandom(seed: random.next()), log: log)
         driver.setup = options.setup(in: directory)
+        driver.requiresTokens = options.security.requiresTokens
+        driver.recorder = directory.record.map { MachineRecorder($0, on: loop) }
         let operatorToken = try DiskFailure.atStart { () throws(DiskFailure) in
             try OperatorToken(directory: directory.path)
         }

@@ -34,7 +34,8 @@ struct LogReading {
     func run(_ logger: Logger, _ notifier: ServiceNotifier?) throws(StartFailure) -> ReplicaStart {
         let startedAt = loop.nowNanoseconds
         let (identity, format, image) = (directory.identity, directory.format, image)
-        let (formation, settings) = (options.formation(identity), options.logSettings)
+        var formation: Formation = options.formation(identity)
+        if let record = directory.record, record.wasMember { formation.membershipRecord = record.path }
         let maxFormat: FormatFile.LogContents = options.maxFormat
         let notices = Timer(on: loop) {
             logger.info("\(progress)")
@@ -42,7 +43,7 @@ struct LogReading {
         }
         notices.start(afterMilliseconds: Self.noticeMilliseconds, repeatingMilliseconds: Self.noticeMilliseconds)
         var read: Result<ReplicaStart, RecoveryFailure>?
-        DiskWorker(on: loop).submit(.bulk) {
+        DiskWorker(on: loop).submit(.bulk) { [formation, settings = options.logSettings] in
             Result { () throws(RecoveryFailure) in
                 try ReplicaStart.recover(
                     identity: identity, formation: formation, cluster: format.clusterID,

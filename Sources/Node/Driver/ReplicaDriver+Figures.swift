@@ -37,6 +37,10 @@ extension ReplicaDriver {
         }
         figures.events = events
         figures.setup = setup
+        figures.setup?.keepsAuthentication = requiresTokens || recorder?.hasFailed == false
+        // After six intervals, a shipper also counts as stopped for a takeover.
+        let expiry: UInt64 = 6 * (stateMachine.backups.shipping?.latest.interval ?? 0)
+        figures.setup?.shippers = shippers.filter { now.milliseconds(since: $0.time) < expiry }.map(\.host)
         return figures
     }
 
@@ -63,6 +67,9 @@ extension ReplicaDriver {
     private var backupTroubles: [Trouble] {
         replica.raft.isLeader ? replica.stateMachine.backups.troubles(now: WallClock.milliseconds) : []
     }
+
+    /// Keeps the 16 hosts that have polled last.
+    func noteShipper(on host: String) { shippers = shippers.filter { $0.host != host }.suffix(15) + [(host, now)] }
 
     func checkBackups() {
         let status: ReplicaStatus = replica.status(now: now)

@@ -7,6 +7,7 @@ import MCP
 import Raft
 import Reactor
 import Replica
+import Startup
 import StateMachine
 import Storage
 import Transport
@@ -37,6 +38,10 @@ final class ReplicaDriver: ReplicaAccess {
     /// The events of this node, the newest last.
     var events: [NodeEvent] = []
     var setup: NodeSetup?
+    var requiresTokens: Bool = false
+    var recorder: MachineRecorder?
+    /// The last poll of each host that ships the log or stands by.
+    var shippers: [(host: String, time: Instant)] = []
     /// The state that a snapshot has replaced, until a worker frees it.
     var retired: StateMachine?
     /// True once it was reported that the disk fills up, until there is space again.
@@ -108,7 +113,7 @@ final class ReplicaDriver: ReplicaAccess {
     var etcdRevision: Int64 { replica.stateMachine.etcdRevision }
     var logContents: FormatFile.LogContents { replica.stateMachine.logContents }
     var tokenRevision: UInt64 { replica.stateMachine.tokenRevision }
-    var isClosed: Bool { replica.isClosed }
+    var isClosed: Bool { replica.isClosed || requiresTokens || recorder?.record.tokenRevision ?? 0 > 0 }
     var tokenStanding: TokenStanding { replica.tokenStanding(now: now) }
     var standing: ReplicaStanding { replica.standing }
     var corruptionReason: String? { replica.corruptionReason }
@@ -226,6 +231,7 @@ final class ReplicaDriver: ReplicaAccess {
         let hasMoved = replica.needsFlush
         guard replica.hasWork else { return }
         let effects: [Effect] = replica.flush(now: now, wallClock: WallClock.milliseconds)
+        recorder?.update(from: replica, log: log)
         if hasMoved { loop.begin("sending responses and messages") }
         for effect in effects { perform(effect) }
         // An answer has led to the next request.

@@ -87,7 +87,7 @@ final class Authenticator {
             throw .unauthorized(
                 "the token is unknown on this node: if it was just created, retry", isInvalidToken: true)
         } catch {
-            return error.parseError
+            return error.response.status == .unauthorized && tokens.areMissing ? nil : error.parseError
         }
     }
 

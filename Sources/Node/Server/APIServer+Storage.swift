@@ -28,6 +28,7 @@ extension APIServer {
 
     func readLog(_ request: APIRequest, _ handle: ResponseHandle) throws(APIError) {
         let wanted = try LogRequest(request)
+        if let host = wanted.shipper { onShipper?(host) }
         afterReadBarrier(handle) { [self] in
             workers.run(.long, while: { handle.isConnected }) { [excerpt = replica.logExcerpt()] () -> HTTPResponse in
                 do {

@@ -41,6 +41,8 @@ final class APIServer {
     private let leaseWaits: LeaseWaits
     /// Nil without TLS.
     var certificates: CertificateReload?
+    /// Called with the host of a shipper that reads the log.
+    var onShipper: ((String) -> Void)?
     /// Present with `--http-port`.
     private var mcp: StreamableHTTPTransport?
     /// Present with `--sse-port`.
@@ -286,6 +288,11 @@ final class APIServer {
 
     private func submit(_ call: APICall, by caller: Caller, _ handle: ResponseHandle) throws(APIError) {
         if case .write(.token(.create), _) = call.question { try checkClusterPort() }
+        let isEnforced: Bool = options.security.requiresTokens
+        if case .write(.token(.open), _) = call.question, isEnforced || authenticator.tokens.areMissing {
+            let remedy: String = isEnforced ? "unset --require-tokens" : "create a token"
+            throw APIError(.conflict, "tokens_required", "this node would still require tokens: first \(remedy)")
+        }
         if let wait = call.wait { return leaseWaits.begin(call, wait, for: caller, handle) }
         if let followUp = call.followUp { return replica.submit(call, then: followUp, by: caller, handle) }
         replica.submit(call.question, by: caller, for: .response(handle, call.respond))
@@ -323,7 +330,8 @@ final class APIServer {
         case .upload: try transfers.upload(request, handle)
         case .download: try transfers.download(request, handle)
         case .metrics: handle.respond(metrics)
-        case .page: handle.respond(Self.page.response)
+        // The first request builds the page.
+        case .page: workers.run(.short, while: { handle.isConnected }, { Self.page.response }) { handle.respond($0) }
         case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress)) { handle.respond($1) }
         case .purgeStatus: try reportPurge(request, handle)
         case .log: try readLog(request, handle)

@@ -42,6 +42,8 @@ extension Formation {
         case wiped(nodeID: String, Cluster)
         /// A member of a cluster does not know this node.
         case stranger(nodeID: String, Cluster)
+        /// This node has belonged to a cluster, and finds none.
+        case formerMember(_ record: String)
         /// A listed address reached this very process, although the entry is another member's or this node has another entry.
         case listsItself(address: String)
         /// A listed address reached another node of this node's name.
@@ -50,7 +52,7 @@ extension Formation {
         /// True if the start has failed, whatever other nodes do.
         public var isFatal: Bool {
             switch self {
-            case .differentMembers, .wiped, .stranger: false
+            case .differentMembers, .wiped, .stranger, .formerMember: false
             case .listsItself, .nameTaken: true
             }
         }
@@ -73,6 +75,11 @@ extension Formation {
                 """
                 \(cluster) already exists, and \(nodeID) is not one of its members. If it was a member under another \
                 name, remove that member first (raftctl leave, against any other node)
+                """
+            case .formerMember(let record):
+                """
+                \(record) shows an earlier membership, but the data directory is empty and no peer offers the data. \
+                Mount the data volumes and restart, or see "Missing data volumes" in docs/operations/security.md
                 """
             case .listsItself(let address):
                 "\(address) in --peers is this node itself: give the address of the intended member, or remove the entry"

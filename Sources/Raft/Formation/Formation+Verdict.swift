@@ -33,7 +33,8 @@ extension Formation {
         let met = 1 + contacts.count { $0.standing == .agreed }
         let members = 1 + otherMembers.count
         let quorum = needsEverybody ? members : members / 2 + 1
-        if met >= quorum { return .ready(provisionalConfiguration) }
+        if let record = membershipRecord, contacts.allSatisfy(\.wasTried) { return .refused(.formerMember(record)) }
+        if met >= quorum, membershipRecord == nil { return .ready(provisionalConfiguration) }
         if let disagreement = disagreements.first {
             return .refused(.differentMembers(disagreement))
         }

@@ -15,6 +15,8 @@ public struct Formation: Sendable {
     public let peers: [PeerSpecification]
     /// True if every peer must have answered: a silent one may hold the data of an older cluster.
     public let needsEverybody: Bool
+    /// The file that records an earlier membership. With one, this node may join a cluster, but helps to form none.
+    public var membershipRecord: String?
 
     /// The present knowledge of each peer, by its index in `peers`.
     var contacts: [Contact]
@@ -96,7 +98,7 @@ public struct Formation: Sendable {
         let matching = dialed.flatMap { ownList.matching(theirs, entryForTheOther: nil, entryForThis: .some($0)) }
         if matching != nil { learnListedAddress(hello.recipientAddress) }
         // Whoever knows a cluster forms no other one, though it has nothing of its log yet: the sender may have lost the disk that had it.
-        return response(isSameMembers: matching != nil && cluster == nil)
+        return response(isSameMembers: matching != nil && cluster == nil && membershipRecord == nil)
     }
 
     private func response(isSameMembers: Bool) -> HelloResponse {

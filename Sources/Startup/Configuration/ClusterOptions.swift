@@ -50,7 +50,7 @@ public struct JoinOptions: Sendable, Equatable {
 }
 
 /// The value of `--peers`. It may include this node, so that all nodes can have the same list.
-private struct PeerList {
+struct PeerList {
     private let setting: Setting?
     /// The other entries, with their addresses in canonical form.
     private var peers: [(address: HostPort, peer: PeerSpecification)] = []
@@ -69,11 +69,9 @@ private struct PeerList {
 
     private mutating func add(_ element: String, nodeID: String) throws(StartFailure) {
         let name = Printable.text(element)
-        let parts = element.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
-        guard let address = HostPort(String(parts[parts.count - 1])) else {
+        guard let (id, address) = MemberOptions.peer(element) else {
             throw refusal("lists \(name), which is not a valid peer: give id@host:port or host:port")
         }
-        let id = parts.count == 2 ? String(parts[0]) : nil
         if let id {
             guard NodeName.isValid(id) else {
                 throw refusal("lists \(name), whose id is invalid: an id must have \(NodeName.rule)")

@@ -45,6 +45,7 @@ enum FlagName: String, CaseIterable, Sendable {
     case clientCA = "client-ca"
     case progressInterval = "watch-progress-interval"
     case insecure
+    case requireTokens = "require-tokens"
     case sessionID = "session-id"
     case maxConnections = "max-connections"
     case drainWait = "drain-wait"
@@ -68,7 +69,7 @@ enum FlagName: String, CaseIterable, Sendable {
     }
 
     /// True if the flag has no value on the command line, and `true` or `false` elsewhere.
-    var isSwitch: Bool { [.joinAsLearner, .autoJoin, .metadataOnly, .insecure].contains(self) }
+    var isSwitch: Bool { [.joinAsLearner, .autoJoin, .metadataOnly, .insecure, .requireTokens].contains(self) }
 
     /// True if the value is a list, which may be an array in the configuration file.
     var isList: Bool { [.peers, .allowedHosts, .allowedOrigins, .clusterCert, .httpCert].contains(self) }

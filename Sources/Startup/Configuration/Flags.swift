@@ -46,6 +46,7 @@ struct DaemonFlags: SettingsCommand {
             .allowedOrigins: Self.text(of: clients.allowedOrigins), .sessionID: clients.sessionID,
             .clusterCA: security.clusterCA, .clusterCert: security.clusterCert, .httpCert: security.httpCert,
             .clientCA: security.clientCA, .progressInterval: timing.watchProgressInterval,
+            .requireTokens: security.requireTokens ? "true" : nil,
             .insecure: security.insecure ? "true" : nil, .sessionDBPath: storage.sessionDBPath,
             .maxValueSize: storage.maxValueSize, .maxAppendSize: storage.maxAppendSize,
             .maxHeapSize: storage.maxHeapSize, .maxSessionSize: storage.maxSessionSize, .purgeAfter: storage.purgeAfter,
@@ -189,6 +190,9 @@ struct SecurityFlags: ParsableArguments {
 
     @Flag(help: "Serve public addresses without tokens, and accept nodes without TLS on the cluster port.")
     var insecure = false
+
+    @Flag(help: "Require a token even if the cluster has none. Create the first one with the operator token.")
+    var requireTokens: Bool = false
 }
 
 struct StorageFlags: ParsableArguments {

@@ -70,7 +70,8 @@ extension Options {
         logFormat = try settings.choice(.logFormat) ?? .text
         let data = try settings.dataPath(nodeID: nodeID, isMember: settings[.clusterPort] != nil)
         sessionDBPath = data.path
-        literalWarnings = [data.warning, Self.sessionLogWarning(settings)].compactMap(\.self)
+        configurationPath = try settings.path(.config)
+        literalWarnings = [data.warning, Self.sessionLogWarning(settings)].compactMap(\.self) + settings.unitWarnings
         unknownVariables = settings.unknownVariables
 
         cluster = try ClusterOptions(settings, nodeID: nodeID)

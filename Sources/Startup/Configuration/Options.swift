@@ -15,6 +15,7 @@ public struct Options: Sendable, Equatable {
     public let stdioSessionLog: [UInt8]?
 
     let sessionDBPath: String
+    let configurationPath: String?
     public let maxValueSize: Int
     public let maxAppendSize: Int
     public let maxHeapSize: UInt64

@@ -18,6 +18,8 @@ public struct SecurityOptions: Sendable, Equatable {
     let clientAuthority: String?
     /// True to serve also public addresses without tokens, and on the cluster port nodes without TLS.
     public let isInsecure: Bool
+    /// `--require-tokens`
+    public let requiresTokens: Bool
 
     /// True if any port has TLS.
     public var usesTLS: Bool { clusterAuthority != nil || clientCertificate != nil }
@@ -27,6 +29,7 @@ public struct SecurityOptions: Sendable, Equatable {
         clusterAuthority = try settings.path(.clusterCA)
         clusterCertificate = try settings.paths(.clusterCert)
         isInsecure = try settings.isOn(.insecure)
+        requiresTokens = try settings.isOn(.requireTokens)
         let files = try settings.paths(.httpCert)
         clientCertificate = files.isEmpty ? nil : files == ["auto"] ? .issued : .files(files)
         clientAuthority = try settings.path(.clientCA)

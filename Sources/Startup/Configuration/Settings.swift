@@ -124,6 +124,15 @@ extension Settings {
         return milliseconds
     }
 
+    /// Warnings for long delays without a unit, which the HTTP API and `raftctl` would read as seconds.
+    var unitWarnings: [String] {
+        [FlagName.replaceAfter, .expireLearnersAfter, .purgeAfter, .archiveAfter].compactMap { flag in
+            guard let setting = self[flag], let count = Decimal.number(setting.text), count > 0 else { return nil }
+            return
+                "\(setting.description) has no unit, so it means milliseconds: write \(count)ms, or \(count)s for seconds"
+        }
+    }
+
     func port(_ flag: FlagName, lowest: UInt64) throws(StartFailure) -> UInt16? {
         guard let setting = self[flag] else { return nil }
         guard let number = Decimal.number(setting.text), let port = UInt16(exactly: number), number >= lowest else {

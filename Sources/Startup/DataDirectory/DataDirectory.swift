@@ -13,6 +13,8 @@ public final class DataDirectory {
     public let warnings: [String]
     /// True if it is in memory, or in a folder that the system may clean up.
     let isTemporary: Bool
+    /// As found at the start; `nil` if this node keeps none.
+    public let record: MachineRecord?
 
     private let lock: DirectoryLock
 
@@ -27,6 +29,7 @@ public final class DataDirectory {
     public init(for options: Options, lockWaitMilliseconds: UInt64? = nil) throws(StartFailure) {
         path = Self.path(for: options)
         try Self.checkRecovery(of: path)
+        record = options.configurationPath.map(MachineRecord.init).flatMap { $0.exists ? $0 : nil }
         // A node that has run with the misspelling before keeps running, with a warning.
         if let variable = options.unknownVariables.first(where: \.isCritical), try !Self.hasData(at: path) {
             throw StartFailure("\(variable) Correct or unset it; \(path) was not created", status: .usage)

@@ -3,6 +3,7 @@ import Backups
 import Bytes
 import Console
 import Glibc
+import HTTP
 import StateMachine
 import Synchronization
 
@@ -63,6 +64,7 @@ struct ContinuousBackup {
     /// Returns once it has shipped all that was written before a request to stop.
     private func ship(with shipper: Shipper, from client: ClusterClient, onSuccess: () -> Void) throws {
         let repository: Repository = try command.repository.open(mayCreate: true)
+        client.logHeaders = [HTTPHeader("Raftd-Shipper", RequestTarget.percentEncoded(hostName.utf8))]
         var nextSchedule: UInt64 = 0
         while !StopRequest.isMade || shipper.shippedThrough != nil {
             let start: UInt64 = Moment.now

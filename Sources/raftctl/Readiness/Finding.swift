@@ -6,6 +6,8 @@ struct Finding {
     let message: String
     /// `nil` if the check has passed.
     let remedy: String?
+    /// Advice for a check that has passed. It does not change the exit status.
+    var warning: String?
 
     static func passed(_ check: String, _ message: String) -> Finding {
         Finding(check: check, message: message, remedy: nil)
@@ -25,8 +27,9 @@ extension [Finding] {
         let verdict: String =
             isReady ? "Ready for production." : "NOT READY for production: \(failures) of \(count) checks failed."
         let rows: [[String]] = flatMap { finding in
-            [[finding.remedy == nil ? "ok" : "FAIL", finding.check, ShownText.line(finding.message)]]
-                + (finding.remedy.map { [["", "", ShownText.line($0)]] } ?? [])
+            let label: String = finding.remedy != nil ? "FAIL" : finding.warning != nil ? "warn" : "ok"
+            return [[label, finding.check, ShownText.line(finding.message)]]
+                + ((finding.remedy ?? finding.warning).map { [["", "", ShownText.line($0)]] } ?? [])
         }
         return "\(verdict)\n\n\(TextTable(rows).text)"
     }
@@ -37,6 +40,7 @@ extension [Finding] {
                 [
                     "check": .string($0.check), "ok": .bool($0.remedy == nil), "message": .string($0.message),
                     "remedy": $0.remedy.map(JSONValue.string) ?? .null,
+                    "warning": $0.warning.map(JSONValue.string) ?? .null,
                 ]
             })
     }

@@ -1,4 +1,5 @@
 import Bytes
+import HTTP
 
 /// The checks of `raftctl health --production` that compare the members' rows in `/v1/cluster`.
 struct MemberChecks {
@@ -58,6 +59,26 @@ struct MemberChecks {
     var agreement: [Finding] { [versions, limits] }
 
     var timing: [Finding] { [fsync, clocks, roundTrips] }
+
+    /// A warning if a member keeps its need for tokens only on its data volume.
+    var missingVolumes: Finding? {
+        let exposed: [JSONObject] = members.filter { $0["setup"]?.object != nil }
+            .filter { $0["setup"]?.object?["keeps_authentication"] != true }
+        let message: String = "on \(names(exposed)), a start without the data volumes may disable authentication"
+        let advice: String = """
+            With 0.8 or later, run install -o raftd -m 644 /dev/null /etc/raftd/raftd.json.state and restart. In \
+            containers, set require-tokens. See "Missing data volumes" in docs/operations/security.md
+            """
+        return exposed.isEmpty ? nil : Finding(check: "missing-volumes", message: message, remedy: nil, warning: advice)
+    }
+
+    /// A warning if all members report that no other host stands by for this one.
+    func loneShipper(_ host: String) -> Finding? {
+        let own: JSONValue = .string(RequestTarget.percentEncoded(host.utf8))
+        guard members.allSatisfy({ [[], [own]].contains($0["setup"]?.object?["shippers"]?.array) }) else { return nil }
+        let advice: String = "Run raftd-backup-follow, 0.8 or later, on another machine too, so that it can take over"
+        return Finding(check: "shippers", message: "only \(host) ships the log", remedy: nil, warning: advice)
+    }
 
     private func check(
         _ name: String, _ field: String, is wanted: Bool, passed: String, failed: String, remedy: String

@@ -34,8 +34,10 @@ struct Readiness {
 
     var findings: [Finding] {
         let members: MemberChecks = MemberChecks(health.members)
+        let shipper: String? = backupState["continuous"]?.object?["host"]?.string
         return [status, members.voters] + members.security + [authentication] + members.healing
             + [backups, continuousBackup, verification] + members.agreement + members.timing
+            + [members.missingVolumes, shipper.flatMap(members.loneShipper)].compactMap(\.self)
     }
 
     private var status: Finding {

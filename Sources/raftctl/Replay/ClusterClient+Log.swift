@@ -31,7 +31,8 @@ extension ClusterClient: ShippedCluster {
 
     /// - Returns: `nil` if no member that responds has the entry.
     private func readLog(_ target: String) throws -> [UInt8]? {
-        try search { Result { () throws(ToolFailure) in try askEachMember(HTTPClientRequest(.get, target)) } }
+        let request: HTTPClientRequest = HTTPClientRequest(.get, target, headers: logHeaders)
+        return try search { Result { () throws(ToolFailure) in try askEachMember(request) } }
     }
 
     /// Followers before the leader. The response is streamed, so that a slow link needs no longer timeout.

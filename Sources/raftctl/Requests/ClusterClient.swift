@@ -24,6 +24,8 @@ final class ClusterClient {
     let nodes: NodeClients
     private(set) var endpoints: [Endpoint]
     let timeoutMilliseconds: UInt64
+    /// Sent with each `GET /v1/log`.
+    var logHeaders: [HTTPHeader] = []
     /// The time after which the next node is asked, too.
     private let patienceMilliseconds: UInt64
 

@@ -1,44 +1,49 @@
 import ArgumentParser
 import Bytes
-import Glibc
 import HTTP
-import Raft
 import Reactor
+import Startup
 
 /// The settings that make a node a secured member of a new cluster, which returns by itself after the loss of its disk.
 struct MemberConfiguration {
     private let peers: [(id: String, address: HostPort)]
+    let nodeID: String
     let address: HostPort
 
     /// - Parameters:
     ///   - list: comma-separated `id@host` or `id@host:port`.
-    ///   - port: for an entry without one.
-    /// - Throws: if the list is invalid, or lacks this node.
-    init(peers list: String, nodeID: String, port: UInt16) throws(ValidationError) {
-        var peers: [(id: String, address: HostPort)] = []
-        for entry in list.split(separator: ",").map({ SavedText.trimmed(String($0)) }) where !entry.isEmpty {
-            let parts: [String] = entry.split(separator: "@", maxSplits: 1).map(String.init)
-            guard parts.count == 2, NodeName.isValid(parts[0]),
-                let address = HostPort(parts[1]) ?? HostPort("\(parts[1]):\(port)"),
-                !["0.0.0.0", "::"].contains(address.host)
+    ///   - nodeID: `nil` for the one in the configuration file.
+    /// - Throws: if the file or the list is invalid, or the list lacks this node.
+    init(peers list: String, nodeID: String?, file: String) throws {
+        let port: UInt16 = try MemberOptions(file: file, nodeID: nodeID).clusterPort ?? 7001
+        peers = try list.split(separator: ",").map { SavedText.trimmed(String($0)) }.filter { !$0.isEmpty }.map {
+            guard case (let id?, let address)? = MemberOptions.peer($0) ?? MemberOptions.peer("\($0):\(port)"),
+                SocketAddress(ip: address.host, port: port)?.isWildcard != true
             else {
                 throw ValidationError(
-                    "--peers: \(Printable.text(entry)) is not id@host or id@host:port, such as db1@10.0.0.1")
+                    "--peers: \(Printable.text($0)) is not id@host or id@host:port, such as db1@10.0.0.1")
             }
-            let text: String = address.description.lowercased()
-            guard !peers.contains(where: { $0.id == parts[0] || $0.address.description.lowercased() == text }) else {
-                throw ValidationError("--peers lists the ID or the address of \(entry) twice: list each member once")
-            }
-            peers.append((parts[0], address))
+            return (id, address)
         }
-        guard let own = peers.first(where: { $0.id == nodeID }) else {
-            throw ValidationError("--peers does not list this node, whose node-id is \(nodeID): add \(nodeID)@ADDRESS")
+        let complete: String = peers.map { "\($0.id)@\($0.address)" }.joined(separator: ",")
+        let options: MemberOptions = try MemberOptions(file: file, nodeID: nodeID, peers: complete)
+        guard let own = options.address else {
+            throw ValidationError(
+                "--peers does not list this node, whose node-id is \(options.nodeID): add it, or select its entry with --node-id"
+            )
         }
-        guard (2...PeerCodec.maximumMembers).contains(peers.count) else {
-            throw ValidationError("--peers must list 2 to \(PeerCodec.maximumMembers) members; use three or five")
+        guard peers.count > 1 else { throw ValidationError("--peers must list at least 2 members; use three or five") }
+        guard own.port != options.clientPort else {
+            throw ValidationError(
+                "--peers lists \(own), which is this node's client port: give the cluster port, \(port)")
         }
-        self.peers = peers
-        address = own.address
+        self.nodeID = options.nodeID
+        address = own
+    }
+
+    /// False if this node's address is on no interface of this machine, or does not resolve.
+    var isLocal: Bool {
+        SocketAddress.all(of: address.host).contains { $0.isLoopback || SocketAddress.ofThisMachine.contains($0.ip) }
     }
 
     var names: [String] { peers.map(\.id) }
@@ -47,22 +52,14 @@ struct MemberConfiguration {
     /// /etc/hosts often maps a machine's own to 127.0.1.1.
     private var needsIPv6: Bool {
         guard SocketAddress(ip: address.host, port: address.port) == nil else { return address.host.contains(":") }
-        return peers.contains { resolves($0.address.host, in: AF_INET6) && !resolves($0.address.host, in: AF_INET) }
-    }
-
-    private func resolves(_ host: String, in family: Int32) -> Bool {
-        var hints: addrinfo = addrinfo()
-        hints.ai_family = family
-        var found: UnsafeMutablePointer<addrinfo>?
-        guard getaddrinfo(host, nil, &hints, &found) == 0 else { return false }
-        freeaddrinfo(found)
-        return true
+        return peers.map { SocketAddress.all(of: $0.address.host) }.contains { !$0.isEmpty && $0.allSatisfy(\.isIPv6) }
     }
 
     /// The text of a configuration file, with one setting on each line. Unrelated settings are kept.
     func merged(into old: JSONObject, authorityPath: String) -> String {
         var settings: JSONObject = old
         let everywhere: JSONValue = needsIPv6 ? "::" : "0.0.0.0"
+        settings["node-id"] = .string(nodeID)
         settings["cluster-port"] = JSONValue(UInt64(address.port))
         for name in ["cluster-host", "http-host"] {
             // An operator's own choice of an interface stays.

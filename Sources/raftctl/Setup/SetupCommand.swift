@@ -3,6 +3,7 @@ import Backups
 import Bytes
 import Console
 import HTTP
+import Startup
 import Storage
 import TLS
 
@@ -15,7 +16,8 @@ struct SetupCommand: ParsableCommand {
             Run it as root on every machine, with the same options, while raftd is stopped. It updates the \
             configuration file, and writes cluster.pem and ca.pem beside it. With a repository, it also sets \
             RAFTCTL_REPO in backup.env. It deletes nothing: an unused data directory is renamed to before-setup, and \
-            the command fails if the node has data. The cluster forms when all members have started.
+            the command fails if the node has data. The cluster forms when all members have started, and only once: \
+            each node records its membership in raftd.json.state.
             """)
 
     @Option(
@@ -23,6 +25,9 @@ struct SetupCommand: ParsableCommand {
             "All members, as comma-separated id@host or id@host:port. The Debian package names a node after its machine.",
             valueName: "list"))
     var peers: String
+
+    @Option(help: ArgumentHelp("This machine's ID in --peers. (default: the configured node-id)", valueName: "id"))
+    var nodeId: String?
 
     @Option(help: ArgumentHelp("The file from `raftctl cert new`, the same on every machine.", valueName: "file"))
     var ca: String
@@ -42,18 +47,15 @@ struct SetupCommand: ParsableCommand {
         let repository: String? = try repository()
         try ToolFailure.reported {
             let node: LocalNode = try LocalNode(StandardIO.absolute(config ?? LocalNode.defaultPath))
-            let port: UInt16 = node["cluster-port"].flatMap { UInt16($0) } ?? 7001
-            let member: MemberConfiguration = try MemberConfiguration(peers: peers, nodeID: node.nodeID, port: port)
-            guard node["http-port"] != String(member.address.port) else {
-                throw ValidationError(
-                    "--peers lists \(member.address), which is this node's client port: give the cluster port, \(port)")
-            }
-            guard let root = node.dataRoot, let directory = node.dataDirectory, StandardIO.exists(root) else {
+            let member: MemberConfiguration = try MemberConfiguration(peers: peers, nodeID: nodeId, file: node.path)
+            guard let root = node.dataRoot, StandardIO.exists(root) else {
                 throw ToolFailure(
                     "\(node.path) names no data-dir that exists: create one that belongs to the user of raftd, and set it"
                 )
             }
-            let unused: UnusedDirectory? = try UnusedDirectory(at: directory)
+            let unused: [UnusedDirectory] = try Set([node.nodeID, member.nodeID]).sorted().compactMap {
+                try UnusedDirectory(at: NodeDirectory.path(sessionDBPath: root, memberID: $0))
+            }
             // All files are written before the first is replaced, so that a failure changes nothing.
             var files: [StagedFile] = []
             defer { for file in files { file.discard() } }
@@ -61,19 +63,27 @@ struct SetupCommand: ParsableCommand {
             files.append(try StagedFile(secret, for: node.file("cluster.pem"), mode: 0o600, like: root))
             files.append(try StagedFile(certificates, for: node.file("ca.pem"), mode: 0o644, like: node.path))
             if let repository { files.append(try backupSettings(of: node, with: repository)) }
+            // The node may form one more cluster. A recorded requirement of tokens stays.
+            var record: MachineRecord = MachineRecord(beside: node.path)
+            if record.wasMember { warn("this node was a member: unless you want an empty cluster, mount its volume") }
+            record.wasMember = false
+            files.append(try StagedFile(record.bytes, for: record.path, mode: 0o644, like: root))
             let settings: String = member.merged(into: node.settings, authorityPath: node.file("cluster.pem"))
             files.append(try StagedFile(Array(settings.utf8), for: node.path, like: node.path))
             // First, since the new settings would open the old one-node cluster to the network.
-            if let moved = try unused?.moveAway() { Console.say("the unused data directory is now \(moved)") }
+            for directory in unused { Console.say("the unused data directory is now \(try directory.moveAway())") }
             for file in files { try file.commit() }
+            if !member.isLocal { warn("\(member.address.host) is not an address of this machine: check --peers") }
             Console.say(
                 """
-                \(node.nodeID) is configured at \(member.address), in a cluster of \(member.names.joined(separator: ", "))
+                \(member.nodeID) is configured at \(member.address), in a cluster of \(member.names.joined(separator: ", "))
                 clients need \(node.file("ca.pem")); keep \(node.file("cluster.pem")) secret
                 next: start raftd on every machine, and enable authentication with raftctl token create NAME --admin
                 """)
         }
     }
+
+    private func warn(_ message: String) { Console.complain("warning: \(message)") }
 
     /// The value for `backup.env`.
     private func repository() throws -> String? {
@@ -83,7 +93,9 @@ struct SetupCommand: ParsableCommand {
         }
         do {
             guard case .folder(let path) = try RepositoryLocation(text) else { return text }
-            return StandardIO.absolute(path)
+            let folder: String = StandardIO.absolute(path)
+            if folder != StandardIO.resolved(path) { warn("--repo is the folder \(folder): a bucket is REMOTE:PATH") }
+            return folder
         } catch {
             throw ValidationError("--repo: \(error)")
         }

@@ -3,6 +3,7 @@ import Backups
 import Console
 import Export
 import Replay
+import Startup
 import Storage
 
 /// The error of a command: a line for stderr and an exit code.
@@ -26,9 +27,11 @@ struct ToolFailure: Error {
         } catch let failure as ExportFailure {
             Console.complain("\(failure)")
             throw failure.isDenial ? ToolExit.accessDenied : .failure
+        } catch let failure as StartFailure where failure.status == .usage {
+            throw ValidationError(failure.message)
         } catch let failure
             where failure is DiskFailure || failure is BackupFailure || failure is DamagedObject
-            || failure is ReplayFailure
+            || failure is ReplayFailure || failure is StartFailure
         {
             Console.complain("\(failure)")
             throw ExitCode.failure

@@ -235,6 +235,14 @@ import Testing
         #expect(healing.joinsPeers && set.formation(Identity(nodeID: "a", instance: .none)).needsEverybody)
     }
 
+    @Test(arguments: ["replace-after", "expire-learners-after", "purge-after", "archive-after"])
+    func aLongDelayWithoutAUnitDrawsAWarning(flag: String) throws {
+        let warning = "--\(flag) 86400 has no unit, so it means milliseconds: write 86400ms, or 86400s for seconds"
+        #expect(try options("--http-port 1 --\(flag) 86400").warnings == [warning])
+        #expect(try options("--http-port 1 --archive-after 0 --drain-wait 5000").warnings.isEmpty)
+        #expect(try options("--http-port 1 --\(flag) 86400ms").warnings.isEmpty)
+    }
+
     @Test func withoutJoinNobodyIsAsked() throws {
         #expect(try options("--cluster-port 4 --http-port 1").replicaSettings.join == nil)
         #expect(try options("--cluster-port 4 --http-port 1 --join b:4 --peers=").cluster?.join != nil)

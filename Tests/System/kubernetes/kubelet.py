@@ -129,8 +129,9 @@ class Kubelet:
                 case {"fieldRef": {"fieldPath": path}}:
                     part, field = path.split(".")
                     variables[each["name"]] = pod[part][field]
-                case {"secretKeyRef": {"name": name, "key": key}}:
-                    variables[each["name"]] = self._secret(name)[key].decode()
+                case {"secretKeyRef": {"name": name, "key": key} as reference}:
+                    if key in (secret := self._secret(name)) or not reference.get("optional"):
+                        variables[each["name"]] = secret[key].decode()
                 case _:
                     variables[each["name"]] = expand(each["value"], variables)
         volumes = {volume["name"]: volume for volume in pod["spec"]["volumes"]}

@@ -82,6 +82,7 @@ def test_the_documented_commands_install_a_cluster_that_is_ready_for_production(
     start, first_token = block("kubectl apply -k").rstrip().rsplit("\n", 1)
     operator.type(start)
     operator.allow_exec("raftd-0", kubelet.nodes["raftd-0"].site.launcher)
+    assert status_of("raftd") == "401"
     operator.type(first_token)
     kubernetes.kubectl("label", "namespace", "default", "pod-security.kubernetes.io/warn=restricted")
     kubernetes.kubectl("apply", "-k", REPOSITORY / "deploy", "--validate=strict", "--warnings-as-errors")
@@ -124,4 +125,12 @@ def test_the_documented_commands_install_a_cluster_that_is_ready_for_production(
     launcher, command = container_of(spec_of("deployment/raftd-backup-follow")["template"])
     spawn(*launcher, *command)
     operator.allow_exec("raftd-backup-follow", launcher)
-    print(operator.type(block("health --production")))
+    report = operator.type(block("health --production"))
+    print(report)
+    assert "missing-volumes" not in report
+
+    before = set(kubernetes.uids().values())
+    kubernetes.kubectl("delete", "persistentvolumeclaims,pods", "--all", "--wait=false")
+    eventually("new pods", lambda: not before & set(kubernetes.uids().values()))
+    wait_cluster(3)
+    assert status_of("raftd") == status_of("raftd", *bearer("admin.token")) == "401"

@@ -106,6 +106,8 @@ def install(machines: Machines) -> None:
         raise NodeFailure(f"{summary}; the limits are {MOST_COMMANDS} and {MOST_RESTARTS} for each node")
     # The directory of the package's one-node cluster is not deleted.
     type_on_all(machines, "test -f /var/lib/raftd/before-setup/FORMAT")
+    # The unit's sandbox lets the node write this file.
+    type_on_all(machines, "grep 'member=true tokens=[1-9]' /etc/raftd/raftd.json.state")
     print(summary, flush=True)
 
 

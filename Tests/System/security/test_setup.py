@@ -2,12 +2,14 @@
 
 import json
 import os
+import re
 import shutil
 import stat
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+from testbed.client import Access, Client
 from testbed.node import Node
 from testbed.ports import free_ports
 from testbed.programs import REPOSITORY, Programs
@@ -30,6 +32,20 @@ class Machine:
 
     def files(self):
         return {path: path.read_bytes() for path in self.config.parents[1].rglob("*") if path.is_file()}
+
+    @property
+    def record(self):
+        return self.config.with_name("raftd.json.state")
+
+    def wait_recorded(self, has_tokens):
+        pattern = "member=true tokens=[1-9]" if has_tokens else "member=true tokens=0"
+        eventually(pattern, lambda: re.match(pattern, self.record.read_text()))
+
+    def status_of(self, method, target, token=None, body=b""):
+        authority = self.config.with_name("ca.pem")
+        access = Access(authority if authority.exists() else None, token)
+        with Client(self.node.client_port, 60, "127.0.0.1", access) as client:
+            return client.request(method, target, body).status
 
     def run_alone(self, *command):
         """As after the installation."""
@@ -140,6 +156,137 @@ def test_packaged_nodes_become_a_secured_cluster_that_heals(machines, setup, tmp
     assert "has data" in third.raftctl(*setup, function=run).output
 
 
+def warnings_of(machine, *options):
+    output = machine.raftctl("health", "--production", "-o", "json", *options, function=run).output
+    return {check["check"] for check in json.loads(output.splitlines()[-1])["checks"] if check["warning"]}
+
+
+@pytest.mark.extended
+def test_a_cluster_without_its_volumes_waits_for_them_or_for_a_restore(machines, setup, tmp_path):
+    first, second, third = machines
+
+    def restart(*steps):
+        for machine in machines:
+            if machine.node.is_running:
+                machine.node.kill()
+        for machine in machines:
+            for step in steps:
+                step(machine)
+            machine.node.start()
+
+    def wait_healthy():
+        for machine in machines:
+            machine.raftctl("health", "--wait=2m", seconds=150)
+
+    def wipe(machine):
+        machine.node.wipe()
+
+    restart(lambda each: each.raftctl(*setup))
+    wait_healthy()
+    assert first.status_of("PUT", "/v1/kv/key") == 201
+    first.raftctl("backup", tmp_path / "without-tokens")
+    token = re.search(r"raftd_\S+", first.raftctl("token", "create", "app", "--write=*"))[0]
+    for machine in machines:
+        machine.wait_recorded(has_tokens=True)
+    assert warnings_of(first) == set()
+
+    # One machine that remembers is enough.
+    restart(
+        lambda each: each.node.directory.rename(each.node.data / "volume"),
+        lambda each: each is first or each.record.write_text(""),
+    )
+    wait_logged(first.node, "earlier membership")
+    assert "Mount the data volumes" in first.raftctl("health", function=run).output
+    assert first.status_of("GET", "/v1/kv/key?consistency=stale", token) == 503
+    assert first.status_of("PUT", "/v1/kv/key", token, bytes(100_000)) == 503
+    assert second.status_of("PUT", "/v1/kv/key") == 503
+
+    restart(wipe, lambda each: each is first or (each.node.data / "volume").rename(each.node.directory))
+    wait_healthy()
+    assert first.status_of("GET", "/v1/kv/key", token) == 200
+
+    names = "--node-id=db1", f"--advertise-addr={first.node.cluster_address}"
+    restart(
+        wipe,
+        lambda each: each is first and each.raftctl("restore", tmp_path / "without-tokens", each.node.data, *names),
+    )
+    wait_healthy()
+    third.raftctl("get", "key")
+    assert [each.status_of("GET", "/v1/kv/key") for each in machines] == [401] * 3
+
+    restart(wipe, lambda each: each.raftctl(*setup))
+    wait_healthy()
+    assert first.status_of("GET", "/v1/kv/key") == 401
+    assert "create a token" in first.raftctl("token", "open", "--yes", function=run).output
+    first.raftctl("token", "create", "alice", "--admin")
+    first.raftctl("token", "open", "--yes")
+    assert [each.status_of("GET", "/v1/kv/key") for each in machines] == [404] * 3
+    first.wait_recorded(has_tokens=False)
+
+
+def test_an_existing_node_is_protected_by_an_empty_file(machines):
+    machine, node = machines[0], machines[0].node
+    machine.run_alone("token", "create", "alice", "--admin", f"--token-file={node.operator_token}")
+    for expected in {"missing-volumes"}, set():
+        node.start()
+        eventually("the node", lambda: node.is_ready)
+        assert warnings_of(machine, f"--endpoints={node.url}", f"--token-file={node.operator_token}") == expected
+        assert node.stop() == 0
+        machine.record.touch()
+    node.wipe()
+    for text in machine.record.read_text(), "corrupt":
+        machine.record.write_text(text)
+        node.start()
+        wait_logged(node, "earlier membership")
+        assert machine.status_of("GET", "/readyz") == 503
+        node.kill()
+
+
+def test_a_record_that_cannot_be_written_is_reported(machines):
+    machine, node = machines[0], machines[0].node
+    machine.run_alone("token", "create", "alice", "--admin", f"--token-file={node.operator_token}")
+    machine.record.mkdir()
+    node.start()
+    wait_logged(node, "Missing data volumes")
+    assert warnings_of(machine, f"--endpoints={node.url}", f"--token-file={node.operator_token}") == {"missing-volumes"}
+
+
+def test_required_tokens_apply_to_a_new_cluster(machines):
+    machine, node = machines[0], machines[0].node
+    node.start("--require-tokens")
+    eventually("the node", lambda: node.is_ready)
+    assert machine.status_of("PUT", "/v1/kv/key") == 401
+    assert machine.status_of("POST", "/v3/kv/put", body=b'{"key": "YQ=="}') in (400, 401)
+    operator = f"--endpoints={node.url}", f"--token-file={node.operator_token}"
+    token = re.search(r"raftd_\S+", machine.raftctl("token", "create", "alice", "--admin", *operator))[0]
+    assert machine.status_of("DELETE", "/v1/tokens?confirm=open", token) == 409
+    assert machine.status_of("PUT", "/v1/kv/key", token) == 201
+    assert warnings_of(machine, *operator) == set()
+
+
+@pytest.mark.extended
+@pytest.mark.root
+def test_a_shipper_without_a_standby_is_reported(programs, machines, member, spawn, tmp_path):
+    endpoints = f"--endpoints={member.cluster_address}"
+    follow = programs.raftctl, "backup", "--follow", "--interval=1s", f"--repo={tmp_path / 'repository'}", endpoints
+    spawn(*follow)
+    eventually("a warning", lambda: "shippers" in warnings_of(machines[0], endpoints))
+    standby = spawn("unshare", "--uts", "sh", "-ec", 'hostname standby; exec "$@"', "sh", *follow)
+    eventually("a standby", lambda: "shippers" not in warnings_of(machines[0], endpoints))
+    standby.process.kill()
+    eventually("a warning", lambda: "shippers" in warnings_of(machines[0], endpoints))
+
+
+def test_setup_renames_an_unused_node_and_warns_of_doubtful_options(machines, setup, tmp_path):
+    machine = machines[0]
+    machine.run_alone()
+    status, output = machine.raftctl(*setup, "--node-id=db2", f"--repo={tmp_path}", function=run)
+    assert status == 0 and "warning" not in output
+    assert json.loads(machine.config.read_text())["node-id"] == "db2" and not machine.node.directory.exists()
+    status, output = machine.raftctl(*setup, "--peers=db2@203.0.113.1,db3@203.0.113.2", "--repo=a/b", function=run)
+    assert status == 0 and "203.0.113.1 is not an address of this machine" in output and "is the folder" in output
+
+
 def test_a_rejected_setup_changes_nothing(programs, machines, setup, tmp_path):
     used, running, other = machines
     used.run_alone("put", "key", "value")
@@ -152,6 +299,10 @@ def test_a_rejected_setup_changes_nothing(programs, machines, setup, tmp_path):
     (other.config.parent / "backup.env").write_bytes(b"\xff\xfeR")
     for machine, options, reason in [
         (used, [], "has data"),
+        (used, ["--node-id=db2"], "has data"),
+        (other, ["--node-id=../db2"], "is not a node id"),
+        (other, ["--peers=db3@[::1],db2@[0::1]"], "twice"),
+        (other, ["--peers=db3@a,db2@a."], "twice"),
         (running, [], "holds another CA"),
         (other, ["--repo=s3:bucket"], "backup.env"),
         (other, ["--repo=s3:a'b"], "cannot contain"),
