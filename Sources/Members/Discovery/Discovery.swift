@@ -39,7 +39,7 @@ public final class Discovery {
         let mayForm = start.formerCluster == .none
         if settings.join != nil && start.mayJoin || !mayForm && !view.isFormed {
             clusterJoin = ClusterJoin(settings.join, peers: peers, seed: seed ^ 0x6A6F_696E)
-            clusterJoin?.hasMetCluster = !mayForm
+            clusterJoin?.hasMetCluster = !mayForm || start.formation.membershipRecord != nil
             if let inviter { clusterJoin?.prefer(inviter) }
             if mayForm, !peers.isEmpty { formation = FormationDriver(start.formation) }
         } else if !view.isFormed {

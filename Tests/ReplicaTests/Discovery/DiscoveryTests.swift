@@ -9,10 +9,11 @@ import Testing
     private let cluster = ClusterID(high: 9, low: 9)
     private let view = Discovery.View()
 
-    private func start(joining target: String? = nil) -> Discovery {
+    private func start(joining target: String? = nil, record: String? = nil) -> Discovery {
         var settings = Discovery.Settings()
         settings.join = target.map { JoinSettings(target: $0, asLearner: false) }
-        let formation = Formation(identity: own, address: "n1:7000", isAddressExplicit: true, peers: [])
+        var formation = Formation(identity: own, address: "n1:7000", isAddressExplicit: true, peers: [])
+        formation.membershipRecord = record
         return Discovery(Discovery.Start(formation), settings, view, seed: 1, now: .zero)
     }
 
@@ -51,6 +52,16 @@ import Testing
             #expect(discovery.admit(heartbeat, to: .none))
             #expect(discovery.awaitsReplacement == (recipient != .none))
         }
+    }
+
+    @Test(arguments: [nil, "raftd.json.state"]) func aFormerMemberHelpsToFormNoCluster(record: String?) {
+        let discovery = start(joining: "n2:7000", record: record)
+        let peers = [PeerSpecification(nodeID: "n1", address: "n1:7000")]
+        var other = Formation(
+            identity: header(to: .none).sender, address: "n2:7000", isAddressExplicit: true, peers: peers)
+        let response = other.answer(discovery.hello(to: "n2:7000"), from: own)
+        discovery.answered(.knock, response, header(to: own.instance), view, now: .zero)
+        #expect(discovery.isForming == (record == nil))
     }
 
     @Test(arguments: [false, true], [false, true])
