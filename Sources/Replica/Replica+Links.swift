@@ -64,7 +64,7 @@ extension Replica {
         // Without a leader it also asks those that may run an older release, since it may have been removed.
         let isKnown: Bool = runs(.withPings, instance)
         guard isKnown || knowsLinkChecks(instance) || raft.leader == nil && stateMachine.attributes(of: instance) != nil
-        else { return }
+        else { return links.forgetHealth(of: instance) }
         let own: Member.Number = raft.committedNumber ?? 0
         let request: PeerRequest = PeerRequest(
             header: raft.header(for: instance), body: .ping(Ping(transfer: transfer, member: own)))
