@@ -17,6 +17,8 @@ public struct BackupSelection: Sendable {
         self.before = before
     }
 
+    var namesBackup: Bool { !backup.isEmpty }
+
     public func includes(_ id: BackupID) -> Bool { matchesNames(id) && id.time < before ?? .max }
 
     func includes(_ id: ClusterID) -> Bool { id.description.hasPrefix(cluster) }

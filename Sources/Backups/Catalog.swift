@@ -17,6 +17,9 @@ public struct StoredBackup: Sendable, Comparable {
     public let manifest: BackupManifest?
     let timeline: UInt64
 
+    /// False if it is damaged, or may be from a release that omits the record of continuous backup.
+    var knowsChain: Bool { manifest?.chain != nil || manifest?.origin != nil }
+
     /// The order in which a cluster's backups were taken. A wrong clock does not affect it.
     public static func < (left: StoredBackup, right: StoredBackup) -> Bool {
         (left.id.cluster, left.timeline, left.id) < (right.id.cluster, right.timeline, right.id)
@@ -25,6 +28,8 @@ public struct StoredBackup: Sendable, Comparable {
 
 /// The backups of a repository.
 public struct Catalog: Sendable {
+    static let empty: Catalog = Catalog(manifests: [:], unfinished: [])
+
     /// Oldest first within each cluster.
     public let all: [StoredBackup]
 
@@ -50,14 +55,6 @@ public struct Catalog: Sendable {
     /// The names of a cluster's members at its newest backup; empty if no backup records them.
     public func members(of cluster: ClusterID) -> [String] {
         all.last { $0.id.cluster == cluster && $0.manifest?.members.isEmpty == false }?.manifest?.members ?? []
-    }
-
-    /// The next backup of the same chain.
-    func successor(of backup: StoredBackup) -> BackupID? {
-        finished.first {
-            $0 > backup && $0.id.cluster == backup.id.cluster && $0.manifest?.chain == backup.manifest?.chain
-                && $0.id.revision >= backup.id.revision
-        }?.id
     }
 
     /// The timeline of a new backup.

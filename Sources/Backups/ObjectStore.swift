@@ -12,6 +12,8 @@ public enum Folder: String, Sendable, CaseIterable {
     case log
     /// The chunks that the entries of those segments have added.
     case bundles
+    /// The names of those segments, in a few objects.
+    case lists
     /// One record for the last successful verification of each cluster's backups.
     case verifications
 }

@@ -9,14 +9,19 @@ extension Repository {
     private static let maximumAttempts: Int = 4
 
     /// Adds a backup, which is partial if a chunk is neither in the cluster nor in the repository.
+    /// - Parameter isMonitored: see ``BackupManifest/isMonitored``.
     /// - Parameter receive: writes the snapshot through a ``SnapshotReceiver``.
     /// - Returns: also the bytes of contents that were uploaded.
-    public func backUp(receive: (any ByteSink) throws -> ReceivedSnapshot, fetch: ChunkFetcher) throws
+    public func backUp(
+        isMonitored: Bool? = nil, receive: (any ByteSink) throws -> ReceivedSnapshot, fetch: ChunkFetcher
+    ) throws
         -> (manifest: BackupManifest, uploadedBytes: UInt64)
     {
         // First, so that an unreachable store costs the cluster nothing.
         var usable: Set<ChunkObject> = try usableObjects()
         let earlier: Set<BackupID> = try finishedBackups()
+        // discarded: an unreadable log must not prevent a backup
+        let lists: [SegmentList] = (try? segmentLists()) ?? []
         let pending: any PendingObject = try store.newObject()
         let snapshot: ReceivedSnapshot = try receive(pending)
         try pending.append(snapshot.endFrame)
@@ -54,12 +59,19 @@ extension Repository {
             let storedSize: UInt64? = try store.list(.snapshots)["\(id)"]
             try checkNotPruned(id)
             guard storedSize == snapshot.size else { throw notStored(id, in: .snapshots) }
+            // discarded: unreadable older backups must not prevent a new one, which then begins a timeline
+            let own: Catalog? = try? catalog(indexes: [:]) { $0.cluster == id.cluster }
+            let chain: UInt64? = outline.backups.shipping?.latest.chain
+            let log = LogListing(lists: lists.filter { $0.name.cluster == id.cluster })
+            var origin = BackupOrigin(outline)
+            Inventory(of: id.cluster, own ?? .empty, log).place(&origin, of: id, chain: chain, after: earlier)
             manifest = BackupManifest(
                 id: id, keyCount: UInt64(outline.keyCount), heapCount: UInt64(outline.heapCount),
                 snapshotSize: snapshot.size,
                 contentsSize: chunks.reduce(0) { $0 + UInt64($1.size) }, snapshotDigest: Hex.encode(snapshot.digest),
                 sessionCount: UInt64(outline.sessionCount), members: outline.members,
-                timeline: timeline(for: id, after: earlier), missingChunks: missing, chain: outline.chain)
+                timeline: own?.timeline(for: id, after: earlier) ?? id.time, missingChunks: missing, chain: chain,
+                isMonitored: isMonitored, origin: origin)
         } catch {
             // discarded: a prune removes what is left
             try? removeBackups(announced)
@@ -77,6 +89,10 @@ extension Repository {
         try store.read(["\(id)": 0], in: folder) { _, source in
             guard try source?.readAll() != bytes else { return }
             try checkNotPruned(id)
+            // A prune removes the manifest before the index.
+            if source == nil, try finishedBackups().contains(where: { $0.cluster == id.cluster && $0 > id }) {
+                throw pruned
+            }
             throw notStored(id, in: folder)
         }
     }
@@ -84,12 +100,6 @@ extension Repository {
     private func notStored(_ id: BackupID, in folder: Folder) -> BackupFailure {
         BackupFailure(
             "\(folder)/\(id) in \(location) differs from what was written: check the storage and its free space")
-    }
-
-    private func timeline(for id: BackupID, after earlier: Set<BackupID>) -> UInt64 {
-        // discarded: unreadable older backups must not prevent a new one, which then begins a timeline
-        let own = try? catalog(indexes: [:]) { $0.cluster == id.cluster }
-        return own?.timeline(for: id, after: earlier) ?? id.time
     }
 
     /// The stored chunk objects that no prune is about to delete.
@@ -129,6 +139,10 @@ extension Repository {
     private func checkNotPruned(_ id: BackupID) throws {
         guard try store.list(.indexes)["\(id)"] == nil else { return }
         try removeBackups(["\(id)"])
-        throw BackupFailure("this backup was pruned before it finished, because \(location) has a newer one")
+        throw pruned
+    }
+
+    private var pruned: BackupFailure {
+        BackupFailure("this backup was pruned before it finished, because \(location) has a newer one")
     }
 }

@@ -10,6 +10,10 @@ public struct PruneResult: Sendable {
     public let chunkBytes: UInt64
     /// The segments and bundles that were deleted.
     public let logObjects: Listing
+    /// The backups that were not considered, since another copy of their cluster may have written them.
+    public let protected: [BackupID]
+    /// Each cluster that had a backup or a log before the prune.
+    public let inventories: [Inventory]
 }
 
 extension Repository {
@@ -19,11 +23,13 @@ extension Repository {
     /// Removes the selected backups that have expired, and the chunks and log that no other backup needs.
     /// - Parameters:
     ///   - retention: `nil` to remove all backups of the one selected cluster.
-    ///   - spared: kept in any case.
+    ///   - history: limits that removal to one history.
+    ///   - spared: the caller's own new backup, which is kept in any case.
     ///   - now: Unix time in milliseconds.
     /// - Throws: before it removes anything, if the index of a kept backup is damaged.
     public func prune(
-        _ retention: Retention?, of selection: BackupSelection, sparing spared: BackupID? = nil, now: UInt64,
+        _ retention: Retention?, of selection: BackupSelection, history: UInt64? = nil, sparing spared: BackupID? = nil,
+        now: UInt64,
         isDryRun: Bool = false
     ) throws -> PruneResult {
         progress("listing \(location)")
@@ -37,22 +43,29 @@ extension Repository {
 
         let stored: Set<ChunkObject> = ChunkObject.all(in: chunks)
         let listed: Set<BackupID> = BackupID.finished(in: manifests)
-        // A cluster can have a log before its first backup.
-        let logged: Set<ClusterID> = retention == nil ? Set(try listLog().logs.keys.filter(selection.includes)) : []
-        if listed.isEmpty, indexes.isEmpty, logged.isEmpty { try store.checkIsEmpty() }
         let catalog = try catalog(finished: listed, indexes: indexes)
+        let inventories: [Inventory] = try inventories(catalog)
+        let affected: [Inventory] = inventories.filter { selection.includes($0.cluster) }
+        // A cluster can have a log before its first backup.
+        let hasTarget: Bool = retention == nil && !affected.isEmpty
+        if listed.isEmpty, indexes.isEmpty, !hasTarget { try store.checkIsEmpty() }
         let candidates: [StoredBackup] = retention == nil ? catalog.all : catalog.finished
         // It is no error if another prune has removed the selected backups since they were listed.
         let selected =
-            listed.contains(where: selection.includes) || !logged.isEmpty
+            listed.contains(where: selection.includes) || hasTarget
             ? candidates.filter { selection.includes($0.id) } : try selection.all(of: candidates, in: location)
-        var expired: Set<BackupID> = Set(selected.map(\.id))
-        if let retention {
-            expired = retention.expired(in: catalog, now: now).filter { selection.includes($0) && $0 != spared }
-            expired.subtract(try fallbacks(among: selected, expired: expired, snapshots, stored))
-        } else if logged.union(selected.map(\.id.cluster)).count > 1 {
-            throw BackupFailure("several clusters in \(location) match: give a longer ID prefix")
-        }
+        let plan: PrunePlan =
+            if let retention {
+                try PrunePlan(
+                    retention, catalog.all.filter { selection.includes($0.id.cluster) }, affected, own: spared, now: now
+                ) { expired, protected in
+                    try fallbacks(
+                        among: selected.filter { !protected.contains($0.id) }, expired: expired, snapshots, stored)
+                }
+            } else {
+                try PrunePlan(removing: history, of: affected, backups: selected, in: location)
+            }
+        let expired: Set<BackupID> = plan.expired
         let finished: [BackupID] = catalog.finished.map(\.id)
         let kept: Set<BackupID> = Set(finished).subtracting(expired)
 
@@ -65,6 +78,7 @@ extension Repository {
         if !isDryRun {
             let present: Set<BackupID> = BackupID.all(in: snapshots).union(BackupID.all(in: manifests))
             let orphans: Set<BackupID> = present.subtracting(finished).subtracting(BackupID.all(in: indexes))
+            precondition(kept.isDisjoint(with: orphans), "a kept backup is among the orphans \(orphans)")
             try removeBackups(expired.union(orphans).map(\.description))
             garbage = try removeChunks(garbage, unlessInIndexesExcept: examined)
             // Names never repeat, so a list whose objects are all gone has no effect, even if its prune is only paused.
@@ -78,11 +92,12 @@ extension Repository {
                 running: catalog.unfinished.filter { !expired.contains($0) }, finished: finished)
             if !catalog.unfinished.isEmpty || !expired.isEmpty { store.discardHiddenUploads() }
         }
-        let bases: [StoredBackup]? = retention.map { _ in catalog.finished.filter { kept.contains($0.id) } }
+        let segments: Listing = try inventories.map(\.listing.sizes).first { !$0.isEmpty } ?? store.list(.log)
         return PruneResult(
             kept: finished.filter(kept.contains), removed: finished.filter(expired.contains), chunkCount: garbage.count,
             chunkBytes: garbage.values.reduce(0, +),
-            logObjects: try pruneLog(of: selection, keeping: bases, isDryRun: isDryRun))
+            logObjects: try removeLog(segments, isDryRun: isDryRun, where: plan.isLogExpired),
+            protected: finished.filter(plan.protected.contains), inventories: inventories)
     }
 
     /// The names of the objects in each deletion list.

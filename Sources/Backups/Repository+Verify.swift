@@ -1,5 +1,5 @@
 import Bytes
-import Raft
+public import Raft
 public import Replay
 public import StateMachine
 
@@ -24,6 +24,8 @@ public struct Verification: Sendable {
     public let unfinished: [BackupID]
     /// The size of the intact chunks and snapshots, in bytes.
     public let verifiedBytes: UInt64
+    /// See ``Inventory/conflict``.
+    public let conflicts: [ClusterID: String]
 }
 
 extension Repository {
@@ -34,23 +36,27 @@ extension Repository {
         -> Verification
     {
         let catalog = try catalog()
-        let listing: LogListing? = catalog.finished.contains { $0.manifest?.chain != nil } ? try listLog() : nil
         let selected: [StoredBackup] = try selection.all(of: catalog.finished, in: location)
+        let inventories: [Inventory] = try inventories(catalog).filter { !$0.backups(among: selection).isEmpty }
         var backups: [Verification.Backup] = []
         var objects: Set<ChunkObject> = []
         var verifiedBytes: UInt64 = 0
         for stored in selected {
             let id = stored.id
+            guard let inventory = inventories.first(where: { $0.cluster == id.cluster }) else {
+                preconditionFailure("\(id) is in no inventory")
+            }
             var backup = Verification.Backup(id: id)
             let manifest = try stored.manifest ?? Repository.noting(&backup.damage) { try self.manifest(of: id) }
             let index: [ChunkObject]? = try Repository.noting(&backup.damage) { try self.index(of: id) }
             backup.missingChunks = manifest?.missingChunks ?? []
-            let goal: ReplayGoal = catalog.successor(of: stored).map { .revision($0.revision) } ?? .latest
-            if let log = listing?[id.cluster] { try memory.check(stateBytes: log.stateBytes(from: stored, to: goal)) }
+            let goal: ReplayGoal = inventory.successor(of: stored).map { .revision($0.id.revision) } ?? .latest
+            if manifest?.chain != nil { try memory.check(stateBytes: inventory.stateBytes(from: stored, to: goal)) }
             if let state = try Repository.noting(&backup.damage, { try state(of: id, manifest) }) {
                 let outline = SnapshotOutline(state)
-                if let listing, manifest?.chain != nil {
-                    try verifyLog(of: &backup, Replay(from: state, within: memory), to: goal, listing, &verifiedBytes)
+                if manifest?.chain != nil {
+                    let reader = LogReader(after: stored, state, in: self, inventory, then: nil)
+                    try verifyLog(of: &backup, Replay(from: state, within: memory), to: goal, reader, &verifiedBytes)
                 }
                 verifiedBytes += manifest?.snapshotSize ?? 0
                 backup.sessionCount = outline.sessionCount
@@ -74,23 +80,23 @@ extension Repository {
         backups.removeAll { !remaining.contains($0.id) }
         guard !backups.isEmpty else { throw BackupFailure("the backups were pruned while they were verified: retry") }
         return Verification(
-            backups: backups, unfinished: catalog.unfinished.filter(selection.includes), verifiedBytes: verifiedBytes)
+            backups: backups, unfinished: catalog.unfinished.filter(selection.includes), verifiedBytes: verifiedBytes,
+            conflicts: inventories.reduce(into: [:]) { $0[$1.cluster] = $1.conflict })
     }
 
     /// The end of a chain is no damage: the shipper was down, or is still running.
     private func verifyLog(
-        of backup: inout Verification.Backup, _ start: Replay, to goal: ReplayGoal, _ listing: LogListing,
+        of backup: inout Verification.Backup, _ start: Replay, to goal: ReplayGoal, _ reader: LogReader,
         _ verifiedBytes: inout UInt64
     ) throws {
         var replay: Replay = start
-        let chain: UInt64? = replay.state.backups.shipping?.latest.chain
-        let reader = LogReader(
-            of: backup.id.cluster, after: replay.verified, chain: chain, from: (self, listing), then: nil)
         let task = PointInTime(goal)
         do {
             let end: LogReader.End = task.isDone(at: replay.state) ? .stopped : try reader.run(task, on: &replay)
-            let hasLaterEntries: Bool = reader.log.runs.contains { $0.chain == chain && $0.end.revision >= reader.next }
-            if case .gap(let reason) = end, hasLaterEntries, !task.isDone(at: replay.state) {
+            let hasLaterEntries: Bool = reader.log.runs.contains {
+                $0.chain == reader.chain && $0.end.revision >= reader.next
+            }
+            if case .gap(let reason) = end, hasLaterEntries || reader.loss != nil, !task.isDone(at: replay.state) {
                 throw ReplayFailure(reason, last: RestorePoint(replay.state))
             }
         } catch let failure as ReplayFailure {

@@ -30,6 +30,12 @@ public enum RepositoryLocation: Sendable, Equatable, CustomStringConvertible {
         }
     }
 
+    /// True if two locations in a cluster's record are equal, or one directory on two machines (`PATH on HOST`).
+    public static func areAlike(_ left: String, _ right: String) -> Bool {
+        left == right
+            || left.hasPrefix("/") && left.split(separator: " ").dropLast() == right.split(separator: " ").dropLast()
+    }
+
     /// Replaces the connection string and the values of its options in a message of rclone.
     public func redacting(_ message: String) -> String {
         guard case .remote(let text) = self else { return message }

@@ -14,10 +14,10 @@ public struct Retention: Sendable {
     /// Only complete backups replace a complete one. An unfinished backup expires when it would have as a complete one,
     /// so it does not matter whether it is still running.
     /// - Parameter now: Unix time in milliseconds.
-    func expired(in catalog: Catalog, now: UInt64) -> Set<BackupID> {
+    func expired(among backups: [StoredBackup], now: UInt64) -> Set<BackupID> {
         var newer: [ClusterID: (complete: Int, partial: Int)] = [:]
         var expired: Set<BackupID> = []
-        for backup in catalog.all.reversed() {
+        for backup in backups.reversed() {
             var seen = newer[backup.id.cluster] ?? (0, 0)
             let age: UInt64 = (now - min(now, backup.id.time)) / 86_400_000
             let successors = seen.complete + (backup.status == .partial ? seen.partial : 0)

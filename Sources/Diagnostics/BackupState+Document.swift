@@ -9,9 +9,15 @@ extension BackupState {
         document["last"] = last.map(\.document) ?? .null
         document["interval"] = schedule.map { JSONValue($0.interval / 1000) } ?? .null
         document["overdue"] = .bool(schedule?.isOverdue(at: now) ?? false)
+        document["schedule_met"] = .bool(schedule?.hasSucceeded ?? false)
         document["running"] = JSONValue(UInt64(holds.count))
         document["continuous"] = shipping?.document(isLagging: shippingTrouble(now: now) != nil) ?? .null
         return .object(document)
+    }
+
+    /// As the shipper, or else the last backup, has reported it.
+    public var conflictTrouble: Trouble? {
+        (shipping?.latest.host ?? last?.location)?.hasSuffix(Self.conflictNote) == true ? .conflictingHistories : nil
     }
 
     /// - Parameter now: Unix time in milliseconds.
@@ -29,7 +35,7 @@ extension Shipping {
         return [
             "restorable_through": isRestorable ? .string(UTCTime.text(milliseconds: restorableTime)) : .null,
             "revision": isRestorable ? JSONValue(restorableRevision) : .null, "location": .string(latest.location),
-            "host": .string(latest.host), "interval": JSONValue(latest.interval / 1000),
+            "host": .string(latest.host.withoutNote), "interval": JSONValue(latest.interval / 1000),
             "needs_backup": .bool(latest.neededBackup != nil), "lagging": .bool(isLagging),
         ]
     }
@@ -41,7 +47,13 @@ extension BackupState.Record {
         document["time"] = .string(UTCTime.text(milliseconds: startedAt))
         document["revision"] = JSONValue(revision)
         document["size"] = JSONValue(size)
-        document["location"] = .string(location)
+        document["location"] = .string(location.withoutNote)
         return .object(document)
+    }
+}
+
+extension String {
+    fileprivate var withoutNote: String {
+        hasSuffix(BackupState.conflictNote) ? String(dropLast(BackupState.conflictNote.count)) : self
     }
 }

@@ -6,6 +6,12 @@ extension Trouble {
         raftctl backup --unschedule
         """
 
+    static var conflictingHistories: Trouble {
+        Trouble(
+            .degraded, "two copies of this cluster have written conflicting histories to its backup repository.",
+            cure: "Stop the backups of the wrong copy, such as a staging machine, and run raftctl verify")
+    }
+
     /// - Parameters:
     ///   - since: Unix time in milliseconds.
     ///   - interval: in milliseconds.

@@ -11,6 +11,7 @@ public final class Undo {
         case unchanged
         /// It was written again, so the lost version is stored under this name.
         case copied(to: [UInt8])
+        case alreadyCopied(to: [UInt8])
         case writtenAgain
         case deletedAgain(at: LogIndex)
         /// Its TTL would have passed.
@@ -23,8 +24,6 @@ public final class Undo {
     private static let window: Int = 1000
     private static let pageBytes: Int = 4 << 20
 
-    /// Replaces `old` at the start of a name by `new`, for the items that were written again.
-    public var copyPrefix: (old: [UInt8], new: [UInt8])?
     public var isDryRun: Bool = false
     private let accident: Accident
     private let cluster: any Cluster
@@ -61,13 +60,24 @@ public final class Undo {
             for place in places { results[place] = try obstacle(to: accident.items[place]) }
             let restorable = places.filter { results[$0] == nil }.map { ($0, accident.items[$0].name.name) }
             try write(restorable, asCopies: false, &results, &deletions)
-            let rewritten = places.filter { results[$0] == .writtenAgain }
-            let named = rewritten.compactMap { place in copyName(of: accident.items[place]).map { (place, $0) } }
+            var copyNames: [Int: [UInt8]] = [:]
+            func deletedAt(_ place: Int) -> LogIndex? {
+                let item: LostItem = accident.items[place]
+                return item.deletedAgainAt ?? copyNames[place].flatMap { item.copyDeletedAt[$0] }
+            }
+            for place in places where results[place] == .writtenAgain {
+                copyNames[place] =
+                    accident.copyNames(of: accident.items[place]).first { copies.insert($0).inserted }?.name
+                if let revision = deletedAt(place) { results[place] = .deletedAgain(at: revision) }
+            }
+            let named = places.filter { deletedAt($0) == nil }.compactMap { place in
+                copyNames[place].map { (place, $0) }
+            }
             try write(named, asCopies: true, &results, &deletions)
             // A client may have deleted an item while it was absent, after the last read of the log.
             try catchUp()
             for place in places {
-                if let revision = accident.items[place].deletedAgainAt, let deletion = deletions[place] {
+                if let revision = deletedAt(place), let deletion = deletions[place] {
                     let response: HTTPClientResponse = try cluster.send(deletion)
                     guard response.status.hundreds == 2 || response.status == .preconditionFailed else {
                         throw response.failure
@@ -90,13 +100,6 @@ public final class Undo {
         return item.isSuperseded ? .writtenAgain : nil
     }
 
-    /// A second version of one item gets its revision as a suffix.
-    private func copyName(of item: LostItem) -> [UInt8]? {
-        guard let copyPrefix else { return nil }
-        let name: [UInt8] = copyPrefix.new + item.name.name.dropFirst(copyPrefix.old.count)
-        return copies.insert(ItemName(item.name.kind, name)).inserted ? name : name + "@\(item.point.revision)".utf8
-    }
-
     private func write(
         _ targets: [(place: Int, name: [UInt8])], asCopies: Bool, _ results: inout [Int: Result],
         _ deletions: inout [Int: HTTPClientRequest]
@@ -114,7 +117,7 @@ public final class Undo {
             results[place] =
                 switch tasks[place]?.outcome {
                 case .imported: asCopies ? .copied(to: name) : .restored
-                case .unchanged: asCopies ? .copied(to: name) : .unchanged
+                case .unchanged: asCopies ? .alreadyCopied(to: name) : .unchanged
                 case .differs: asCopies ? .failed("\(name.shown) exists with other contents") : .writtenAgain
                 case .rejected(let failure): .failed(failure.reason)
                 case nil: preconditionFailure("the import of item \(place) has not ended")

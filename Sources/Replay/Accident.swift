@@ -13,7 +13,7 @@ public final class Accident: ReplayTask {
     public private(set) var heaps: [[UInt8]] = []
     /// The packs that have the archived entries of `items`.
     public private(set) var packs: Set<Chunk> = []
-    /// The first request for a purge after its beginning.
+    /// The last request for a purge after its beginning.
     public private(set) var purgeRequest: LogIndex?
     /// The first batch of a prefix delete of which only later ones were selected.
     public private(set) var omittedBatch: LogIndex?
@@ -21,10 +21,11 @@ public final class Accident: ReplayTask {
     private let revisions: [ClosedRange<LogIndex>]
     private let lastRevision: LogIndex
     private let filter: ChangeFilter
+    private let copyPrefix: [UInt8]?
     private var batches: OpenBatches = OpenBatches()
     /// The first batches of its prefix deletes.
     private var ownBatches: Set<LogIndex> = []
-    /// The places in `items`.
+    /// The places in `items`, also under the names of their copies.
     private var places: [ItemName: [Int]] = [:]
     /// The keys of `places` by name, unless some were added since.
     private var sortedNames: [ItemName] = []
@@ -32,8 +33,11 @@ public final class Accident: ReplayTask {
     private var requests: Set<RequestID> = []
     private var idempotencyKeys: Set<[UInt8]> = []
 
-    /// - Parameter revisions: a single one is included whole. A range includes what `filter` matches.
-    public init(_ revisions: [ClosedRange<LogIndex>], _ filter: ChangeFilter) {
+    /// - Parameters:
+    ///   - revisions: a single one is included whole. A range includes what `filter` matches.
+    ///   - copyPrefix: replaces the filter's prefix in the names of copies.
+    public init(_ revisions: [ClosedRange<LogIndex>], _ filter: ChangeFilter, copyPrefix: [UInt8]? = nil) {
+        self.copyPrefix = copyPrefix
         self.revisions = revisions
         self.filter = filter
         lastRevision = revisions.map(\.upperBound).max() ?? 0
@@ -55,7 +59,7 @@ public final class Accident: ReplayTask {
         if removals.first?.action == .deletePrefix { ownBatches.insert(firstBatch ?? entry.index) }
         if let id = command.requestID { requests.insert(id) }
         if let key = command.idempotencyKey { idempotencyKeys.insert(key.scope) }
-        add(state.losses(since: before).filter(filter.matches), from: before, to: state)
+        add(state.losses(since: before).filter(filter.matches), by: removals, from: before, to: state)
     }
 
     public func isDone(at state: StateMachine) -> Bool {
@@ -66,7 +70,14 @@ public final class Accident: ReplayTask {
     /// Takes an entry after the accident.
     public func scan(_ entry: LogEntry) { scan(entry.command, at: entry.index) }
 
-    private func add(_ losses: [Loss], from before: StateMachine, to after: StateMachine) {
+    /// The names for a copy of an item that was written again. A second version has its revision as a suffix.
+    public func copyNames(of item: LostItem) -> [ItemName] {
+        guard let copyPrefix else { return [] }
+        let name: [UInt8] = copyPrefix + item.name.name.dropFirst(filter.prefix.count)
+        return [name, name + "@\(item.point.revision)".utf8].map { ItemName(item.name.kind, $0) }
+    }
+
+    private func add(_ losses: [Loss], by removals: [Removal], from before: StateMachine, to after: StateMachine) {
         lazy var attached: Set<[UInt8]> = before.attachedKeys
         for loss in losses {
             guard let contents = before.contents(before: loss, attached: { attached }) else {
@@ -74,16 +85,20 @@ public final class Accident: ReplayTask {
                 continue
             }
             let remains: LostItem.Version? = after.version(of: loss.item)
-            if let last = places[loss.item]?.last {
+            let log: SessionView? = loss.item.kind == .session ? after.sessionView(loss.item.name) : nil
+            if let last = places[loss.item]?.last(where: { items[$0].name == loss.item }) {
                 guard items[last].remains != before.version(of: loss.item) else {
                     items[last].remains = remains
+                    items[last].noteLoss(by: removals, leaving: log)
                     continue
                 }
                 items[last].isSuperseded = true
             }
-            places[loss.item, default: []].append(items.count)
-            items.append(LostItem(name: loss.item, point: RestorePoint(after), contents: contents, remains: remains))
-            let extents: [ArchivedBlock.Extent] = items[items.count - 1].archivedBlocks.flatMap(\.extents)
+            var item = LostItem(name: loss.item, point: RestorePoint(after), contents: contents, remains: remains)
+            item.noteLoss(by: removals, leaving: log)
+            for name in [item.name] + copyNames(of: item) { places[name, default: []].append(items.count) }
+            items.append(item)
+            let extents: [ArchivedBlock.Extent] = item.archivedBlocks.flatMap(\.extents)
             packs.formUnion(extents.compactMap { before.contents.pack($0.pack) })
         }
     }
@@ -92,11 +107,24 @@ public final class Accident: ReplayTask {
         guard let command, !items.isEmpty, command.requestID.map(requests.contains) != true,
             command.idempotencyKey.map({ idempotencyKeys.contains($0.scope) }) != true
         else { return }
-        if command.operation == .purge(.request) { purgeRequest = purgeRequest ?? index }
+        if command.operation == .purge(.request) { purgeRequest = index }
         for removal in command.operation.removals where removal.action != .overwrite {
-            for place in names(in: removal).flatMap({ places[$0] ?? [] })
-            where items[place].point.revision < index && items[place].isRemoved(by: removal.action) {
-                items[place].deletedAgainAt = items[place].deletedAgainAt ?? index
+            for name in names(in: removal) { note(removal.action, of: name, at: index) }
+        }
+        guard let log = command.operation.extendedLog else { return }
+        for place in places[log] ?? [] where items[place].name == log && items[place].point.revision < index {
+            items[place].hasNewEntries = true
+        }
+    }
+
+    private func note(_ action: Removal.Action, of name: ItemName, at index: LogIndex) {
+        for place in places[name] ?? [] {
+            let item: LostItem = items[place]
+            guard item.point.revision < index, item.isRemoved(by: action, ofCopy: item.name != name) else { continue }
+            if item.name == name {
+                items[place].deletedAgainAt = item.deletedAgainAt ?? index
+            } else {
+                items[place].copyDeletedAt[name.name] = item.copyDeletedAt[name.name] ?? index
             }
         }
     }

@@ -29,6 +29,11 @@ public struct LostItem {
     public internal(set) var isSuperseded: Bool = false
     /// A later entry that deletes it on purpose, even if it found nothing.
     public internal(set) var deletedAgainAt: LogIndex?
+    /// The same for each name that a copy of it may have.
+    public internal(set) var copyDeletedAt: [[UInt8]: LogIndex] = [:]
+    /// The index from which the accident has left none of a log's entries, and whether new ones have come since.
+    var survivorsEnd: UInt64 = .max
+    var hasNewEntries: Bool = false
 
     /// The Unix time in milliseconds at which it would have expired.
     public var deadline: UInt64? {
@@ -43,13 +48,24 @@ public struct LostItem {
         if case .session(_, let view, _) = contents { view.blocksToLoad(for: view.indexes) ?? [] } else { [] }
     }
 
+    /// Follows an entry of the accident that has destroyed a part of it.
+    mutating func noteLoss(by removals: [Removal], leaving log: SessionView?) {
+        guard let end = log?.indexes.upperBound else { return }
+        survivorsEnd = min(survivorsEnd, end)
+        for case .truncate(let index, _) in removals.map(\.action) { survivorsEnd = min(survivorsEnd, index) }
+        hasNewEntries = end > survivorsEnd
+    }
+
     /// True if a client that sends this removal wants some of the lost data gone.
-    func isRemoved(by action: Removal.Action) -> Bool {
+    func isRemoved(by action: Removal.Action, ofCopy: Bool) -> Bool {
         guard case .session(let summary, _, _) = contents else { return action != .overwrite }
         return switch action {
         case .delete, .deletePrefix, .deleteRange: true
-        // After a delete, any other index is one of a new log.
-        case .truncate(let index, let isRewrite): !isRewrite && (remains != nil || index <= summary.indexes.lowerBound)
+        // After a delete, any other index is one of a new log. Otherwise only new entries may go, as by a pop.
+        case .truncate(let index, let isRewrite):
+            !isRewrite
+                && (index <= summary.indexes.lowerBound
+                    || !ofCopy && remains != nil && !(hasNewEntries && index >= survivorsEnd))
         case .trim(let index): index > summary.indexes.lowerBound
         case .overwrite: false
         }

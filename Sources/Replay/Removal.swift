@@ -51,6 +51,15 @@ public struct Removal: Sendable, Equatable {
 }
 
 extension Operation {
+    /// The session log that it adds entries to, unless it replaces all of them.
+    var extendedLog: ItemName? {
+        switch self {
+        case .session(let command): command.extendsLog ? ItemName(.session, command.session) : nil
+        case .underLease(_, _, let operation), .expiring(_, let operation): operation.extendedLog
+        default: nil
+        }
+    }
+
     /// Of a transaction, those of both branches.
     var removals: [Removal] {
         switch self {
@@ -79,6 +88,14 @@ extension TransactionOperation {
 }
 
 extension SessionCommand {
+    fileprivate var extendsLog: Bool {
+        switch action {
+        case .append: true
+        case .write(let write): write.truncation != 0 && (!write.messages.isEmpty || write.staged != nil)
+        default: false
+        }
+    }
+
     fileprivate var removals: [Removal] {
         switch action {
         case .delete, .deleteIf: return [Removal(.session, session, .delete)]

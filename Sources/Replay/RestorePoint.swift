@@ -26,6 +26,15 @@ public enum ReplayGoal: Sendable, Equatable, CustomStringConvertible {
     case time(UInt64)
     case latest
 
+    /// True if the moment is not after it.
+    public func includes(_ point: RestorePoint) -> Bool {
+        switch self {
+        case .revision(let revision): point.revision <= revision
+        case .time(let time): point.time <= time
+        case .latest: true
+        }
+    }
+
     public var description: String {
         switch self {
         case .revision(let revision): "revision \(revision)"

@@ -29,8 +29,15 @@ public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertib
     public init?(_ name: String) {
         let parts: [Substring] = name.utf8.split(separator: UInt8(ascii: "_")).map(Substring.init)
         let numbers: [UInt64] = parts.dropFirst().compactMap { UInt64($0) }
-        guard parts.count == 8, numbers.count == 7, let cluster = ClusterID(hex: String(parts[0])),
-            numbers.allSatisfy({ $0 <= LogPosition.maximumIndex }), 1 <= numbers[1], numbers[1] <= numbers[2],
+        guard parts.count == 8, let cluster = ClusterID(hex: String(parts[0])) else { return nil }
+        self.init(of: cluster, numbers: numbers)
+        guard description == name else { return nil }
+    }
+
+    /// - Returns: `nil` unless they are the ``numbers`` of a name.
+    public init?(of cluster: ClusterID, numbers: [UInt64]) {
+        guard numbers.count == 7, numbers.allSatisfy({ $0 <= LogPosition.maximumIndex }), 1 <= numbers[1],
+            numbers[1] <= numbers[2],
             numbers[3] <= numbers[4], numbers[5] <= UInt32.max
         else { return nil }
         self.cluster = cluster
@@ -39,7 +46,11 @@ public struct SegmentName: Sendable, Hashable, Comparable, CustomStringConvertib
         times = numbers[3]...numbers[4]
         stateSize = numbers[5]
         nonce = numbers[6]
-        guard description == name else { return nil }
+    }
+
+    /// The parts after the cluster.
+    public var numbers: [UInt64] {
+        [chain, indexes.lowerBound, indexes.upperBound, times.lowerBound, times.upperBound, stateSize, nonce]
     }
 
     public var stateBytes: UInt64 { stateSize << 20 }

@@ -1,3 +1,4 @@
+import Bytes
 public import Raft
 
 /// The segments that a repository has of one cluster. They can overlap, after a retry or a takeover.
@@ -12,10 +13,18 @@ public struct ShippedLog: Sendable {
     /// Both ascending.
     public let segments: [SegmentName]
     public private(set) var runs: [Run] = []
+    /// By chain, pairs of segments that have an index in common.
+    public private(set) var overlaps: [UInt64: [SegmentName]] = [:]
 
     public init(_ segments: some Sequence<SegmentName> = []) {
         self.segments = segments.sorted()
+        var furthest: SegmentName?
         for segment in self.segments {
+            precondition(segment.cluster == self.segments[0].cluster, "\(segment) is of another cluster")
+            if let furthest, furthest.chain == segment.chain, furthest.indexes.overlaps(segment.indexes) {
+                overlaps[segment.chain, default: []] += [furthest, segment]
+            }
+            defer { if runs.last?.end == segment.end { furthest = segment } }
             guard let run = runs.last, run.chain == segment.chain, segment.indexes.lowerBound <= run.end.revision + 1
             else {
                 runs.append(Run(chain: segment.chain, first: segment.indexes.lowerBound, end: segment.end))
@@ -33,8 +42,21 @@ public struct ShippedLog: Sendable {
     /// True if a segment is missing within a chain.
     public var hasHole: Bool { zip(runs, runs.dropFirst()).contains { $0.chain == $1.chain } }
 
-    /// 0 without a segment.
-    public var highestIndex: LogIndex { runs.map(\.end.revision).max() ?? 0 }
+    /// Without the segments that begin after the end of their chain in an earlier listing.
+    public func limited(to earlier: ShippedLog) -> ShippedLog {
+        let ends: [UInt64: LogIndex] = Dictionary(earlier.runs.map { ($0.chain, $0.end.revision) }) { $1 }
+        return ShippedLog(segments.filter { $0.indexes.lowerBound <= ends[$0.chain] ?? 0 })
+    }
+
+    /// True if the timestamps show that a chain has not passed through this moment.
+    public func contradicts(_ point: RestorePoint, in chain: UInt64) -> Bool {
+        let place: Int = segments.partitionPoint { ($0.chain, $0.indexes.lowerBound) > (chain, point.revision) }
+        let near: [SegmentName] = segments[..<place].suffix(8).filter { $0.chain == chain }
+        let around: [SegmentName] = near.filter { $0.indexes.contains(point.revision) }
+        guard !around.contains(where: { $0.times.contains(point.time) }) else { return false }
+        return around.contains { 0 < $0.end.time && $0.end.time < point.time }
+            || near.last { $0.end.revision <= point.revision }?.end.time ?? 0 > point.time
+    }
 
     /// The last moment to which the log leads from a state; `nil` if it lacks the next entry.
     public func end(after revision: LogIndex, in chain: UInt64?) -> RestorePoint? {
@@ -56,8 +78,9 @@ public struct ShippedLog: Sendable {
     }
 
     /// The first run that was shipped after an entry, and does not include it.
-    public func run(after index: LogIndex, in chain: UInt64?) -> Run? {
+    public func run(after index: LogIndex, in chain: UInt64?, ignoring ignored: Set<UInt64>) -> Run? {
         runs.first { run in
+            guard !ignored.contains(run.chain) else { return false }
             guard let chain else { return run.end.revision > index }
             return run.chain > chain || run.chain == chain && run.first > index
         }

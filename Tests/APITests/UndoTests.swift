@@ -57,8 +57,8 @@ import Tiers
         store.world.state.get(Array(key.utf8)).map { String(decoding: $0.value, as: UTF8.self) }
     }
 
-    private func accident(_ revisions: [ClosedRange<LogIndex>]) -> Accident {
-        let accident = Accident(revisions, ChangeFilter())
+    private func accident(_ revisions: [ClosedRange<LogIndex>], toPrefix: String? = nil) -> Accident {
+        let accident = Accident(revisions, ChangeFilter(), copyPrefix: toPrefix.map { Array($0.utf8) })
         var state = StateMachine()
         for entry in store.world.entries {
             if accident.isDone(at: state) { accident.scan(entry) } else { accident.apply(entry, to: &state) }
@@ -69,10 +69,9 @@ import Tiers
     private func undo(_ revisions: ClosedRange<LogIndex>..., toPrefix: String? = nil, isDryRun: Bool = false) throws
         -> [Undo.Result]
     {
-        let accident = accident(revisions)
+        let accident = accident(revisions, toPrefix: toPrefix)
         var scanned = store.world.entries.count
         let undo = Undo(accident, in: store, runID: "run\(scanned)", now: store.world.time) { _ in nil }
-        undo.copyPrefix = toPrefix.map { ([], Array($0.utf8)) }
         undo.isDryRun = isDryRun
         var results: [Undo.Result] = []
         try undo.run {
@@ -96,13 +95,29 @@ import Tiers
         #expect(try undo(revision...revision) == expected)
         #expect(["c1", "c2", "c3", "c4"].map(chat) == [nil, "old", "new", nil])
         try say("+", in: "c2")
-        for _ in 0..<2 {
-            #expect(
-                try undo(revision...revision, toPrefix: "x") == [
-                    .unchanged, .copied(to: Array("xc3".utf8)), expected[2],
-                ])
+        for copy in [Undo.Result.copied, Undo.Result.alreadyCopied] {
+            #expect(try undo(revision...revision, toPrefix: "x") == [.unchanged, copy(Array("xc3".utf8)), expected[2]])
         }
         #expect(["c2", "xc2", "c3", "xc3"].map(chat) == ["old+", nil, "new", "old"])
+    }
+
+    @Test(arguments: ["/xc", "?prefix=x"]) func aDeletedCopyStaysDeleted(target: String) throws {
+        try say("old", in: "c")
+        let revision = try send("DELETE /v1/sessions/c")
+        try say("new", in: "c")
+        #expect(try undo(revision...revision, toPrefix: "x") == [.copied(to: Array("xc".utf8))])
+        let again = try send("DELETE /v1/sessions\(target)")
+        #expect(try undo(revision...revision, toPrefix: "x") == [.deletedAgain(at: again)] && chat("xc") == nil)
+    }
+
+    @Test(arguments: [(0, 1, true), (0, 0, false), (2, 3, true), (2, 2, true), (2, 1, false)])
+    func aPopOfNewEntriesIsNoDeliberateDelete(accident: Int, pop: Int, isCopied: Bool) throws {
+        for text in ["a", "b", "c"] { try say(text, in: "c") }
+        let revision = try send("POST /v1/sessions/c", #"{"truncate":\#(accident)}"#)
+        for text in ["question", "answer"] { try say(text, in: "c") }
+        try send("POST /v1/sessions/c", #"{"truncate":\#(pop)}"#)
+        _ = try undo(revision...revision, toPrefix: "x")
+        #expect(chat("xc") == (isCopied ? "abc" : nil))
     }
 
     @Test func aDeleteBetweenTheReadAndTheWriteWins() throws {

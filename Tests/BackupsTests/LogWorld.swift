@@ -7,26 +7,38 @@ import StateMachine
 final class LogWorld: ShippedCluster, BackupRunner {
     struct Restored {
         let state: StateMachine
+        let base: StateMachine
         /// The chunks of the state that are in no bundle and no backup.
         let missing: Set<Chunk>
         let reader: LogReader
     }
 
-    let source = Source()
-    let bucket = Bucket()
-    var firstIndex: LogIndex = 1
+    let source: Source
+    let bucket: Bucket
+    var firstIndex: LogIndex
     var pageEntries = Int.max
     /// The chunks that the cluster has collected.
     var swept: Set<UInt8> = []
     /// While true, a backup that was started stays running.
     var delaysBackups = false
+    /// True to log each backup, as raftctl does.
+    var recordsBackups = false
     /// Runs once.
     var beforeDownload: (() throws -> Void)?
     private(set) var isRunning = false
     private(set) var reports: [String] = []
-    private var shippers: UInt64 = 0
+    private var shippers: UInt64
 
-    init() {
+    /// - Parameter shippers: the number before that of its first shipper.
+    init(_ source: Source, _ bucket: Bucket, shippers: UInt64) {
+        self.source = source
+        self.bucket = bucket
+        self.shippers = shippers
+        firstIndex = source.base.lastApplied + 1
+    }
+
+    convenience init() {
+        self.init(Source(), Bucket(), shippers: 0)
         source.time = 1_000_000
         source.apply(.upgrade(to: .format9))
     }
@@ -36,9 +48,9 @@ final class LogWorld: ShippedCluster, BackupRunner {
     var revision: LogIndex { source.state.lastApplied }
     var segments: [SegmentName] { bucket[.log].keys.compactMap(SegmentName.init).sorted() }
 
-    func newShipper(on host: String = "a") -> Shipper {
+    func newShipper(on host: String = "a", location: String = "memory") -> Shipper {
         shippers += 1
-        let identity = Shipment(shipper: shippers, host: host, location: "memory", interval: 1000)
+        let identity = Shipment(shipper: shippers, host: host, location: location, interval: 1000)
         return Shipper(identity, backups: self) { [unowned self] in reports.append($0) }
     }
 
@@ -74,30 +86,42 @@ final class LogWorld: ShippedCluster, BackupRunner {
         return revision
     }
 
-    func backUp() throws {
+    @discardableResult
+    func backUp(to other: Repository? = nil) throws -> BackupID {
         isRunning = false
-        _ = try repository.backUp { sink in
+        let id = try (other ?? repository).backUp { sink in
             let receiver = try SnapshotReceiver(sink)
             try receiver.add(source.snapshot)
             return try receiver.finish(time: source.time)
         } fetch: {
             try download($0, $1)
+        }.manifest.id
+        if recordsBackups {
+            source.apply(
+                .backup(.complete(id: 1, revision: id.revision, size: 1, location: "memory", isScheduled: false)))
         }
+        return id
     }
 
-    func restore(_ goal: ReplayGoal, from repository: Repository? = nil, isLive: Bool = false) throws -> Restored {
+    func restore(
+        _ goal: ReplayGoal, from repository: Repository? = nil, _ known: Inventory? = nil,
+        among selection: BackupSelection = BackupSelection(), isLive: Bool = false
+    ) throws -> Restored {
         let repository = repository ?? self.repository
-        let (backups, listing) = (try repository.catalog().finished, try repository.listLog())
-        let bases = listing[source.instance].bases(for: goal, among: backups, liveFirst: isLive ? firstIndex : nil)
+        let inventory =
+            try known
+            ?? (isLive
+                ? repository.inventory(from: goal, to: head(), repository.catalog())
+                : repository.inventory(of: source.instance))
+        let bases = try inventory.bases(for: goal, among: selection, live: isLive ? head() : nil)
         guard let base = bases.first else { throw ReplayFailure("no backup") }
-        var replay = Replay(from: try repository.state(of: base.id, base.manifest), within: MemoryBudget(bytes: .max))
-        let reader = LogReader(
-            of: source.instance, after: replay.verified, chain: base.manifest?.chain, from: (repository, listing),
-            then: isLive ? self : nil)
+        let start = try repository.state(of: base.id, base.manifest)
+        var replay = Replay(from: start, within: MemoryBudget(bytes: .max))
+        let reader = LogReader(after: base, start, in: repository, inventory, then: isLive ? self : nil)
         let state = try reader.state(at: goal, from: &replay, now: source.time).state
         var missing = Set(SnapshotOutline(state).chunks()).subtracting(try repository.index(of: base.id).map(\.chunk))
         _ = try reader.copy(missing) { chunk, _ in missing.remove(chunk) }
-        return Restored(state: state, missing: missing, reader: reader)
+        return Restored(state: state, base: start, missing: missing, reader: reader)
     }
 
     /// The revisions whose restore fails, differs from the cluster's state, or lacks a chunk.
@@ -118,9 +142,10 @@ final class LogWorld: ShippedCluster, BackupRunner {
 
     func page(from index: LogIndex) throws -> LogResponse? {
         guard (firstIndex...revision + 1).contains(index) else { return nil }
+        let place = Int(index - source.base.lastApplied) - 1
         let page = LogPage(
-            head(), first: index, previous: index > firstIndex ? source.entries[Int(index) - 2] : nil,
-            entries: Array(source.entries.dropFirst(Int(index) - 1).prefix(pageEntries))
+            head(), first: index, previous: index > firstIndex ? source.entries[place - 1] : nil,
+            entries: Array(source.entries.dropFirst(place).prefix(pageEntries))
         ) { id, index in SnapshotOutline(source.state(at: index - 1)).chunks().contains { $0.id == id } }
         return try LogResponse(page.encoded)
     }
@@ -137,6 +162,6 @@ final class LogWorld: ShippedCluster, BackupRunner {
 
     func start() {
         isRunning = true
-        if !delaysBackups { try? backUp() }
+        if !delaysBackups { _ = try? backUp() }
     }
 }

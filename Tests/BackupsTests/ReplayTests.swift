@@ -67,7 +67,7 @@ import Testing
     @Test func aStateThatDiffersIsAnError() throws {
         var stripped = Replay(
             from: world.source.state(at: writes[0].revision).inFormat8, within: MemoryBudget(bytes: .max))
-        let reader = LogReader(of: world.source.instance, after: stripped.verified, chain: nil, from: nil, then: world)
+        let reader = LogReader(of: world.source.instance, after: stripped.verified, live: world)
         let failure = #expect(throws: ReplayFailure.self) { try reader.state(at: .latest, from: &stripped, now: 0) }
         #expect(
             failure?.description.contains("does not have the cluster's hash; the backup was saved in disk format 8")

@@ -10,12 +10,27 @@ final class Source {
     /// The leader's time.
     var time: UInt64 = 1
     let instance: InstanceID
+    /// The state before `entries`.
+    private(set) var base = StateMachine()
 
-    init(cluster: UInt64 = 1) {
-        instance = InstanceID(high: cluster << 60, low: 1)
+    init(cluster: UInt64 = 1, succeeding past: StateMachine? = nil) {
+        instance = InstanceID(high: cluster << 60, low: 1 + cluster >> 4)
         let member = Member(number: 1, nodeID: "n1", address: "n:1", instance: instance, isLearner: false)
-        let configuration = ConfigurationCodec.encode(Configuration(clusterID: instance, members: [member]))
-        append(LogEntry(term: 1, index: 1, kind: .configuration, payload: configuration))
+        let configuration = Configuration(clusterID: instance, members: [member])
+        if let past {
+            base = past.rebased(to: LogPosition(index: past.lastApplied + 1000, term: 1), configuration: configuration)
+            state = base
+        } else {
+            append(LogEntry(term: 1, index: 1, kind: .configuration, payload: ConfigurationCodec.encode(configuration)))
+        }
+    }
+
+    init(copying other: Source) {
+        state = other.state
+        entries = other.entries
+        time = other.time
+        instance = other.instance
+        base = other.base
     }
 
     static func bytes(_ number: UInt8) -> [UInt8] { Array(repeating: number, count: 10 + Int(number)) }
@@ -67,15 +82,15 @@ final class Source {
     }
 
     func state(at revision: LogIndex) -> StateMachine {
-        var past = StateMachine()
-        for entry in entries.prefix(Int(revision)) { past.apply(entry) }
+        var past = base
+        for entry in entries where entry.index <= revision { past.apply(entry) }
         return past
     }
 
     /// As if all disks were put back from an image.
     func rollBack(to revision: LogIndex) {
         state = state(at: revision)
-        entries.removeLast(entries.count - Int(revision))
+        entries.removeAll { $0.index > revision }
     }
 
     private func append(_ entry: LogEntry) {

@@ -1,5 +1,4 @@
 import Bytes
-import Replay
 import Testing
 
 @testable import raftctl
@@ -35,7 +34,8 @@ import Testing
         return Readiness(
             health: ClusterHealth(document: try #require(JSONObject(reading: Array(health.utf8)))),
             tokens: .success(try #require(JSONObject(reading: Array(Self.tokens.replacing(old, with: new).utf8)))),
-            repository: .success(RepositoryContents(backups: stored, log: ShippedLog(), lastVerification: verified)),
+            repository: .success(
+                RepositoryContents(backups: stored, lastRevision: stored.last?.revision, lastVerification: verified)),
             now: Self.now
         ).findings.filter { $0.remedy != nil }
     }
@@ -89,15 +89,6 @@ import Testing
         #expect(try failures(stored: [(overdue, 6)]).map(\.check) == ["backups"])
         #expect(try failures(stored: [(overdue, 7)]).isEmpty)
         #expect(try failures(stored: [(overdue + 1, 6)]).isEmpty)
-    }
-
-    @Test func theLogMustLeadFromABackupWithoutAGap() {
-        let cluster = String(repeating: "a", count: 32)
-        let log = ShippedLog(["8_10", "11_12", "15_20"].compactMap { SegmentName("\(cluster)_1_\($0)_0_0_0_0") })
-        for (backup, last): (UInt64, UInt64) in [(6, 6), (7, 12), (13, 13), (14, 20), (25, 25)] {
-            let contents = RepositoryContents(backups: [(Self.now, backup)], log: log, lastVerification: nil)
-            #expect(contents.reaches(last) && !contents.reaches(last + 1))
-        }
     }
 
     @Test func aMemberThatReportsNoSettingsPassesNoCheckOfThem() throws {

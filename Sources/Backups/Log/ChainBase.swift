@@ -50,7 +50,7 @@ struct ChainBase {
         nextProbe = now + Self.probeIntervals * interval
         segment = nil
         awaitsRunner = false
-        if let found = catalog.finished.last(where: { $0.manifest?.chain == shipment.chain }) {
+        if let found = Inventory(of: cluster, catalog, LogListing()).backups(of: shipment.chain).last {
             backup = found.id
             return nil
         }

@@ -39,18 +39,17 @@ public final class LogReader {
         case gap(String)
     }
 
-    /// The most segments, and the most of their bytes, that are downloaded together.
-    private static let window: (count: Int, bytes: UInt64) = (1000, 32 << 20)
-
     /// The index of the next entry.
     public private(set) var next: LogIndex
     /// The segments that were read and are damaged, even if others have the same entries.
     public private(set) var damage: [SegmentName: DamagedObject] = [:]
-    let log: ShippedLog
     private(set) var chain: UInt64?
     private let cluster: ClusterID
-    private let repository: Repository?
-    private let sizes: Listing
+    private var repository: Repository?
+    private var listing: LogListing = LogListing()
+    private var unrelatedChains: Set<UInt64> = []
+    /// The reason why the stored log ends early.
+    private(set) var loss: String?
     private let live: (any LiveLog)?
     /// Of the entry before `next`.
     private var checksum: UInt32?
@@ -58,28 +57,51 @@ public final class LogReader {
     private var chunks: [Chunk: (place: Segment.Place?, before: RestorePoint)] = [:]
     private var time: UInt64
 
+    /// Reads only the running cluster.
     /// - Parameter start: the moment after which it reads.
-    public init(
-        of cluster: ClusterID, after start: RestorePoint, chain: UInt64?,
-        from stored: (repository: Repository, listing: Repository.LogListing)?, then live: (any LiveLog)?
-    ) {
+    public init(of cluster: ClusterID, after start: RestorePoint, live: (any LiveLog)?) {
         self.cluster = cluster
-        self.chain = chain
         self.live = live
         next = start.revision + 1
         time = start.time
-        repository = stored?.repository
-        sizes = stored?.listing.sizes ?? [:]
-        log = stored?.listing[cluster] ?? ShippedLog()
     }
+
+    /// - Parameter state: of the backup.
+    public convenience init(
+        after backup: StoredBackup, _ state: StateMachine, in repository: Repository, _ inventory: Inventory,
+        then live: (any LiveLog)?
+    ) {
+        precondition(backup.id.cluster == inventory.cluster, "\(backup.id) is not of \(inventory.cluster)")
+        self.init(of: inventory.cluster, after: RestorePoint(state), live: live)
+        self.repository = repository
+        listing = inventory.listing
+        chain = backup.manifest == nil ? state.backups.shipping?.latest.chain : inventory.historyIDs[backup.id]?.log
+        unrelatedChains = inventory.chains(unrelatedTo: backup)
+        loss = inventory.loss(after: backup)
+    }
+
+    var log: ShippedLog { listing.shipped }
 
     /// Calls `body` with each page and the first of its entries that is new, until it returns false.
     public func read(_ body: (LogPage, _ from: LogIndex) throws -> Bool) throws -> End {
+        // The cluster may compact what was shipped after the listing. The segment lists are tried first.
+        var attempts: Int = 0
+        while true {
+            let start: LogIndex = next
+            let end: End = try readListed(body)
+            attempts = next > start ? 1 : attempts + 1
+            guard case .gap = end, live != nil, attempts <= 2, let repository else { return end }
+            listing = try repository.listLog(of: cluster, after: attempts == 1 ? next : nil)
+            damage = [:]
+        }
+    }
+
+    private func readListed(_ body: (LogPage, LogIndex) throws -> Bool) throws -> End {
         guard try readSegments(body) else { return .stopped }
         let damaged: DamagedObject? = damage.first { $0.key.indexes.contains(next) }?.value
         guard let live else {
-            if let damaged { return .gap("\(damaged)") }
-            return log.run(after: next - 1, in: chain) == nil
+            if let reason = damaged?.description ?? loss { return .gap(reason) }
+            return log.run(after: next - 1, in: chain, ignoring: unrelatedChains) == nil
                 ? .lastSegment : .gap("the log has a gap at revision \(next)")
         }
         while let page = try live.page(from: next)?.page {
@@ -102,7 +124,9 @@ public final class LogReader {
     public func skipGap() throws -> Bool {
         let hadChecksum: Bool = checksum.take() != nil
         let intact = ShippedLog(log.segments.filter { damage[$0] == nil })
-        if let run = intact.run(after: next - 1, in: chain), run.first > next || run.chain != chain {
+        if let run = intact.run(after: next - 1, in: chain, ignoring: unrelatedChains),
+            run.first > next || run.chain != chain
+        {
             next = chain == nil ? max(next, run.first) : run.first
             chain = run.chain
             return true
@@ -137,7 +161,7 @@ public final class LogReader {
         var path: ArraySlice<SegmentName> = log.path(from: next, in: chain, without: Set(damage.keys))[...]
         var downloads: [String: Result<[UInt8], DamagedObject>] = [:]
         while let name = path.first {
-            if downloads["\(name)"] == nil { downloads = try repository.download(window(of: path)) }
+            if downloads["\(name)"] == nil { downloads = try repository.download(listing.window(of: path)) }
             var found: [DamagedObject] = []
             let download = downloads.removeValue(forKey: "\(name)")
             guard let segment = try Repository.noting(&found, { try repository.segment(name, from: download) }) else {
@@ -152,18 +176,11 @@ public final class LogReader {
         return true
     }
 
-    private func window(of path: ArraySlice<SegmentName>) -> ArraySlice<SegmentName> {
-        var bytes: UInt64 = 0
-        return path.prefix(Self.window.count).prefix { name in
-            defer { bytes += sizes["\(name)"] ?? 0 }
-            return bytes < Self.window.bytes
-        }
-    }
-
     private func take(
         _ page: LogPage, chunks added: [(chunk: Chunk, place: Segment.Place?)],
         _ body: (LogPage, LogIndex) throws -> Bool
     ) throws -> Bool {
+        precondition(page.first <= next, "the page at \(page.first) skips revision \(next)")
         let before = RestorePoint(revision: next - 1, time: time)
         for (chunk, place) in added where chunks[chunk]?.place == nil {
             chunks[chunk] = (place, chunks[chunk]?.before ?? before)

@@ -1,36 +1,11 @@
-public import Raft
-public import Replay
+import Raft
+import Replay
 import StateMachine
 
 // The objects of continuous backup: docs/decisions/0054-continuous-backup.md.
 extension Repository {
     /// A bundle ends with the chunk that reaches this size.
     static let bundleBytes: Int = 32 << 20
-
-    /// The shipped logs, and the size of each segment.
-    public struct LogListing: Sendable {
-        public let logs: [ClusterID: ShippedLog]
-        let sizes: Listing
-
-        public subscript(cluster: ClusterID) -> ShippedLog { logs[cluster] ?? ShippedLog() }
-    }
-
-    public func listLog() throws -> LogListing {
-        progress("listing the log in \(location)")
-        var sizes: Listing = try store.list(.log)
-        var logs: [ClusterID: ShippedLog] = ShippedLog.all(in: sizes.keys)
-        // A listing can show a segment that was stored while it ran, and miss the one before.
-        if logs.values.contains(where: \.hasHole) {
-            sizes = try store.list(.log).filter { name, _ in
-                guard let segment = SegmentName(name), let last = logs[segment.cluster]?.segments.last else {
-                    return false
-                }
-                return segment <= last
-            }
-            logs = ShippedLog.all(in: sizes.keys)
-        }
-        return LogListing(logs: logs, sizes: sizes)
-    }
 
     /// Stores the page's chunks, and then the page: a listed segment never lacks a bundle.
     /// - Parameter renew: called after each bundle, and before a chunk is recorded as missing.
@@ -116,52 +91,32 @@ extension Repository {
         return damage
     }
 
-    /// Removes the segments and bundles that no kept backup continues with.
-    /// - Parameter kept: `nil` to remove all of the selected clusters.
-    /// - Returns: the removed objects.
-    func pruneLog(of selection: BackupSelection, keeping kept: [StoredBackup]?, isDryRun: Bool) throws -> Listing {
-        let bases: [ClusterID: LogBases]? = kept.map {
-            Dictionary(grouping: $0, by: \.id.cluster).mapValues(LogBases.init)
-        }
+    /// Removes segments, and their bundles and lists.
+    /// - Parameter segments: a listing of their folder.
+    /// - Parameter isExpired: takes a chain, and the last entry of an object.
+    /// - Returns: the removed segments and bundles.
+    func removeLog(_ segments: Listing, isDryRun: Bool, where isExpired: (ClusterID, UInt64, LogIndex) -> Bool) throws
+        -> Listing
+    {
         var removed: Listing = [:]
         // The segments first, so that none lacks a bundle.
         for folder in [Folder.log, .bundles] {
-            let expired: Listing = try store.list(folder).filter { name, _ in
+            let expired: Listing = try (folder == .log ? segments : store.list(folder)).filter { name, _ in
                 // This includes the remains of interrupted uploads.
-                guard let segment = SegmentName(String(name.prefix { $0 != "." })), selection.includes(segment.cluster)
-                else { return false }
-                return bases.map { $0[segment.cluster]?.displaces(segment) == true } ?? true
+                SegmentName(String(name.prefix { $0 != "." })).map { isExpired($0.cluster, $0.chain, $0.end.revision) }
+                    == true
             }
             if !isDryRun { try store.remove(Array(expired.keys), in: folder) }
             for (name, size) in expired { removed["\(folder)/\(name)"] = size }
         }
+        guard !isDryRun else { return removed }
+        // The newest lists stay as long as their chain, since they show how far it was shipped.
+        let lists: [String] = SegmentList.Name.chains(in: try store.list(.lists)).flatMap { chain in
+            chain.enumerated().filter { place, name in
+                isExpired(name.cluster, name.chain, chain.dropFirst(place + Self.precedingLists).first?.first ?? .max)
+            }.map { "\($1)" }
+        }
+        try store.remove(lists, in: .lists)
         return removed
-    }
-}
-
-/// The kept backups of one cluster, as starting points of its log.
-private struct LogBases {
-    /// The oldest revision of each chain. Under `nil`, that of the backups whose chain is unknown.
-    private var oldest: [UInt64?: UInt64] = [:]
-    /// The newest complete backup of each chain.
-    private var newest: [UInt64?: BackupID] = [:]
-
-    init(_ backups: [StoredBackup]) {
-        for backup in backups {
-            let chain: UInt64? = backup.manifest?.chain
-            if chain != nil || backup.manifest == nil { oldest[chain] = min(oldest[chain] ?? .max, backup.id.revision) }
-            if backup.status == .complete { newest[chain] = backup.id }
-        }
-    }
-
-    /// True if no backup needs the segment, and a complete one is newer. The first backup of a chain may still run.
-    func displaces(_ segment: SegmentName) -> Bool {
-        let last: LogIndex = segment.indexes.upperBound
-        guard min(oldest[segment.chain] ?? .max, oldest[nil] ?? .max) >= last else { return false }
-        return newest.contains { chain, backup in
-            // A chain's number is the time of its start.
-            guard let chain else { return backup.revision >= last && backup.time >= segment.chain }
-            return chain > segment.chain || chain == segment.chain && backup.revision >= last
-        }
     }
 }

@@ -19,6 +19,7 @@ public final class Shipper {
         var shipment: Shipment
         /// Of the last shipped entry; `nil` while the chain is empty.
         var checksum: UInt32?
+        var list: SegmentList
 
         /// False if the page is known to follow another entry.
         func isContinued(by page: LogPage?) -> Bool { checksum == nil || page?.previous ?? checksum == checksum }
@@ -32,6 +33,7 @@ public final class Shipper {
     private static let takeoverIntervals: UInt64 = 6
     /// Before a gap is accepted, the shipper of a member that still has the entries can take over.
     private static let gapIntervals: UInt64 = 12
+    private static let surveyIntervals: UInt64 = 12
 
     private let identity: Shipment
     private var base: ChainBase
@@ -43,6 +45,12 @@ public final class Shipper {
     private var seen: (record: Shipping?, at: UInt64)?
     private var lastUpload: UInt64 = 0
     private var lastReport: String?
+    /// The location of a shipper that has made progress while this one stood by.
+    private var activeLocation: String?
+    /// The record of a log in another repository, which this shipper leaves alone.
+    private var declined: Shipping?
+    private var catalog: Catalog = .empty
+    private var lastSurvey: UInt64 = 0
 
     /// - Parameter identity: without a position.
     public init(_ identity: Shipment, backups: any BackupRunner, report: @escaping (String) -> Void) {
@@ -64,6 +72,9 @@ public final class Shipper {
         if let position {
             self.position?.shipment.neededBackup = try base.check(
                 position.shipment, of: position.cluster, in: repository, now: now)
+            if now < lastSurvey || now - lastSurvey >= Self.surveyIntervals * identity.interval {
+                survey(position, in: repository, now: now)
+            }
         }
         let response: LogResponse? = try position.flatMap { try cluster.page(from: $0.shipment.through + 1) }
         let head: LogHead = try response?.page.head ?? cluster.head()
@@ -71,6 +82,7 @@ public final class Shipper {
         guard let record = head.shipping?.latest else {
             return try beginChain(above: 0, at: head, in: cluster, because: "continuous backup was off", now: now)
         }
+        guard head.shipping != declined else { return false }
         guard record.shipper == identity.shipper || record.shipper == predecessor || silence >= Self.takeoverIntervals
         else { return try standBy(for: record, repository) }
         guard let position, position.cluster == head.cluster, position.shipment.chain == record.chain else {
@@ -96,7 +108,11 @@ public final class Shipper {
         }
         let isRecent: Bool =
             now >= lastUpload && now - lastUpload < Self.idleIntervals * identity.interval - identity.interval / 2
-        if isRecent, record.neededBackup == position.shipment.neededBackup, response.page.isIdle { return false }
+        if isRecent, record.neededBackup == position.shipment.neededBackup,
+            record.hasConflict == position.shipment.hasConflict, response.page.isIdle
+        {
+            return false
+        }
         do {
             try ship(response, after: position, from: cluster, to: repository)
         } catch is Overtaken {
@@ -106,6 +122,36 @@ public final class Shipper {
         // Only a page that reaches the head has a hash to verify, so the next one is not deferred.
         lastUpload = response.page.reachesHead ? now : 0
         return !response.page.reachesHead
+    }
+
+    /// Looks for another writer of the same cluster.
+    private func survey(_ position: Position, in repository: Repository, now: UInt64) {
+        lastSurvey = now
+        // discarded: the next survey is the retry, and uploads report a failing repository
+        guard let inventory = try? inventory(of: position.cluster, in: repository) else { return }
+        let own: Shipment = position.shipment
+        let isOvertaken: Bool = inventory.log.runs.contains { $0.chain == own.chain && $0.end.revision > own.through }
+        guard inventory.listing.forks[own.chain] == nil, !isOvertaken else { return self.position = nil }
+        note(inventory.conflict)
+    }
+
+    private func note(_ conflict: String?) {
+        if let conflict, let shipment = position?.shipment, !shipment.hasConflict {
+            report("\(conflict). This shipper writes history \(shipment.chain)")
+        }
+        position?.shipment.host = identity.host + (conflict == nil ? "" : BackupState.conflictNote)
+    }
+
+    /// Has only the end of each chain. The manifests are read again only if there are others.
+    private func inventory(of cluster: ClusterID, in repository: Repository) throws -> Inventory {
+        let finished: Set<BackupID> = try repository.finishedBackups().filter { $0.cluster == cluster }
+        if finished != Set(catalog.all.map(\.id)) { catalog = try repository.catalog(finished: finished, indexes: [:]) }
+        return try repository.inventory(of: cluster, catalog, after: .max)
+    }
+
+    private func store(_ list: SegmentList, in repository: Repository) {
+        // discarded: the credentials may not allow an overwrite, and readers then list the log
+        try? repository.store.write(list.encoded, as: "\(list.name)", in: .lists)
     }
 
     /// The repository is listed, so that wrong settings show before a takeover depends on them.
@@ -143,6 +189,8 @@ public final class Shipper {
             end.shipment.time = name.times.upperBound
             end.checksum = last.checksum
             base.noteSegment(name)
+            end.list.append(name, response)
+            store(end.list, in: repository)
             if missing > 0 {
                 end.shipment.neededBackup = last.index
                 report(
@@ -160,47 +208,41 @@ public final class Shipper {
         _ record: Shipment, at head: LogHead, in cluster: any ShippedCluster, _ repository: Repository, now: UInt64
     ) throws -> Bool {
         position = nil
-        let log: ShippedLog = try repository.listLog()[head.cluster]
-        if let newest = log.runs.last?.chain, newest > record.chain {
-            return try beginChain(
-                above: newest, at: head, in: cluster, because: "the repository has a later log than the cluster knows",
-                now: now)
+        let end = try ChainEnd(of: record, try inventory(of: head.cluster, in: repository), catalog, in: repository)
+        if end.isElsewhere, record.location == activeLocation,
+            !RepositoryLocation.areAlike(record.location, identity.location)
+        {
+            declined = head.shipping
+            announce(
+                """
+                not taking over from \(record.host), which has stopped shipping to \(record.location): the log goes to one \
+                repository. To move it to \(identity.location), restart this shipper
+                """)
+            return false
         }
-        var found = Position(cluster: head.cluster, recorded: record.through, shipment: identity)
-        found.shipment.chain = record.chain
-        found.shipment.through = record.through
-        found.shipment.neededBackup = record.neededBackup
-        if let (name, last) = try lastEntry(of: log, chain: record.chain, in: repository) {
-            found.shipment.through = last.index
-            found.shipment.time = name.times.upperBound
-            found.checksum = last.checksum
-            // An older backup does not lead across a lost segment.
-            let first: LogIndex = log.runs.last { $0.first <= last.index && $0.chain == record.chain }?.first ?? 1
-            found.shipment.neededBackup = max(record.neededBackup ?? 0, first - 1)
-        } else if record.time != 0 {
-            return try beginChain(
-                above: record.chain, at: head, in: cluster, because: "\(identity.location) lacks the log so far",
-                now: now)
+        if let obstacle = end.obstacle {
+            if end.isElsewhere, record.location != identity.location {
+                report("the log moves from \(record.location), which gets no more of it, to \(identity.location)")
+            }
+            return try beginChain(above: end.newestChain, at: head, in: cluster, because: obstacle, now: now)
         }
-        position = found
+        var shipment: Shipment = identity
+        shipment.chain = record.chain
+        shipment.through = end.last?.point.revision ?? record.through
+        shipment.time = end.last?.point.time ?? 0
+        shipment.neededBackup = end.neededBackup
+        let list = SegmentList(
+            name: SegmentList.Name(cluster: head.cluster, chain: record.chain, first: shipment.through + 1),
+            chainStart: end.chainStart(recordedAt: head.shipping?.renewedAt ?? now))
+        // Before the chain's first backup, which thus knows that its log is here.
+        if end.last == nil { store(list, in: repository) }
+        position = Position(
+            cluster: head.cluster, recorded: record.through, shipment: shipment, checksum: end.last?.checksum,
+            list: list)
+        lastSurvey = now
+        note(end.inventory.conflict)
         base.reset()
         return true
-    }
-
-    /// The last entry of a chain in an intact segment. A shipper may have died while it wrote a later one.
-    private func lastEntry(of log: ShippedLog, chain: UInt64, in repository: Repository) throws -> (
-        SegmentName, LogEntry
-    )? {
-        let newest = log.segments.filter { $0.chain == chain }.suffix(16).sorted { $0.end.revision > $1.end.revision }
-        for name in newest {
-            var damage: [DamagedObject] = []
-            let segment: Segment? = try Repository.noting(&damage) { try repository.segment(name) }
-            if let last = segment?.page.entries.last { return (name, last) }
-            if let failure = damage.first, failure.reason == .unreadable { throw failure }
-            // discarded: the credentials may not allow it, and its entries are shipped again
-            try? repository.store.remove(["\(name)"], in: .log)
-        }
-        return nil
     }
 
     /// The record comes first, so that the members keep the log, and later backups name the chain.
@@ -219,9 +261,13 @@ public final class Shipper {
 
     /// By the leader's timestamp or by this machine's own observation, so that a wrong clock cannot prevent a takeover.
     private func intervalsSinceRenewal(of record: Shipping?, now: UInt64) -> UInt64 {
-        if seen == nil, let last = record?.latest, last.host == identity.host, last.location == identity.location {
+        if seen == nil, let last = record?.latest,
+            [identity.host, identity.host + BackupState.conflictNote].contains(last.host),
+            last.location == identity.location
+        {
             predecessor = last.shipper
         }
+        if let seen, seen.record != record { activeLocation = record?.latest.location }
         if seen.map({ $0.record != record }) ?? true { seen = (record, now) }
         guard let record else { return .max }
         return (now - min(now, record.renewedAt, seen?.at ?? now)) / record.latest.interval
@@ -232,4 +278,8 @@ public final class Shipper {
         if message != lastReport { report(message) }
         lastReport = message
     }
+}
+
+extension Shipment {
+    fileprivate var hasConflict: Bool { host.hasSuffix(BackupState.conflictNote) }
 }

@@ -26,6 +26,6 @@ extension BackupState {
         let overdue: Trouble? = schedule.flatMap {
             $0.isOverdue(at: now) ? .backupOverdue(since: $0.since, interval: $0.interval) : nil
         }
-        return [overdue, shippingTrouble(now: now)].compactMap(\.self)
+        return [conflictTrouble, overdue, shippingTrouble(now: now)].compactMap(\.self)
     }
 }

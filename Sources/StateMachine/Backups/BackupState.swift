@@ -5,6 +5,9 @@ import Bytes
 public struct BackupState: Sendable, Equatable {
     public static let maximumHolds: Int = 64
     public static let maximumLocationBytes: Int = 1024
+    /// Ends a shipper's host, or a backup's location, while the repository has conflicting histories. Unlike a new
+    /// field, it is stored and shown by members of release 0.7.
+    public static let conflictNote: String = " (conflicting histories)"
 
     /// Protects the chunks that a running backup needs from garbage collection.
     public struct Hold: Sendable, Equatable {

@@ -7,7 +7,7 @@ public struct Shipment: Sendable, Equatable {
 
     /// Random, for each process.
     public let shipper: UInt64
-    public let host: String
+    public var host: String
     /// The repository, without credentials.
     public let location: String
     /// The time between two uploads, in milliseconds. All time limits of continuous backup are multiples of it.

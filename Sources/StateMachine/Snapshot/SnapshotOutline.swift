@@ -9,8 +9,9 @@ public struct SnapshotOutline: Sendable {
     public let sessionCount: Int
     /// The node IDs of the members, ascending.
     public let members: [String]
-    /// The chain of continuous backup at its revision.
-    public let chain: UInt64?
+    /// The time of its last command, in Unix milliseconds.
+    public let lastTimestamp: UInt64
+    public let backups: BackupState
     private let archive: SessionArchive
     private var contents: HeapContents { archive.contents }
 
@@ -24,7 +25,8 @@ public struct SnapshotOutline: Sendable {
         self.keyCount = keyCount
         self.sessionCount = sessionCount
         members = state.configuration.members.compactMap(\.nodeID).sorted()
-        chain = state.backups.shipping?.latest.chain
+        lastTimestamp = state.lastTimestamp
+        backups = state.backups
         archive = state.sessionArchive
     }
 

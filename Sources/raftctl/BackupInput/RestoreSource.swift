@@ -88,9 +88,16 @@ struct RepositoryBackup: RestoreSource {
 
 extension Repository {
     /// The newest selected backup. It warns if the user may expect another.
-    func choose(_ selection: BackupSelection) throws -> StoredBackup {
+    func choose(_ selection: BackupSelection) throws -> (StoredBackup, Inventory?) {
         let catalog = try catalog()
         let chosen = try selection.newest(of: catalog, in: location)
+        // discarded: the backup is usable without the log
+        let inventory: Inventory? = try? inventory(of: chosen.id.cluster, catalog)
+        if let inventory, inventory.areInConflict(inventory.backups(among: selection)),
+            let conflict = inventory.conflict
+        {
+            throw ToolFailure(conflict)
+        }
         StandardIO.endProgress()
         let others = catalog.all.filter { $0.id.cluster == chosen.id.cluster && selection.includes($0.id) }
         if let newest = others.last?.id, newest != chosen.id {
@@ -109,6 +116,6 @@ extension Repository {
                 "backup \(chosen.id.short) is partial: it lacks the contents of some heaps or conversations\(complete ?? "")"
             )
         }
-        return chosen
+        return (chosen, inventory)
     }
 }

@@ -31,6 +31,8 @@ struct BackupReport {
     let loss: ContentsLoss
     var lines: [String]
     var fields: JSONObject
+    /// Describes the conflicting histories in its repository.
+    var conflict: String?
 
     func print(as format: OutputFormat) {
         var document: JSONObject = fields
@@ -43,7 +45,7 @@ struct BackupReport {
         document.add(loss)
         guard format == .table else { return Console.say(JSONValue.object(document).text) }
         Console.say(lines.joined(separator: "\n"))
-        if fields["file"] == nil {
+        if fields["file"] == nil, isatty(STDOUT_FILENO) != 1 {
             Console.say("the backup has \(ShownText.count(outline.sessionCount, "conversation"))")
         }
     }
@@ -52,6 +54,11 @@ struct BackupReport {
 protocol BackupDestination {
     /// Writes a backup, which does not become visible if this throws.
     func write(from source: BackupSource) throws -> BackupReport
+}
+
+/// The start of a summary on a terminal. Scripts parse the summary, so they get the count in a line of its own.
+func leadingConversations(_ count: Int) -> String {
+    isatty(STDOUT_FILENO) == 1 ? "\(ShownText.count(count, "conversation")), " : ""
 }
 
 /// A path in a form that is meaningful on other machines.

@@ -81,11 +81,13 @@ final class BackupHold {
 
     /// Releases the hold and records the backup.
     /// - Parameter meetsSchedule: false to leave a scheduled backup due.
-    func complete(revision: UInt64, size: UInt64, location: String, meetsSchedule: Bool) {
+    func complete(revision: UInt64, size: UInt64, location: String, hasConflict: Bool, meetsSchedule: Bool) {
         stopRenewing()
+        let note: String = hasConflict ? BackupState.conflictNote : ""
         let body: JSONValue = [
             "revision": JSONValue(revision), "size": JSONValue(size), "scheduled": .bool(isScheduled && meetsSchedule),
-            "location": .string(Printable.clipped(location, toBytes: BackupState.maximumLocationBytes - 3)),
+            "location": .string(
+                Printable.clipped(location, toBytes: BackupState.maximumLocationBytes - 3 - note.count) + note),
         ]
         do throws(ToolFailure) {
             let response = try client.send(.json(.post, "\(path)/complete", body.encoded), effect: .once)

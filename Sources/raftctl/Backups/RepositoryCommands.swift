@@ -21,16 +21,15 @@ struct ListBackupsCommand: ParsableCommand {
             let repository: Repository = try repository.open()
             let includes: (BackupID) -> Bool = selection.selection.includes
             let catalog = try repository.catalog()
-            let hasLog: Bool = catalog.finished.contains { $0.manifest?.chain != nil }
-            let logs: [ClusterID: ShippedLog] = hasLog ? try repository.listLog().logs : [:]
+            let inventories: [Inventory] = try repository.inventories(catalog)
             StandardIO.endProgress()
             let unfinished: [BackupID] = catalog.unfinished.filter(includes)
             let backups: [StoredBackup] = catalog.finished.filter { includes($0.id) }
-            let periods = logs.sorted { $0.key < $1.key }.flatMap { cluster, log in
-                log.restorablePeriods(from: backups.filter { $0.id.cluster == cluster }).map {
-                    (cluster, $0.start, $0.end)
-                }
+            let periods = inventories.flatMap { inventory in
+                inventory.periods(from: selection.selection).map { (inventory.cluster, $0.start, $0.end) }
             }
+            let logCount: Int = inventories.count { !$0.log.runs.isEmpty }
+            for conflict in inventories.compactMap(\.conflict) { Console.complain(conflict) }
             if output == .json {
                 let document: JSONValue = [
                     "repository": .string(repository.location),
@@ -51,7 +50,7 @@ struct ListBackupsCommand: ParsableCommand {
                         : TextTable([head] + backups.map(ListBackupsCommand.row)).text)
                 for (cluster, start, end) in periods {
                     Console.say(
-                        "restorable from \(start) through \(end)\(logs.count > 1 ? " in cluster \(cluster)" : "")")
+                        "restorable from \(start) through \(end)\(logCount > 1 ? " in cluster \(cluster)" : "")")
                 }
                 if !unfinished.isEmpty {
                     Console.complain(
@@ -110,6 +109,12 @@ struct PruneCommand: ParsableCommand {
             valueName: "id"))
     var removeCluster: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Remove the backups and the log that one copy of a cluster has written. raftctl verify lists conflicting histories.",
+            valueName: "number"))
+    var removeHistory: UInt64?
+
     @Flag(help: "Report what would be removed, without changing anything.")
     var dryRun: Bool = false
 
@@ -117,7 +122,12 @@ struct PruneCommand: ParsableCommand {
     var output: OutputFormat = .table
 
     func run() throws {
-        if let removeCluster {
+        if removeHistory != nil {
+            guard retention.retention == nil, removeCluster == nil else {
+                throw ValidationError(
+                    "--remove-history cannot be combined with --remove-cluster, --keep-last or --keep-days")
+            }
+        } else if let removeCluster {
             guard removeCluster.count >= 8, retention.retention == nil, cluster == nil else {
                 throw ValidationError(
                     "--remove-cluster needs at least 8 digits, and no --cluster, --keep-last or --keep-days")
@@ -128,9 +138,13 @@ struct PruneCommand: ParsableCommand {
         guard cluster != "" else { throw ValidationError("--cluster cannot be empty") }
         try ToolFailure.reported {
             let result: PruneResult = try repository.open().prune(
-                retention.retention, of: BackupSelection(cluster: removeCluster ?? cluster),
+                retention.retention, of: BackupSelection(cluster: removeCluster ?? cluster), history: removeHistory,
                 now: Moment.unixMilliseconds, isDryRun: dryRun)
             StandardIO.endProgress()
+            if retention.retention != nil {
+                for conflict in result.inventories.compactMap(\.conflict) { Console.complain(conflict) }
+                result.warnOfRemains(own: nil)
+            }
             var fields: JSONObject = result.fields
             fields["dry_run"] = .bool(dryRun)
             let lines: [String] = result.removed.map {
@@ -170,11 +184,31 @@ extension PruneResult {
         var fields = JSONObject()
         fields["kept"] = .array(kept.map { .object($0.fields) })
         fields["removed"] = .array(removed.map { .object($0.fields) })
+        fields["protected"] = .array(protected.map { .object($0.fields) })
         fields["removed_chunks"] = JSONValue(UInt64(chunkCount))
         fields["removed_bytes"] = JSONValue(chunkBytes)
         fields["removed_log_objects"] = JSONValue(UInt64(logObjects.count))
         fields["removed_log_bytes"] = JSONValue(logObjects.values.reduce(0, +))
         return fields
+    }
+
+    /// Names what the retention has not reached, since an erasure must remove that too.
+    func warnOfRemains(own: ClusterID?) {
+        for inventory in inventories {
+            let histories: [UInt64] = Set(protected.compactMap(inventory.history)).sorted()
+            for history in histories where inventory.conflict == nil {
+                Console.complain(
+                    "history \(history) is not pruned yet, since another copy of the cluster may still be writing. If none is: raftctl prune --remove-history \(history)"
+                )
+            }
+            guard inventories.count > 1, inventory.cluster != own else { continue }
+            let count: String = ShownText.count(kept.count { $0.cluster == inventory.cluster }, "backup")
+            let last: String =
+                inventory.backups.last.map { ", the last of \(UTCTime.text(milliseconds: $0.id.time))" } ?? ""
+            Console.complain(
+                "cluster \(inventory.cluster) keeps \(count) here\(last). If that cluster no longer exists, as after a restore: raftctl prune --remove-cluster \(inventory.cluster)"
+            )
+        }
     }
 
     func summary(isDryRun: Bool) -> String {

@@ -17,12 +17,34 @@ final class RepositoryDestination: BackupDestination {
 
     private let repository: Repository
     private var written: BackupID?
+    /// See ``BackupManifest/isMonitored``.
+    private var isMonitored: Bool?
 
     init(_ repository: Repository) { self.repository = repository }
 
     /// For the cluster's record.
     var location: String {
         repository.location.contains(":") ? repository.location : describeLocal(repository.location)
+    }
+
+    /// Decides whether a job may use the cluster's only schedule, which must keep following one repository.
+    /// - Parameter interval: of the job, in seconds; `nil` for a manual backup, which leaves that choice as it is.
+    func claimsSchedule(_ client: ClusterClient, interval: UInt64?) -> Bool {
+        // A node caches its health status for less than this, and another job may just have set the schedule.
+        if interval != nil { client.nodes.pause(milliseconds: 600) }
+        // discarded: a cluster that cannot report its health must still be backed up
+        let health = try? client.send(HTTPClientRequest(.get, "/v1/cluster"), effect: .none).document()
+        let state: JSONObject = health?["backups"]?.object ?? JSONObject()
+        // discarded: the backup reports a failing repository
+        let own = (try? repository.finishedBackups())?.filter { "\($0.cluster)" == health?["cluster_id"]?.string }
+        // discarded: a damaged backup must not prevent a new one
+        isMonitored = own?.max { $0.time < $1.time }.map { (try? repository.manifest(of: $0))?.isMonitored } ?? false
+        if own == nil || health == nil { isMonitored = nil }
+        guard let interval else { return false }
+        isMonitored = ScheduledJob(
+            location: location, interval: interval, wasMonitored: isMonitored, backups: own ?? []
+        ).isMonitored(by: state)
+        return isMonitored == true
     }
 
     /// - Parameter interval: of scheduled backups, in seconds.
@@ -35,7 +57,7 @@ final class RepositoryDestination: BackupDestination {
         let now: UInt64 = Moment.unixMilliseconds
         var history = History()
         // A twentieth early, as the cluster decides it.
-        history.recent = own.filter { $0.time <= now && now - $0.time < (interval ?? 0) * 950 }.max {
+        history.recent = own.filter { $0.time <= now + 60_000 && now - min(now, $0.time) < (interval ?? 0) * 950 }.max {
             $0.time < $1.time
         }
         guard let last = health?["backups"]?.object?["last"]?.object, let revision = last["revision"]?.uint64,
@@ -63,7 +85,7 @@ final class RepositoryDestination: BackupDestination {
 
     func write(from source: BackupSource) throws -> BackupReport {
         var received: SnapshotOutline?
-        let (manifest, uploaded) = try repository.backUp { sink in
+        let (manifest, uploaded) = try repository.backUp(isMonitored: isMonitored) { sink in
             let snapshot: ReceivedSnapshot = try source.snapshot(into: sink)
             received = snapshot.outline
             return snapshot
@@ -76,11 +98,16 @@ final class RepositoryDestination: BackupDestination {
         fields["repository"] = .string(repository.location)
         fields["new_contents_bytes"] = JSONValue(uploaded)
         let line: String = """
-            backup \(manifest.id.short) is in \(repository.location): \(manifest.summary); \(Printable.size(uploaded)) of contents were new
+            backup \(manifest.id.short) is in \(repository.location): \(leadingConversations(outline.sessionCount))\(manifest.summary); \(Printable.size(uploaded)) of contents were new
             """
+        // discarded: the backup is stored, and verify reports a conflict too
+        let inventory: Inventory? = try? repository.inventory(of: outline.clusterID, after: .max)
+        let conflict: String? = inventory?.conflict.map {
+            "\($0). This backup is in history \(inventory?.history(of: manifest.id) ?? 0)"
+        }
         return BackupReport(
             outline: outline, location: location, size: manifest.size, isComplete: manifest.missingChunks.isEmpty,
-            loss: outline.loss(of: manifest.missingChunks), lines: [line], fields: fields)
+            loss: outline.loss(of: manifest.missingChunks), lines: [line], fields: fields, conflict: conflict)
     }
 
     /// Prunes the other backups of the report's cluster.
@@ -88,6 +115,8 @@ final class RepositoryDestination: BackupDestination {
         defer { StandardIO.endProgress() }
         let own = BackupSelection(cluster: report.outline.clusterID.description)
         let result = try repository.prune(retention, of: own, sparing: written, now: Moment.unixMilliseconds)
+        StandardIO.endProgress()
+        result.warnOfRemains(own: report.outline.clusterID)
         report.lines.append(result.summary(isDryRun: false))
         report.fields["pruned"] = .object(result.fields)
     }

@@ -38,7 +38,7 @@ struct TakeBackupCommand: ClusterCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Back up only if no scheduled backup is running or has succeeded within this interval, such as 1h. The cluster warns after two intervals without one.",
+            "Back up only if no scheduled backup is running or has succeeded within this interval, such as 1h. Each repository counts separately. The cluster warns after two intervals without one.",
             valueName: "time"))
     var every: TimeSpan?
 
@@ -120,7 +120,11 @@ struct TakeBackupCommand: ClusterCommand {
     }
 
     private func backUp(to destination: RepositoryDestination, _ client: ClusterClient) throws {
-        var start = try BackupHold.begin(client, interval: every?.seconds)
+        let isSecondary: Bool = !destination.claimsSchedule(client, interval: every?.seconds) && every != nil
+        var start: BackupHold.Start =
+            isSecondary
+            ? .skipped("no backup is due yet", isRunning: false)
+            : try BackupHold.begin(client, interval: every?.seconds)
         if case .skipped(let reason, isRunning: true) = start { return reportSkipped(reason) }
         let history: RepositoryDestination.History
         do {
@@ -129,7 +133,16 @@ struct TakeBackupCommand: ClusterCommand {
             start.hold?.cancel()
             throw error
         }
-        if case .skipped(let reason, _) = start, !history.hasLostLast { return reportSkipped(reason) }
+        if case .skipped(let reason, _) = start, !history.hasLostLast, let recent = history.recent,
+            !isSecondary || !destination.isPartial(recent)
+        {
+            return reportSkipped(reason)
+        }
+        if isSecondary {
+            Console.complain(
+                "the cluster monitors the schedule of another repository, so watch this job's exit status. If it replaces that one, run raftctl backup --unschedule once"
+            )
+        }
         if let warning = history.warning { Console.complain(warning) }
         if let recent = history.recent, destination.isPartial(recent) {
             // The cluster does not record it, so every run of the timer would store another.
@@ -145,7 +158,8 @@ struct TakeBackupCommand: ClusterCommand {
         }
         if case .skipped = start { start = try BackupHold.begin(client, interval: nil) }
         // If the repository keeps losing backups, the schedule becomes overdue and the cluster reports it.
-        var report = try take(destination, after: start, client, meetsSchedule: !history.hasLostLast)
+        var report = try take(
+            destination, after: start, client, meetsSchedule: !history.hasLostLast, isRecorded: !isSecondary)
         report.fields["last_backup_missing"] = .bool(history.hasLostLast)
         let pruning = Result { if let retention = retention.retention { try destination.prune(retention, &report) } }
         report.print(as: cluster.output)
@@ -158,7 +172,7 @@ struct TakeBackupCommand: ClusterCommand {
     /// Writes the backup, and releases its hold.
     private func take(
         _ destination: any BackupDestination, after start: BackupHold.Start, _ client: ClusterClient,
-        meetsSchedule: Bool
+        meetsSchedule: Bool, isRecorded: Bool = true
     ) throws -> BackupReport {
         let source = BackupSource(client: client) { outline in
             if case .unavailable(let reason) = start {
@@ -170,9 +184,11 @@ struct TakeBackupCommand: ClusterCommand {
         defer { start.hold?.cancel() }
         let report = try destination.write(from: source)
         StandardIO.endProgress()
-        if report.isComplete {
+        if let conflict = report.conflict { Console.complain(conflict) }
+        if report.isComplete, isRecorded {
             start.hold?.complete(
                 revision: report.outline.revision, size: report.size, location: report.location,
+                hasConflict: report.conflict != nil,
                 meetsSchedule: meetsSchedule)
         }
         return report

@@ -31,6 +31,7 @@ struct VerificationReport {
         }
         return [
             "ok": .bool(failure == nil), "verified_bytes": JSONValue(result.verifiedBytes), "backups": .array(backups),
+            "conflicts": .array(result.conflicts.values.sorted().map(JSONValue.string)),
         ]
     }
 
@@ -38,9 +39,10 @@ struct VerificationReport {
         (result.backups.flatMap(lines) + ["\(Printable.size(result.verifiedBytes)) verified"]).joined(separator: "\n")
     }
 
-    /// The clusters that have a damaged backup or log.
+    /// The clusters that have a damaged backup or log, or conflicting histories.
     var damagedClusters: Set<ClusterID> {
-        Set(result.backups.filter { !$0.damage.isEmpty || $0.hasDamagedLog }.map(\.id.cluster))
+        Set(result.backups.filter { !$0.damage.isEmpty || $0.hasDamagedLog }.map(\.id.cluster)).union(
+            result.conflicts.keys)
     }
 
     /// The worst finding; `nil` if there is none.
@@ -49,6 +51,7 @@ struct VerificationReport {
         let damagedCount: Int = result.backups.count { !$0.damage.isEmpty }
         let brokenLogs: Int = result.backups.count(where: \.hasDamagedLog)
         let partialCount: Int = acceptsPartial ? 0 : result.backups.count { !$0.loss.isEmpty }
+        if let conflict = result.conflicts.values.min() { return ToolFailure("\(location): \(conflict)") }
         if damagedCount > 0 {
             let advice: String =
                 result.backups.flatMap(\.damage).allSatisfy { $0.reason == .unreadable }
@@ -60,13 +63,26 @@ struct VerificationReport {
         }
         if brokenLogs > 0 {
             return ToolFailure(
-                "the log in \(location) is damaged after \(ShownText.count(brokenLogs, "backup")): take a new backup, from which later moments can be restored"
+                "the log in \(location) is damaged after \(ShownText.count(brokenLogs, "backup")): \(logAdvice)"
             )
         }
         guard partialCount > 0 else { return nil }
         return ToolFailure(
             "partial in \(location): \(partialCount) of \(total). Check raftctl status, or accept them with --allow-missing-contents"
         )
+    }
+
+    private var logAdvice: String {
+        let newer: [(cluster: ClusterID, count: Int)] = damagedClusters.sorted().map { cluster in
+            (cluster, result.backups.reversed().filter { $0.id.cluster == cluster }.prefix { !$0.hasDamagedLog }.count)
+        }
+        guard let (cluster, count) = newer.min(by: { $0.count < $1.count }), count > 0 else {
+            return "take a new backup, from which later moments can be restored"
+        }
+        return """
+            the moments since the next backup can be restored. This error ends when the older backups expire, or after \
+            raftctl prune --cluster \(cluster) --keep-last \(count)
+            """
     }
 
     private func lines(of backup: Verification.Backup) -> [String] {

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Bytes
+import Console
+import Glibc
 
 /// A point in time on the command line.
 enum TimeArgument {
@@ -13,8 +15,21 @@ enum TimeArgument {
         return UTCTime.milliseconds(text)
     }
 
+    /// Warns if a time has no zone, and the local one is not UTC.
+    static func warnOfZone(_ text: String, of option: String) {
+        guard let time = milliseconds(text), !text.contains(/[Zz]|UTC|:.*[+-]/) else { return }
+        var seconds = time_t(time / 1000)
+        var local = tm()
+        tzset()
+        guard localtime_r(&seconds, &local) != nil, local.tm_gmtoff != 0 else { return }
+        Console.complain(
+            "warning: \(option) `\(text)` has no zone, so it is taken as UTC, not as local time: add Z, or an offset such as +01:00"
+        )
+    }
+
     static func validate(_ text: String?, of option: String) throws {
-        guard let text, milliseconds(text) == nil else { return }
+        guard let text else { return }
+        guard milliseconds(text) == nil else { return warnOfZone(text, of: option) }
         throw ValidationError(
             "\(option) `\(text)` is not a valid time: use the format 2026-12-24T18:00:00Z, or 2026-12-24T19:00:00+01:00"
         )

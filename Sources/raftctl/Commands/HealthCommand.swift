@@ -5,7 +5,7 @@ import Console
 import Glibc
 import HTTP
 import Raft
-import Replay
+import StateMachine
 
 /// `raftctl health`: one line for monitoring, with the exit status of its plug-ins.
 struct HealthCommand: ClusterCommand {
@@ -93,19 +93,23 @@ struct HealthCommand: ClusterCommand {
         let tokens: Result<JSONObject, ToolFailure> = Result { () throws(ToolFailure) in
             try client.send(HTTPClientRequest(.get, "/v1/tokens"), to: .cluster, effect: .none).document()
         }
-        let stored: Result<RepositoryContents, ToolFailure> = Result { try contents(of: health) }
+        let stored: Result<RepositoryContents, ToolFailure> = Result { try contents(of: health, on: client) }
             .mapError { $0 as? ToolFailure ?? ToolFailure("\($0)") }
         return Readiness(health: health, tokens: tokens, repository: stored, now: Moment.unixMilliseconds).findings
     }
 
-    private func contents(of health: ClusterHealth) throws -> RepositoryContents {
+    private func contents(of health: ClusterHealth, on client: ClusterClient) throws -> RepositoryContents {
         guard let id = health.document["cluster_id"]?.string.flatMap(ClusterID.init(hex:)) else {
-            return RepositoryContents(backups: [], log: ShippedLog(), lastVerification: nil)
+            return RepositoryContents(backups: [], lastRevision: nil, lastVerification: nil)
         }
         let opened: Repository = try repository.open()
+        let inventory: Inventory = try opened.inventory(of: id)
+        // discarded: without an administrator's token, the newest backup stands for the cluster
+        let chain: UInt64? = (try? client.head())?.shipping?.latest.chain ?? inventory.backups.last?.manifest?.chain
         return RepositoryContents(
-            backups: try opened.finishedBackups().filter { $0.cluster == id }.map { ($0.time, $0.revision) },
-            log: try opened.listLog()[id], lastVerification: try opened.lastVerification(of: id))
+            backups: inventory.backups.map { ($0.id.time, $0.id.revision) },
+            lastRevision: inventory.lastRevision(of: chain),
+            lastVerification: try opened.lastVerification(of: id))
     }
 
     /// Uses a new client each time, since the token's file may appear or change.

@@ -82,7 +82,8 @@ struct ExportCommand: ClusterCommand {
 
     private func replay(from location: BackupLocation, live client: ClusterClient?, to output: ExportFile) throws {
         let selection: BackupSelection? = client == nil || backup.isGiven ? backup.selection : nil
-        let source = try ReplaySource(location, selection: selection, live: client, memory: memory.budget)
+        let source = try ReplaySource(
+            location, selection: selection, from: moment.goal ?? .latest, live: client, memory: memory.budget)
         try export(.replayed(try ReplayedBackup(at: moment.goal ?? .latest, from: source)), to: output)
     }
 

@@ -17,10 +17,10 @@ enum ExportedBackup {
         switch location {
         case .file(let path, let contents): self = .file(path, contents: contents)
         case .repository(let repository):
-            let backup = try repository.choose(selection)
+            let (backup, inventory) = try repository.choose(selection)
             Console.complain(
                 "reading backup \(backup.id.short), taken at \(UTCTime.text(milliseconds: backup.id.time))")
-            repository.mentionLog(after: backup)
+            inventory?.mentionLog(after: backup)
             self = .stored(backup, repository)
         }
     }

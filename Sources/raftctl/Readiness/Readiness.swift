@@ -1,21 +1,13 @@
 import Bytes
-import Replay
 
 /// The backups, the shipped log and the last verification of one cluster in a repository.
 struct RepositoryContents {
     /// The time, in Unix milliseconds, and the revision of each finished backup.
     let backups: [(time: UInt64, revision: UInt64)]
-    let log: ShippedLog
+    /// The highest revision of the cluster's current chain that can be restored.
+    let lastRevision: UInt64?
     /// Unix time in milliseconds; `nil` if the backups were never verified, or have failed since.
     let lastVerification: UInt64?
-
-    /// True if a backup includes the revision, or the log leads from a backup to it without a gap.
-    func reaches(_ revision: UInt64) -> Bool {
-        backups.contains { backup in
-            backup.revision >= revision
-                || log.runs.contains { $0.first <= backup.revision + 1 && $0.end.revision >= revision }
-        }
-    }
 }
 
 /// Judges whether a cluster is ready for production. What cannot be checked fails.
@@ -116,7 +108,7 @@ struct Readiness {
         guard shipping["lagging"]?.bool != true else {
             return .failed(check, "lagging: restorable only through \(time)", remedy: remedy)
         }
-        if case .success(let contents) = repository, !contents.reaches(shipping["revision"]?.uint64 ?? 0) {
+        if case .success(let contents) = repository, contents.lastRevision ?? 0 < shipping["revision"]?.uint64 ?? 1 {
             return .failed(
                 check, "shipped through \(time), but the repository lacks a part of that log, or its backup",
                 remedy: Self.incompleteRemedy)

@@ -35,9 +35,9 @@ struct ChangeOptions: ParsableArguments {
         guard from != "", prefix != "" else { throw ValidationError("--from and --prefix cannot be empty") }
     }
 
-    func source(live: ClusterClient) throws -> ReplaySource {
+    func source(from goal: ReplayGoal, live: ClusterClient) throws -> ReplaySource {
         let text: String? = from ?? StandardIO.variable("RAFTCTL_REPO")
         let location = try text.map { try BackupLocation($0, contents: contents, rclone) }
-        return try ReplaySource(location, selection: nil, live: live, memory: memory.budget)
+        return try ReplaySource(location, selection: nil, from: goal, live: live, memory: memory.budget)
     }
 }

@@ -40,12 +40,13 @@ struct ChangesCommand: ClusterCommand {
     }
 
     func run(on client: ClusterClient) throws {
+        TimeArgument.warnOfZone(since, of: "--since")
         let time: UInt64 = start ?? 0
         let list = ChangeList(options.filter, since: time)
         var gaps: [String] = []
         // The rows before an error are still of use.
         defer { print(list.rows, since: time, gaps: gaps) }
-        try read(from: try options.source(live: client), since: time, into: list, gaps: &gaps)
+        try read(from: try options.source(from: .time(time), live: client), since: time, into: list, gaps: &gaps)
     }
 
     private func read(from source: ReplaySource, since time: UInt64, into list: ChangeList, gaps: inout [String]) throws

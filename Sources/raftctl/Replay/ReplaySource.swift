@@ -16,24 +16,25 @@ final class ReplaySource {
         let backup: BackupID?
     }
 
-    /// Empty without a repository.
-    let log: ShippedLog
     private let live: (client: ClusterClient, head: LogHead)?
     private let memory: MemoryBudget
-    private var stored: (repository: Repository, listing: Repository.LogListing)?
-    /// Oldest first.
-    private var backups: [StoredBackup] = []
+    private let selection: BackupSelection
+    private var stored: (repository: Repository, inventory: Inventory)?
     private var file: (path: String, contents: String?)?
     /// Has the copy of standard input, which is read twice.
     private var staging: StagingFolder?
 
     /// - Parameter selection: `nil` for all backups of the running cluster.
-    init(_ location: BackupLocation?, selection: BackupSelection?, live client: ClusterClient?, memory: MemoryBudget)
+    /// - Parameter goal: the earliest moment that will be needed.
+    init(
+        _ location: BackupLocation?, selection: BackupSelection?, from goal: ReplayGoal, live client: ClusterClient?,
+        memory: MemoryBudget
+    )
         throws
     {
         self.memory = memory
         live = try client.map { ($0, try $0.head()) }
-        var cluster: ClusterID? = live?.head.cluster
+        self.selection = selection ?? BackupSelection()
         switch location {
         case nil: break
         case .file("-", let contents):
@@ -43,12 +44,18 @@ final class ReplaySource {
         case .file(let path, let contents): file = (path, contents)
         case .repository(let repository):
             let catalog = try repository.catalog()
-            cluster = try selection?.newest(of: catalog, in: repository.location).id.cluster ?? cluster
-            backups = catalog.finished.filter { $0.id.cluster == cluster && selection?.includes($0.id) != false }
-            stored = (repository, try repository.listLog())
+            if selection == nil, let head = live?.head {
+                stored = (repository, try repository.inventory(from: goal, to: head, catalog))
+            } else {
+                let cluster: ClusterID = try self.selection.newest(of: catalog, in: repository.location).id.cluster
+                stored = (repository, try repository.inventory(of: cluster, catalog))
+            }
         }
-        log = cluster.flatMap { [stored] in stored?.listing[$0] } ?? ShippedLog()
     }
+
+    var inventory: Inventory? { stored?.inventory }
+    /// Oldest first.
+    private var backups: [StoredBackup] { inventory?.backups(among: selection, live: live?.head) ?? [] }
 
     /// The reason why ``start(before:until:)`` has found no backup.
     var lackOfBackups: String {
@@ -66,15 +73,9 @@ final class ReplaySource {
     /// its whole log.
     /// - Parameter end: the moment up to which the memory must suffice.
     func start(before goal: ReplayGoal, until end: ReplayGoal) throws -> Start? {
-        func precedesGoal(_ start: Start) -> Bool {
-            switch goal {
-            case .revision(let revision): start.replay.verified.revision <= revision
-            case .time(let time): start.replay.verified.time <= time
-            case .latest: true
-            }
-        }
+        func precedesGoal(_ start: Start) -> Bool { goal.includes(start.replay.verified) }
         var damage: [DamagedObject] = []
-        for backup in log.bases(for: goal, among: backups, liveFirst: live?.head.firstIndex) {
+        for backup in try inventory?.bases(for: goal, among: selection, live: live?.head) ?? [] {
             if let start = try Repository.noting(&damage, { try load(backup, until: end) }), precedesGoal(start) {
                 for object in damage { Console.complain("\(object), so an older backup is used") }
                 return start
@@ -83,7 +84,7 @@ final class ReplaySource {
         if let start = try loadFile(), precedesGoal(start) { return start }
         guard let head = live?.head, head.firstIndex == 1 else { return try damage.first.map { throw $0 } }
         try memory.check(stateBytes: head.stateBytes)
-        let reader = reader(of: head.cluster, after: RestorePoint(revision: 0, time: 0), chain: .max)
+        let reader = LogReader(of: head.cluster, after: RestorePoint(revision: 0, time: 0), live: live?.client)
         return Start(replay: Replay(from: StateMachine(), within: memory), reader: reader, backup: nil)
     }
 
@@ -95,7 +96,7 @@ final class ReplaySource {
 
     /// Reads the log that the running cluster has, without a state.
     func liveReader() -> LogReader? {
-        live.map { reader(of: $1.cluster, after: RestorePoint(revision: $1.firstIndex - 1, time: 0), chain: .max) }
+        live.map { LogReader(of: $1.cluster, after: RestorePoint(revision: $1.firstIndex - 1, time: 0), live: $0) }
     }
 
     /// Calls `body` once for each intact chunk: from the bundles that `reader` has passed, the backups, or the cluster.
@@ -123,9 +124,11 @@ final class ReplaySource {
     }
 
     private func load(_ backup: StoredBackup, until end: ReplayGoal) throws -> Start {
-        guard let repository = stored?.repository else { preconditionFailure("a stored backup has no repository") }
-        try memory.check(stateBytes: max(log.stateBytes(from: backup, to: end), live?.head.stateBytes ?? 0))
-        return start(from: try repository.state(of: backup.id, backup.manifest), backup: backup.id)
+        guard let (repository, inventory) = stored else { preconditionFailure("a stored backup has no repository") }
+        try memory.check(stateBytes: max(inventory.stateBytes(from: backup, to: end), live?.head.stateBytes ?? 0))
+        let state: StateMachine = try repository.state(of: backup.id, backup.manifest)
+        let reader = LogReader(after: backup, state, in: repository, inventory, then: live?.client)
+        return Start(replay: Replay(from: state, within: memory), reader: reader, backup: backup.id)
     }
 
     private func loadFile() throws -> Start? {
@@ -137,16 +140,8 @@ final class ReplaySource {
             let appended: Int = try BackupFile(path, contents: contents, keepsOnlyHeaps: true).appendedBytes
             try memory.check(stateBytes: UInt64(clamping: status.st_size - appended) * 3 / 2)
         }
-        return start(from: try BackupFile(path, contents: contents).state, backup: nil)
-    }
-
-    private func start(from state: StateMachine, backup: BackupID?) -> Start {
-        let chain: UInt64? = state.backups.shipping?.latest.chain
-        let reader = reader(of: state.configuration.clusterID, after: RestorePoint(state), chain: chain)
-        return Start(replay: Replay(from: state, within: memory), reader: reader, backup: backup)
-    }
-
-    private func reader(of cluster: ClusterID, after start: RestorePoint, chain: UInt64?) -> LogReader {
-        LogReader(of: cluster, after: start, chain: chain, from: stored, then: live?.client)
+        let state: StateMachine = try BackupFile(path, contents: contents).state
+        let reader = LogReader(of: state.configuration.clusterID, after: RestorePoint(state), live: live?.client)
+        return Start(replay: Replay(from: state, within: memory), reader: reader, backup: nil)
     }
 }

@@ -20,7 +20,7 @@ struct ReplayedBackup: RestoreSource {
             throw ToolFailure("cannot replay to \(goal): \(source.lackOfBackups)")
         }
         if case .revision(let revision) = goal,
-            source.log.runs.count(where: { $0.first...$0.end.revision ~= revision }) > 1
+            source.inventory?.log.runs.count(where: { $0.first...$0.end.revision ~= revision }) ?? 0 > 1
         {
             Console.complain(
                 "revision \(revision) was shipped twice, as after a rollback of all disks. The newer one is used: for the other, give --at or --backup"
@@ -33,11 +33,18 @@ struct ReplayedBackup: RestoreSource {
         reader = start.reader
         StandardIO.endProgress()
         Console.complain("replayed the log to \(point)\(isVerified ? "" : "; no later state hash confirms the result")")
+        guard goal == .latest, let id, let shipped = source.inventory?.lastShipped(after: id) else { return }
+        if shipped.revision > point.revision {
+            Console.complain("warning: the log was shipped through \(shipped), but this repository lacks its end")
+        } else if point.revision == id.revision {
+            Console.complain(
+                "warning: this repository has no log after backup \(id.short), so any later writes are missing")
+        }
     }
 
     var point: RestorePoint { RestorePoint(state) }
     /// The highest revision that the cluster is known to have used.
-    var highestIndex: LogIndex { max(state.lastApplied, source.log.highestIndex) }
+    var highestIndex: LogIndex { max(state.lastApplied, source.inventory?.highestIndex ?? 0) }
 
     func copyContents(_ body: (Chunk, [UInt8]) throws -> Void) throws -> [String] {
         try copy(Set(SnapshotOutline(state).chunks()), body)
@@ -63,18 +70,10 @@ final class StateSource: ByteSource {
     func rewind() { encoder = SnapshotEncoder(state) }
 }
 
-extension Repository {
+extension Inventory {
     /// Says if the log continues after a backup that is used without a replay.
-    /// - Returns: the highest revision that was shipped; 0 if none was.
-    @discardableResult
-    func mentionLog(after backup: StoredBackup) -> LogIndex {
-        // discarded: the backup is usable without the log
-        guard let log = try? listLog()[backup.id.cluster] else { return 0 }
-        StandardIO.endProgress()
-        if let end = log.end(after: backup.id.revision, in: backup.manifest?.chain) {
-            Console.complain(
-                "the repository can also restore the moments up to \(end): use --latest, --at or --revision")
-        }
-        return log.highestIndex
+    func mentionLog(after backup: StoredBackup) {
+        guard let end = end(after: backup) else { return }
+        Console.complain("the repository can also restore the moments up to \(end): use --latest, --at or --revision")
     }
 }

@@ -32,11 +32,16 @@ struct UndoCommand: ClusterCommand {
     @Flag(help: "List what would be restored, without changing anything.")
     var dryRun: Bool = false
 
-    @Flag(help: "Proceed although a purge was requested since, or the log has a gap.")
+    @Flag(
+        help:
+            "Proceed although a purge was requested since, or the log has a gap. It covers only what happened before undo began."
+    )
     var force: Bool = false
 
     @OptionGroup var options: ChangeOptions
     @OptionGroup var cluster: ClusterOptions
+
+    private var first: LogIndex { revisions.map(\.indexes.lowerBound).min() ?? 1 }
 
     func validate() throws {
         guard toPrefix != "", toPrefix == nil || toPrefix != options.prefix else {
@@ -45,11 +50,12 @@ struct UndoCommand: ClusterCommand {
     }
 
     func run(on client: ClusterClient) throws {
-        let source: ReplaySource = try options.source(live: client)
-        let accident = Accident(revisions.map(\.indexes), options.filter)
+        let accident = Accident(revisions.map(\.indexes), options.filter, copyPrefix: toPrefix.map { Array($0.utf8) })
+        var scan = try AccidentScan(accident, in: client)
+        let source: ReplaySource = try options.source(from: .revision(first - 1), live: client)
         let reader: LogReader = try replay(accident, from: source)
-        var gap: String?
-        func catchUp() throws { gap = try scan(reader, for: accident) ?? gap }
+        func catchUp() throws { try scan.catchUp(with: reader) }
+        func obstacle() -> ToolFailure? { scan.obstacle(isForced: force).map { ToolFailure($0) } }
         try catchUp()
         let packs = try BackupPacks(accident.packs) { try source.copy($0, readBy: reader, $1) }
         try catchUp()
@@ -58,12 +64,11 @@ struct UndoCommand: ClusterCommand {
             accident, in: client, runID: "undo-\(Hex.encode(UInt64.random(in: 0 ... .max)))",
             now: Moment.unixMilliseconds,
             load: packs.load)
-        undo.copyPrefix = toPrefix.map { (options.filter.prefix, Array($0.utf8)) }
-        undo.isDryRun = dryRun || obstacle(accident, gap: gap) != nil
+        undo.isDryRun = dryRun || obstacle() != nil
         var report = UndoReport(accident, isDryRun: undo.isDryRun, as: cluster.output)
         do {
             try undo.run(catchUp: catchUp) {
-                if !undo.isDryRun, let failure = obstacle(accident, gap: gap) { throw failure }
+                if !undo.isDryRun, let failure = obstacle() { throw failure }
             } report: { item, result in
                 report.add(item, result)
             }
@@ -72,14 +77,13 @@ struct UndoCommand: ClusterCommand {
             Console.complain("the undo stopped. Run it again after fixing this error:")
             throw error
         }
-        let failure: ToolFailure? = (undo.isDryRun ? obstacle(accident, gap: gap) : nil) ?? report.failure
+        let failure: ToolFailure? = (undo.isDryRun ? obstacle() : nil) ?? report.failure
         report.print(isComplete: failure == nil)
         if let failure { throw failure }
     }
 
     /// - Returns: the reader of the rest of the log.
     private func replay(_ accident: Accident, from source: ReplaySource) throws -> LogReader {
-        let first: LogIndex = revisions.map(\.indexes.lowerBound).min() ?? 1
         let last: LogIndex = revisions.map(\.indexes.upperBound).max() ?? 1
         guard var start = try source.start(before: .revision(first - 1), until: .revision(last)) else {
             throw ToolFailure("undo needs a backup from before revision \(first): \(source.lackOfBackups)")
@@ -92,32 +96,6 @@ struct UndoCommand: ClusterCommand {
                 "revision \(last) does not exist: the cluster is at \(reached.revision). See raftctl changes")
         }
         throw ReplayFailure("cannot replay to revision \(last): \(reason)", last: reached)
-    }
-
-    /// Reads the log up to the present.
-    /// - Returns: the reason for a gap, if there is one.
-    private func scan(_ reader: LogReader, for accident: Accident) throws -> String? {
-        var gap: String?
-        repeat {
-            let end: LogReader.End = try reader.read { page, first in
-                for entry in page.entries where entry.index >= first { accident.scan(entry) }
-                return true
-            }
-            guard case .gap(let reason) = end else { break }
-            gap = gap ?? reason
-        } while try reader.skipGap()
-        return gap
-    }
-
-    /// A user cannot delete a chat that is missing, so these may hide a deliberate deletion.
-    private func obstacle(_ accident: Accident, gap: String?) -> ToolFailure? {
-        let reason: String? =
-            accident.purgeRequest.map {
-                "a purge was requested at revision \($0), so some of these items may have to stay erased"
-            }
-            ?? gap.map { "\($0), so some of these items may have been deleted on purpose since" }
-        guard !force, !accident.items.isEmpty, let reason else { return nil }
-        return ToolFailure("\(reason). Check the list, narrow it with --prefix if necessary, and add --force")
     }
 }
 

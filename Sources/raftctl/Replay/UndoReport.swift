@@ -92,7 +92,7 @@ extension Undo.Result {
     fileprivate var label: String {
         switch self {
         case .restored: "restored"
-        case .unchanged: "unchanged"
+        case .unchanged, .alreadyCopied: "unchanged"
         case .copied: "copied"
         case .writtenAgain: "written_again"
         case .deletedAgain: "deleted_again"
@@ -108,6 +108,7 @@ extension Undo.Result {
         case .unchanged: "already there"
         case .copied(let name):
             "written again; \(isDryRun ? "would be" : "was") restored as \(ShownText.shown(name, limit: 1024))"
+        case .alreadyCopied(let name): "written again; already there as \(ShownText.shown(name, limit: 1024))"
         case .writtenAgain: "written again"
         case .deletedAgain(let revision): "skipped: deleted again at revision \(revision)"
         case .expired: "skipped: its TTL has passed"
@@ -119,9 +120,13 @@ extension Undo.Result {
     fileprivate func fields(of item: ItemName) -> JSONObject {
         var fields: JSONObject = item.fields
         fields["result"] = .string(label)
-        if case .copied(let name) = self { fields["copy"] = .string(String(decoding: name, as: UTF8.self)) }
-        if case .deletedAgain(let revision) = self { fields["revision"] = JSONValue(revision) }
-        if case .failed(let reason) = self { fields["error"] = .string(reason) }
+        switch self {
+        case .copied(let name), .alreadyCopied(let name):
+            fields["copy"] = .string(String(decoding: name, as: UTF8.self))
+        case .deletedAgain(let revision): fields["revision"] = JSONValue(revision)
+        case .failed(let reason): fields["error"] = .string(reason)
+        default: break
+        }
         return fields
     }
 }

@@ -145,12 +145,13 @@ struct RestoreCommand: ParsableCommand {
         let repository: Repository = try repository.open()
         if let goal = moment.goal {
             let source = try ReplaySource(
-                .repository(repository), selection: selection.selection, live: nil, memory: memory.budget)
+                .repository(repository), selection: selection.selection, from: goal, live: nil, memory: memory.budget)
             return try ReplayedBackup(at: goal, from: source)
         }
-        let chosen: StoredBackup = try repository.choose(selection.selection)
+        let (chosen, inventory) = try repository.choose(selection.selection)
         var backup = try RepositoryBackup(chosen, in: repository, salvages: allowMissingContents)
-        backup.shippedIndex = repository.mentionLog(after: chosen)
+        backup.shippedIndex = inventory?.highestIndex ?? 0
+        inventory?.mentionLog(after: chosen)
         return backup
     }
 

@@ -1,0 +1,19 @@
+import Glibc
+import Testing
+import Tiers
+
+/// `RAFTD_MODEL_SEEDS=FIRST-LAST` chooses the seeds of the long run.
+@Suite struct RecoveryModelTests {
+    @Test(.slow) func aFewSeedsKeepTheInvariants() { run(1...60) }
+
+    @Test(.extended, arguments: 0..<4 as Range<UInt64>) func manySeedsKeepTheInvariants(part: UInt64) throws {
+        let text = getenv("RAFTD_MODEL_SEEDS").map { String(cString: $0) } ?? "61-1000"
+        let bounds = text.split(separator: "-").compactMap { UInt64($0) }
+        let (first, last) = (try #require(bounds.min()), try #require(bounds.max()))
+        run(stride(from: first + part, through: last, by: 4))
+    }
+
+    private func run(_ seeds: some Sequence<UInt64>) {
+        for seed in seeds { #expect(throws: Never.self) { try RecoveryModel(seed: seed).run() } }
+    }
+}
