@@ -1,0 +1,136 @@
+"""A second repository, a copied machine and a former cluster."""
+
+import os
+import re
+import shutil
+from signal import SIGCONT, SIGSTOP
+
+import pytest
+from testbed.fixtures import kill_running
+from testbed.node import Node
+from testbed.s3 import S3Server
+from testbed.support.backups import files, wait_backups, wait_stopped
+from testbed.support.conda import require_conda
+from testbed.support.continuous import Data, segment_with, wait_restorable
+from testbed.support.nodes import PATIENCE, start
+from testbed.support.waiting import eventually
+
+
+@pytest.fixture(
+    params=[
+        pytest.param("folder", marks=pytest.mark.extended),
+        pytest.param("s3", marks=pytest.mark.nightly(job="continuous")),
+    ]
+)
+def remove(request, raftctl, cleanup, tmp_path):
+    """Chooses the storage of `raftctl.repository`. Returns a function that removes a folder from it."""
+    if request.param == "folder":
+        return lambda folder: shutil.rmtree(raftctl.repository / folder)
+    require_conda("minio", [os.environ.get("MINIO_BINARY") or "minio"], ["minio-server"])
+    server = cleanup.enter_context(S3Server(tmp_path / "s3", "minio"))
+    password = server.rclone("obscure", "password").decode().strip()
+    raftctl.repository = f":crypt,remote='{server.bucket}/raftd',password={password}:repo"
+    raftctl.environment |= server.remote | {"RAFTCTL_REPO": raftctl.repository}
+    return lambda folder: server.rclone("delete", f"{raftctl.repository}/{folder}")
+
+
+def test_each_scheduled_job_is_due_by_its_own_repository(raftctl, data, node, remove):
+    jobs = [["--every=1h"], ["--every=24h", f"--repo={raftctl.repository}-offsite"]]
+    assert [raftctl.json("backup", *job)["complete"] for job in jobs] == [True, True]
+    assert [raftctl.json("backup", *job)["skipped"] for job in jobs] == [True, True]
+    assert "offsite" not in wait_backups(node, interval=3600, running=0)["last"]["location"]
+
+
+@pytest.mark.extended
+def test_a_second_job_does_not_hide_that_the_first_has_stopped(raftctl, data, node):
+    raftctl("backup", "--every=2s")
+    raftctl("backup", "--repo=offsite")
+    wait_backups(node, overdue=True)
+    eventually("a backup", lambda: "another repository" in raftctl("backup", "--every=2s", "--repo=offsite").errors)
+    assert "no scheduled backup" in raftctl("health", "--wait=1s", status=1).text
+
+
+def test_a_missing_log_is_damage_only_where_it_was_shipped(raftctl, data, node, remove):
+    offsite = f"{raftctl.repository}-offsite"
+    shipper = raftctl.follow()
+    wait_restorable(node, data.put("key", "old"))
+    for repository in (raftctl.repository, offsite):
+        raftctl("backup", "--repo", repository)
+    wait_restorable(node, data.put("key", "new"))
+    shipper.close()
+    for folder in ("log", "lists"):
+        remove(folder)
+        assert "is missing" in raftctl.replay_fails("--latest")
+        assert "its log is DAMAGED" in raftctl("verify", status=1).text
+    assert raftctl.replayed() == {"kv/key": "old"}
+    raftctl("verify", "--repo", offsite)
+    assert "has no log" in raftctl("export", "--from", offsite, "--latest").errors
+
+
+def test_a_copied_machine_is_noticed_and_prunes_nothing(raftctl, data, node, programs, cleanup, remove, tmp_path):
+    raftctl.follow()
+    wait_restorable(node, data.put("owner", "both"))
+    staging = Node.standalone(programs.raftd, tmp_path / "copy", tmp_path / "copy.log", *PATIENCE)
+    cleanup.callback(kill_running, staging)
+    node.send_signal(SIGSTOP)
+    wait_stopped(node)
+    shutil.copytree(node.directory, staging.directory)
+    node.send_signal(SIGCONT)
+    wait_restorable(node, max(data.put("owner", "production") for _ in range(20)))
+    (own,) = raftctl.listed(raftctl.repository)
+
+    start(staging)
+    eventually("the copy to be ready", lambda: staging.is_ready)
+    raftctl.connect(staging)
+    copy = raftctl.follow("--keep-last=1")
+    wait_restorable(staging, Data(staging).put("owner", "staging"))
+    copy.wait_logged("This shipper writes history")
+    raftctl("backup", "--keep-last=1")
+    copy.close()
+
+    raftctl.connect(node)
+    eventually("a degraded status", lambda: "conflicting histories" in raftctl("health", status=None).text)
+    for errors in (raftctl.replay_fails("--latest"), raftctl.replay_fails(), raftctl("verify", status=1).errors):
+        assert "conflicting histories" in errors
+    assert raftctl.replayed("--latest", "--backup", own) == {"kv/owner": "production"}
+    raftctl("prune", "--remove-history", re.search(r"writes history (\d+)", copy.logged)[1])
+    assert raftctl.replayed("--latest") == {"kv/owner": "production"}
+    raftctl("verify")
+    raftctl("health", "--wait=120s")
+
+
+@pytest.mark.extended
+def test_pruning_names_a_former_cluster_for_the_erasure(raftctl, data, spare):
+    data.write("chat", "PRIVATE")
+    raftctl("backup")
+    raftctl.restore(spare)
+    raftctl.connect(spare)
+    Data(spare).delete("sessions/chat")
+    raftctl("purge")
+    (command,) = re.findall(r"raftctl (prune --remove-cluster \w+)", raftctl("backup", "--keep-last=1").errors)
+    raftctl(*command.split())
+    assert not any(b"PRIVATE" in stored for stored in files(raftctl.repository).values())
+
+
+@pytest.mark.extended
+def test_the_advice_of_verify_ends_its_error(raftctl, data, node):
+    raftctl.follow()
+    wait_restorable(node)
+    lost = wait_restorable(node, data.put("lost"))
+    wait_restorable(node, data.put("later"))
+    segment_with(raftctl.repository, lost).path.unlink()
+    raftctl("backup")
+    raftctl(*re.search(r"raftctl (prune .*)", raftctl("verify", status=1).errors)[1].split())
+    raftctl("verify")
+
+
+def test_a_time_without_a_zone_draws_a_warning_outside_utc(raftctl):
+    raftctl.repository.mkdir()
+    for time, zone, count in [
+        ("2026-12-24 18:00", "CET-1", 1),
+        ("2026-12-24", "CET-1", 1),
+        ("2026-12-24 18:00", "UTC0", 0),
+        ("2026-12-24T18:00Z", "CET-1", 0),
+        ("2026-12-24T18:00-05:00", "CET-1", 0),
+    ]:
+        assert raftctl("backups", "--before", time, TZ=zone).errors.count("taken as UTC") == count, time
