@@ -16,6 +16,7 @@ public struct Link: Sendable {
     public internal(set) var health = LinkHealth()
     /// In microseconds, the newest last.
     private var samples: [UInt32] = []
+    private var nextSample = Instant.zero
     private var response: (condition: MemberCondition, at: Instant)?
     private var delayedAt: Instant?
     private var congestedAt: Instant?
@@ -65,6 +66,9 @@ public struct Link: Sendable {
         response = condition.map { ($0, now) }
         // A queue of this cluster's own making is no distance.
         guard condition != nil, needsSamples || !isDelayed(now: now) else { return }
+        // More frequent pings must not shorten the period that the samples cover.
+        guard needsSamples || sentAt >= nextSample else { return }
+        nextSample = sentAt.advanced(byMilliseconds: 900)
         samples.append(UInt32(clamping: now.nanoseconds(since: sentAt) / 1000))
         if samples.count > Self.sampleCount.upperBound { samples.removeFirst() }
     }

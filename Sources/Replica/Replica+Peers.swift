@@ -25,6 +25,8 @@ extension Replica {
         switch request.body {
         case .invite, .ping, .suspend: break
         case .hello(let hello):
+            // A member that has never received an entry sends hellos instead of pings.
+            links.notePing(from: request.header.sender.instance, now: now)
             if raft.isFormed { noteAddresses(in: hello, from: request.header.sender) }
             membership.healer.sightings.note(hello, request.header, in: raft.configuration, now: now)
             reply(.hello(discovery.answer(hello, request.header, discoveryView)), to: request.header, token: token)

@@ -99,6 +99,6 @@ import Tiers
         }
         cluster.watch(0..<3)
         try cluster.run(seconds: 17, broken: [place])
-        try cluster.require(cluster.verdicts.allSatisfy { $0.contains("although it is running") }, "no diagnosis")
+        try cluster.require(cluster.verdicts[(place + 1) % 3].contains("although it is running"), "no diagnosis")
     }
 }

@@ -126,7 +126,8 @@ def test_sound_nodes_serve_eventually(probed_cluster, role, name):
 def saturated(probed, link, writers, size):
     """The leader's links limit the writers, but some writes must succeed."""
     site = probed.leader.site
-    probed.network.set_around(site, link)
+    # All links, or the leader would rightly move to a voter that is nearer to a majority.
+    probed.network.set_all(link)
     connect = partial(Client, CLIENT_PORT, 30, site.host)
     with Writers(writers, connect, lambda client, _: client.put("/v1/kv/load", b"." * size)) as load:
         yield
