@@ -188,15 +188,52 @@ async def test_pending_messages_are_unlisted_and_deleted(url, ttl, step, is_stop
 async def test_the_largest_question_that_start_accepts_is_delivered(url):
     async with AsyncClient(url) as client:
         chat = Chat(client)
-        for size in range(LIMIT, 0, -4):
+        for size in range(LIMIT, 0, -256):
             with suppress(InvalidRequest):
                 await chat.reply("a").start(append=["x" * size])
                 break
+        assert 0.7 * LIMIT < size < 0.75 * LIMIT
         await chat.job("a")
         await chat.reply("b").start(append=[letter * size for letter in "xyz"])
         await chat.job("b", "storing")
         await chat.job("b")
         assert await chat.history() == ["x" * size, "a:!", *(letter * size for letter in "xyz"), "b:!"]
+
+
+@asynchronous
+async def test_a_decision_completes_one_reply(url):
+    async with AsyncClient(url) as client:
+        chat = Chat(client)
+        for id in ("call", "call~2", "call~3"):
+            if current := await chat.replies.current_reply():
+                await current.stop()
+            clicks = await asyncio.gather(chat.replies.resume("call"), chat.replies.resume("call"))
+            assert [each.id for each in clicks] == [id, id]
+        other, _ = await asyncio.gather(chat.replies.resume("other"), chat.job(id))
+        await chat.job(other.id)
+        assert await chat.replies.resume("call") is None
+        assert await chat.history() == ["call~3:!", "other:!"]
+
+
+@asynchronous
+async def test_a_decision_supersedes_no_question(url, monkeypatch):
+    monkeypatch.setattr("raftd._async.reply.ENDING_SECONDS", 0.01)
+
+    async def ask_later(requests):
+        for _ in range(requests):
+            await chat.log.info()
+        await chat.ask("a")
+
+    async with AsyncClient(url) as client:
+        for requests in range(8):
+            chat = Chat(client)
+            await asyncio.gather(chat.replies.resume("call"), ask_later(requests))
+            assert await chat.replies.resume("call") is None
+            assert (await chat.replies.current_reply()).id == "a"
+        await chat.job("a", "streamed")
+        assert await chat.replies.resume("call") is None
+        await chat.job("a")
+        assert await chat.history() == ["a?", "a:!"]
 
 
 @pytest.mark.debian("nodejs")

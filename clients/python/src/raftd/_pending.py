@@ -21,6 +21,7 @@ PENDING_TTL = "pending_ttl"
 DELIVERY = "delivery"
 DECISIONS = "decisions"
 POINTER_TTL = 86400.0
+ENVELOPE_BYTES = 2048
 
 
 @dataclass(frozen=True)
@@ -50,6 +51,15 @@ class Framework:
 
     def entry(self, reply: str, question: Message) -> Message:
         return Message(vars(Pending(question.id or new_key(), reply, self.question(question.data))))
+
+
+def stored_size(entry: bytes) -> int:
+    """The size that a question may reach with a framework's own fields, and as encrypted text in Base64."""
+    return len(entry) * 4 // 3 + ENVELOPE_BYTES
+
+
+def has_question(log: SessionContents) -> bool:
+    return not all(Pending(**entry.data).is_partial for entry in log.entries)
 
 
 def partial_entry(reply: str, message: dict[str, Any]) -> Message:

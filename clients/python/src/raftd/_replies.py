@@ -15,6 +15,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, Literal, cast
 
+from ._arguments import check
 from ._errors import ReplyEnded, ReplyError
 from ._session_writes import MAX_REASON_BYTES
 from ._sessions import ATTACHED, Entry, SessionInfo
@@ -24,7 +25,9 @@ ReplyStatus = Literal["open", "complete", "stopped", "superseded", "failed", "go
 POINTER = "reply"
 MESSAGE_ID = "message"
 OVERDUE = "no job has worked on it"
-_INCOMPLETE = ("stopped", "superseded", "failed")
+INCOMPLETE = ("stopped", "superseded", "failed")
+INTERRUPTED = "The call was interrupted, and may or may not have been executed."
+"""What a model gets instead of a tool's result. Stored LangGraph messages are recognized by this text."""
 
 
 @dataclass(frozen=True)
@@ -47,6 +50,14 @@ def log_name(chat: str, id: str) -> str:
     if not id:
         raise ValueError("the id of a reply must not be empty")
     return f"{pointer_log(chat)}/{id}"
+
+
+def initial_state(keep_partial: bool, timeout: float, log_ttl: float) -> dict[str, Any]:
+    """Checks these arguments of `start`."""
+    check(keep_partial=keep_partial, timeout=timeout, log_ttl=log_ttl)
+    if not timeout > 0:
+        raise ValueError(f"timeout must be more than 0, not {timeout}")
+    return {"timeout": float(min(timeout, log_ttl)), "keep_partial": keep_partial}
 
 
 def pointer_of(state: dict[str, Any] | None) -> str | None:
@@ -74,7 +85,7 @@ def outcome_of(log: SessionInfo | None) -> ReplyInfo:
         rejection = (log.state or {}).get("rejected")
         return ReplyInfo("failed", rejection) if rejection else ReplyInfo("complete")
     status, _, reason = (log.closed.reason or "").partition(": ")
-    if status in _INCOMPLETE:
+    if status in INCOMPLETE:
         return ReplyInfo(cast(ReplyStatus, status), reason or None)
     return ReplyInfo("stopped", log.closed.reason)
 

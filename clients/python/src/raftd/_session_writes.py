@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, TypeVar
 
@@ -136,6 +136,11 @@ def write(session: str, body: bytes, revision: int | None = None, must_exist: bo
     elif must_exist:
         headers["If-Match"] = "*"
     return conditional(Request(f"write to session {session}", "POST", path_of(session), headers, body), _result_of)
+
+
+def size_probe(session: str, body: bytes) -> Call[WriteResult]:
+    """Changes nothing. Nodes check the limits before the condition, so it raises InvalidRequest or SessionChanged."""
+    return replace(write(session, body, IMPOSSIBLE_REVISION), needs_key=False)
 
 
 def _result_of(answer: Answer) -> WriteResult:

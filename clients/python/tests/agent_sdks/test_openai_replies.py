@@ -132,7 +132,7 @@ def test_a_stop_keeps_the_result_of_a_parallel_tool_encrypted(node):
         await desk.ask("And?", crash_at=["before the text"])
         assert "secret" not in str([logs, await desk.session.get_items()])
         outputs = sorted(item["output"] for item in desk.agent.model.calls[-1].input if "output" in item)
-        assert outputs == ["The call was interrupted, so it may have been executed.", "secret receipt"]
+        assert outputs == ["The call was interrupted, and may or may not have been executed.", "secret receipt"]
 
     with_node(node, test)
 
@@ -228,8 +228,11 @@ def test_bad_questions_leave_the_conversation_usable(node):
                 await desk.start({"role": "user", "content": "a"} | change)
         with pytest.raises(ValueError, match="no question"):
             await desk.ask()
-        desk.wrap = lambda held: EncryptedSession(held.session_id, held, "key")
-        id = await desk.start("a" * 7_000_000)
+        with pytest.raises(InvalidRequest):
+            await desk.start("a" * 7_000_000)
+        assert await desk.replies.pending() == []
+        desk.wrap = lambda held: EncryptedSession(held.session_id, EncryptedSession(held.session_id, held, "a"), "b")
+        id = await desk.start("a" * 6_000_000)
         with pytest.raises(InvalidRequest):
             await desk.job(id)
         assert await desk.ask("one") == "Re: one"

@@ -1,7 +1,6 @@
 """What a reply does with a session log. Sessions create replies, so replies do not depend on them."""
 
 from contextlib import AbstractAsyncContextManager
-from dataclasses import replace
 from math import inf
 from typing import Literal, overload
 
@@ -12,7 +11,7 @@ from .._following import Following
 from .._lease import Lease
 from .._leases import Terms, this_process
 from .._session_views import SessionContents
-from .._session_writes import IMPOSSIBLE_REVISION, Write
+from .._session_writes import Write
 from .._sessions import SessionInfo
 from .._stages import is_too_large
 from . import logs, staging
@@ -46,10 +45,9 @@ class LogHandle:
         await staging.write(self.transport, self.name, write, lease, revision, must_exist=True)
 
     async def check_size(self, entry: bytes) -> None:
-        """Raises InvalidRequest above --max-append-size, which nodes check before the condition. Changes nothing."""
-        call = writes.write(self.name, b'{"append":[%b]}' % entry, IMPOSSIBLE_REVISION)
+        """Raises InvalidRequest above --max-append-size. Other errors are left to the real write."""
         try:
-            await self.transport.call(replace(call, needs_key=False))
+            await self.transport.call(writes.size_probe(self.name, b'{"append":[%b]}' % entry))
         except RaftdError as error:
             if isinstance(error, InvalidRequest) and is_too_large(error):
                 raise

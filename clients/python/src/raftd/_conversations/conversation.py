@@ -11,7 +11,7 @@ from .._errors import InvalidRequest, RaftdError, SessionChanged, Unavailable
 from .._lease import Claim
 from .._messages import Call, named, new_key
 from .._session_views import KnownIds, View
-from .._session_writes import IMPOSSIBLE_REVISION, Message, StaleStage, Write, WriteResult, messages_of
+from .._session_writes import Message, StaleStage, Write, WriteResult, messages_of
 from .._sessions import UNSET, Entry, Unset
 from .._transactions import Delete, Put
 from .history import History
@@ -146,7 +146,7 @@ class Conversation:
     async def check_limits(self, write: Write) -> None:
         """Raises InvalidRequest if the cluster would reject the write. Changes nothing."""
         with suppress(SessionChanged):
-            await self._transport.call(writes.write(self.name, write.body, IMPOSSIBLE_REVISION), self._lease())
+            await self._transport.call(writes.size_probe(self.name, write.body), self._lease())
 
     async def pop(self, check: Callable[[Entry], Awaitable[None]]) -> Entry | None:
         self._head = None

@@ -15,8 +15,9 @@ from .. import _replies as replies
 from .._arguments import check, list_of, names_of
 from .._errors import LeaseLost, RaftdError, Unavailable
 from .._lease import Lease
+from .._pending import stored_size
 from .._replies import ReplyInfo
-from .._session_writes import Message, Write, messages_of
+from .._session_writes import Message, Write, encoded, messages_of
 from .._sessions import UNSET, Unset
 from .._transactions import Delete, Put
 from .reply_events import ReplyEvents
@@ -24,6 +25,8 @@ from .reply_log import ReplyLog
 from .tasks import CallOrder, let_others_run, running_if_cancellable
 from .watch import Watch
 from .writer import Writer
+
+ENDING_SECONDS = 5.0
 
 
 class Reply:
@@ -82,11 +85,11 @@ class Reply:
         has held the reply for `timeout` seconds, the next reader ends it as failed.
 
         With an adapter, the question and an incomplete text are `pending` until a job passes them to the framework, or
-        until `ttl` expires. `truncate`, `set`, `unset` and the conditions are not available there."""
-        check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl, keep_partial=keep_partial)
-        check(if_revision=if_revision, if_exists=if_exists, timeout=timeout, log_ttl=log_ttl)
-        if not timeout > 0:
-            raise ValueError(f"timeout must be more than 0, not {timeout}")
+        until `ttl` expires. `truncate`, `set`, `unset` and the conditions are not available there. A question above
+        about three quarters of `--max-append-size` raises InvalidRequest, since it may grow when it is stored."""
+        check(truncate=truncate, set=set, session_ttl=None if ttl is UNSET else ttl)
+        check(if_revision=if_revision, if_exists=if_exists)
+        state = replies.initial_state(keep_partial, timeout, log_ttl)
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         question = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
         if framework := self._log.framework:
@@ -98,7 +101,8 @@ class Reply:
             if ttl is not UNSET and ttl is not None and not ttl >= 1:
                 raise ValueError(f"ttl must be at least 1 second, or None, not {ttl}")
             question.append = [framework.entry(self.id, each) for each in question.append]
-        state = {"timeout": float(min(timeout, log_ttl)), "keep_partial": keep_partial}
+            if (size := max(map(stored_size, encoded(question.append)), default=0)) > pieces.UNCHECKED_BYTES:
+                self._log.chat.check_size(b'"%b"' % (b" " * size))
         self._log.start(question, state, log_ttl, if_revision, if_exists)
 
     def stop(self, reason: str | None = None) -> bool:
@@ -123,6 +127,12 @@ class Reply:
         if not duration > 0:
             raise ValueError(f"duration must be more than 0, not {duration}")
         return ReplyEvents(self._log, last_event_id, duration).events()
+
+    def _ends_soon(self) -> bool:
+        """A decision may arrive before the end of the reply that has asked for it."""
+        for _ in self.events(duration=ENDING_SECONDS):
+            pass
+        return replies.outcome_of(self._log.log.info()).status != "open"
 
     # The job
 

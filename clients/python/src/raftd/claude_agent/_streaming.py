@@ -8,7 +8,7 @@ import claude_agent_sdk as claude
 from .. import AsyncReply, ReplyError
 from .._conversations.run import Run, framework_run
 from .._pending import Pending
-from .._replies import approval
+from .._replies import INTERRUPTED, approval
 from . import _entries as new
 from . import _transcript as transcript
 from ._mirror import Mirror
@@ -18,7 +18,6 @@ from ._store import RaftdSessionStore
 from ._subagents import Call, Subagents, report
 from ._transcript import Block, Entry
 
-INTERRUPTED = "The turn was interrupted before this call's result was stored. The call may have run."
 WITHDRAWN = "The user sent another message instead of approving this call."
 LOST = "The process ended before its background subagents had finished. Continue from where you left off."
 

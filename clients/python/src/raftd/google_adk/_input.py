@@ -10,9 +10,9 @@ from google.genai.types import Content, FunctionCall, FunctionResponse, Part
 
 from .._errors import NotFound
 from .._pending import Pending, merged
+from .._replies import INTERRUPTED
 from ._calls import CONFIRMATION, CREDENTIAL, Calls, confirmed_call, parts_of
 
-INTERRUPTED = {"error": "The run was interrupted before this call's result was stored. The tool may have run."}
 WITHDRAWN = {"error": "The user sent another message instead of confirming this call. The tool did not run."}
 UNFINISHED = {"status": "This call has no result yet."}
 
@@ -108,7 +108,7 @@ def _missing_results(history: Sequence[Event]) -> list[Event]:
             results.append(_result(call, event, WITHDRAWN))
         elif call.name != CREDENTIAL and call.id not in calls.tasks - calls.ended_tasks:
             is_long_running = call.id in (event.long_running_tool_ids or ())
-            results.append(_result(call, event, UNFINISHED if is_long_running else INTERRUPTED))
+            results.append(_result(call, event, UNFINISHED if is_long_running else {"error": INTERRUPTED}))
     return results
 
 

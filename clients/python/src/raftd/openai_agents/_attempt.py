@@ -174,7 +174,7 @@ class Attempt(RunHooks[Any]):
             yield
         except InvalidRequest as error:
             if pending and is_too_large(error):
-                # Encryption enlarges a message. One that cannot be stored must not fail every later job.
+                # A wrapper may enlarge a message more than `start` allows for. It must not fail every later job.
                 largest = max(pending, key=lambda each: len(json.dumps(each.message)))
                 await self._run.deliver(None, [each for each in pending if each is not largest])
             raise

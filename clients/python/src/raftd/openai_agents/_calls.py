@@ -4,12 +4,12 @@ import asyncio
 import json
 from typing import Any
 
+from .._replies import INTERRUPTED
 from ._records import Store
 
 RECORD = "calls"
 MAX_CHARACTERS = 100_000
 """Larger arguments and results are omitted. One that the conversation rejected would fail every later job."""
-INTERRUPTED = "The call was interrupted, so it may have been executed."
 PAUSED = "The agent did not finish: it needed an approval, which was not given. Its earlier steps were executed."
 OMITTED = "The call was executed, but the run was interrupted and its result was lost."
 

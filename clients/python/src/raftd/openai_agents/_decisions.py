@@ -3,9 +3,8 @@
 The state of `CONVERSATION/@raftd/replies` has them as `decisions`, until the job has applied them all. Handlers and the
 job write it only at the revision that they have read, so neither a decision nor a concurrent question is lost."""
 
-import asyncio
 from collections.abc import Collection, Mapping, Sequence
-from contextlib import aclosing, suppress
+from contextlib import suppress
 from typing import Any
 
 from agents import RunState, UserError
@@ -15,14 +14,12 @@ from .._arguments import check, list_of
 from .._async.logs import Retries
 from .._messages import new_key
 from .._pending import DECISIONS
-from .._replies import pointer_of
+from .._replies import initial_state, pointer_of
 from .._session_writes import Write
 from . import _paused as paused
 from ._session import RaftdSession
 
-ENDING_SECONDS = 5.0
-"""How long a decision waits for the end of the reply that has asked for it, before superseding that reply."""
-INTERRUPTED = "The call was approved and then interrupted, so it may have been executed. A retry was rejected."
+RETRY_REJECTED = "The call was approved and then interrupted, so it may have been executed. A retry was rejected."
 
 Decisions = dict[str, dict[str, Any]]
 """`is_approved` and `reason` by call id."""
@@ -46,11 +43,8 @@ async def decide(
     starts, with `reply_id` or a random id. `keys` are written with the decision. The rest is as in `Reply.start`."""
     paused.check_unwrapped(session)
     wanted = checked(decisions, reason)
-    check(keep_partial=keep_partial, timeout=timeout, log_ttl=log_ttl)
-    if not timeout > 0:
-        raise ValueError(f"timeout must be more than 0, not {timeout}")
     keys = list_of("keys", keys, Put | Delete, "Put or Delete")
-    state = {"timeout": float(min(timeout, log_ttl)), "keep_partial": keep_partial}
+    state = initial_state(keep_partial, timeout, log_ttl)
     replies = session.replies()
     reply = replies.reply(new_key() if reply_id is None else reply_id)
     pointer = paused.pointer(session)
@@ -76,7 +70,7 @@ async def decide(
             if not wanted.keys() <= set(pending) or current not in (None, head.get("reply")):
                 if (await pointer.read(last=1, empty_if_absent=True)).revision == seen.revision:
                     return None
-            elif current is None or not await _ends_soon(replies.reply(current)):
+            elif current is None or not await replies.reply(current)._ends_soon():
                 if reply.id == current or ((info := await reply._log.log.info()) and info.closed):
                     raise ValueError(f"reply {reply.name}: it has had its run. Pass a new reply_id, or none.")
                 record = {"reply": reply.id, "calls": wanted, "pending": pending}
@@ -116,7 +110,7 @@ async def apply(held: RaftdSession, state: RunState[Any, Any] | None, decisions:
         call = pending[id]
         reason = f" Reason: {decision['reason']}" if decision["reason"] else ""
         if not decision["is_approved"]:
-            message = INTERRUPTED if id in interrupted else "The call was rejected." if reason else None
+            message = RETRY_REJECTED if id in interrupted else "The call was rejected." if reason else None
             state.reject(call, rejection_message=message and message + reason)
             continue
         state.approve(call)
@@ -130,12 +124,3 @@ async def apply(held: RaftdSession, state: RunState[Any, Any] | None, decisions:
 def _record_of(state: Mapping[str, Any], reply: str) -> dict[str, Any] | None:
     record: dict[str, Any] = state.get(DECISIONS, {})
     return record if record.get("reply") == reply else None
-
-
-async def _ends_soon(reply: AsyncReply) -> bool:
-    with suppress(TimeoutError):
-        async with asyncio.timeout(ENDING_SECONDS), aclosing(reply.events()) as events:
-            async for _ in events:
-                pass
-        return True
-    return False

@@ -13,6 +13,7 @@ from .. import AsyncClient, AsyncSession, Message
 from .. import _sessions as sessions
 from .._async import staging
 from .._conversations import escaped, unescaped
+from .._pending import has_question
 from .._replies import pointer_log
 from .._session_views import page_of
 from .._session_writes import Write, changed
@@ -116,7 +117,7 @@ async def pending_head(session: RaftdSession) -> dict[str, Any]:
     page, _ = await log._transport.call(page_of(log.name, range(1)))
     for head in page.data() if page else []:
         waiting = await pointer(session).read(empty_if_absent=True)
-        if all(each.data["is_partial"] for each in waiting.entries) and head["after"] == await _position(chat):
+        if not has_question(waiting) and head["after"] == await _position(chat):
             return dict(head)
     return {}
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from agents.memory import OpenAIResponsesCompactionSession, Session
 
-from .. import AsyncSession, LogClosed, Message
+from .. import AsyncSession, LogClosed, Message, SessionInfo
 from .._async import staging
 from .._async.holding import despite_cancellation
 from .._replies import log_name
@@ -31,10 +31,11 @@ class Store:
         self.may_copy_items = self.cipher is not None or (is_plain and not held._is_customized)
         """False if the application's own wrapper may encrypt or redact them."""
         self._chat = held._conversations.client.session(held.name)
+        self._last_info: SessionInfo | None = None
 
     async def position(self) -> list[int]:
         """The conversation's epoch and next index."""
-        info = await self._chat.info()
+        info = self._last_info = await self._chat.info()
         return [0, 0] if info is None else [info.epoch or 0, info.next_index]
 
     async def items_since(self, index: int) -> list[Any]:
@@ -43,7 +44,7 @@ class Store:
 
     async def save(self, name: str, value: Any, ttl: float | None = None) -> None:
         """Replaces a record atomically. Its TTL is at most the conversation's."""
-        if (info := await self._chat.info()) is None:
+        if (info := self._last_info or await self._chat.info()) is None:
             return
         # Readers may ask for any reply id, but never get an entry that has an id.
         entries = [Message(piece, str(id)) for id, piece in enumerate(pieces_of(json.dumps(value), self.cipher))]

@@ -9,9 +9,8 @@ from typing import Any
 from langchain_core.messages import AIMessage, BaseMessage, HumanMessage, ToolMessage, convert_to_messages
 
 from ..._conversations.output import Item
-from ..._replies import tool_call, tool_result
+from ..._replies import INTERRUPTED, tool_call, tool_result
 
-UNANSWERED = "The call was interrupted, and may or may not have been executed."
 ROLES = {"human": "user", "system": "system", "ai": "assistant"}
 
 
@@ -109,13 +108,13 @@ def with_all_results(messages: list[Any]) -> list[Any]:
                 ordered.append(rest.pop(place)[0])
         # A subgraph and its parent add the same result, and `add_messages` merges them by id.
         ids = {call: f"{keys([data])[0]}-{call}" for call in missing}
-        ordered += [ToolMessage(UNANSWERED, tool_call_id=call, id=id, status="error") for call, id in ids.items()]
+        ordered += [ToolMessage(INTERRUPTED, tool_call_id=call, id=id, status="error") for call, id in ids.items()]
     return ordered
 
 
 def public(data: Any) -> Iterator[Item]:
     message = parsed(data)
-    if isinstance(message, ToolMessage) and message.content != UNANSWERED:
+    if isinstance(message, ToolMessage) and message.content != INTERRUPTED:
         yield tool_result(message.tool_call_id)
     elif isinstance(message, AIMessage):
         if text := str(message.text):
