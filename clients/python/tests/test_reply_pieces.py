@@ -30,8 +30,8 @@ def nested(depth):
 CIRCULAR: list[object] = []
 CIRCULAR.append(CIRCULAR)
 GOOD = [None, 1e308, 2**70, "NaN", "\ud800", "\0\r\n\n\u2028", {inf: 1}, nested(49), nested(200)]
-GOOD += ["x" * (LIMIT - 1000)]
-UNREADABLE = [nan, inf, -inf, 10**5000, nested(TOO_DEEP)]
+GOOD += ["x" * (LIMIT - 1000), nan, inf, -inf]
+UNREADABLE = [10**5000, nested(TOO_DEEP)]
 UNSTORABLE = [b"bytes", {1}, {(1,): 1}, CIRCULAR, "x" * LIMIT, "é" * (LIMIT // 2), "x" * 4 * LIMIT]
 WRAPPERS = [lambda value: [value], lambda value: (1, value), lambda value: {"result": value}, Box]
 
@@ -88,7 +88,11 @@ def judged(is_good):
 
 
 def accepted(cases):
-    return [json.loads(json.dumps(piece, default=vars)) for piece, is_good in cases if is_good]
+    return [
+        json.loads(json.dumps(piece, default=vars), parse_constant=lambda _: None)
+        for piece, is_good in cases
+        if is_good
+    ]
 
 
 def test_a_job_continues_after_a_rejected_piece(chat, read, random):
@@ -119,7 +123,9 @@ def test_concurrent_writes_keep_their_order(url, chat, random):
 
 def test_stored_pieces_are_made_readable(client, chat, read, random):
     with client.session(chat.reply("r").name).writer() as writer:
-        writer.write_all([{"numbers": [nan, inf, -inf, "NaN"]}, *random.sample(UNREADABLE, len(UNREADABLE)), "last"])
+        writer.write_all(
+            [{"numbers": [nan, inf, -inf, "NaN"]}, nan, -inf, *random.sample(UNREADABLE, len(UNREADABLE)), "last"]
+        )
     pieces, status = read()
     assert (pieces[0], pieces[-1], status) == ({"numbers": [None, None, None, "NaN"]}, "last", "complete")
 
@@ -143,9 +149,9 @@ def test_a_message_is_stored_or_fails_the_reply(client):
 
 def test_a_reader_stores_any_message_of_a_dead_job(client, chat, read):
     with client.session(chat.reply("r").name).writer() as writer:
-        writer.write(Message(UNREADABLE, "message"))
+        writer.write(Message([nan, inf, *UNREADABLE], "message"))
     assert read() == ([], "complete")
-    assert _json.dumps(chat.latest().data) == _json.dumps(UNREADABLE)
+    assert _json.dumps(chat.latest().data) == _json.dumps([nan, inf, *UNREADABLE])
 
 
 @pytest.mark.debian("nodejs")

@@ -1,7 +1,7 @@
 """The pieces of a reply as JSON that a browser can parse. A log accepts more: NaN, and any depth or integer."""
 
 import json
-from typing import Any, NoReturn
+from typing import Any
 
 from ._json import members
 from ._session_writes import Message, encoded, message_of
@@ -15,7 +15,7 @@ def entry_of(data: Any) -> bytes:
     piece = message_of(data)
     if piece.id is None and not isinstance(piece.data, str):
         try:
-            piece = Message(json.loads(json.dumps(piece.data, default=members), parse_constant=_reject))
+            piece = Message(json.loads(json.dumps(piece.data, default=members)))
         except (ValueError, RecursionError) as error:
             problem = "it is nested too deeply" if isinstance(error, RecursionError) else error
             raise ValueError(
@@ -34,7 +34,3 @@ def readable(data: Any) -> str | None:
             return json.dumps(json.loads(json.dumps(data), parse_constant=lambda _: None))
     except (ValueError, RecursionError):
         return None
-
-
-def _reject(constant: str) -> NoReturn:
-    raise ValueError(f"it contains {constant}")

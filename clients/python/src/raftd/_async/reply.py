@@ -100,7 +100,7 @@ class AsyncReply:
                 raise ValueError(f"ttl must be at least 1 second, or None, not {ttl}")
             question.append = [framework.entry(self.id, each) for each in question.append]
             if (size := max(map(stored_size, encoded(question.append)), default=0)) > pieces.UNCHECKED_BYTES:
-                await self._log.chat.check_size(b'"%b"' % (b" " * size))
+                await self._log.chat.check_size(pieces.entry_of(" " * size))
         await self._log.start(question, state, log_ttl, if_revision, if_exists)
 
     async def stop(self, reason: str | None = None) -> bool:
@@ -160,9 +160,9 @@ class AsyncReply:
         return self._writer.lease
 
     async def write(self, data: Any) -> None:
-        """Queues a piece of text, or any other JSON value as activity for the readers.
+        """Queues a piece of text, or any other JSON value as activity for the readers, who get NaN as null.
 
-        Raises TypeError or ValueError for what is not JSON, such as bytes or NaN, and InvalidRequest for a piece above
+        Raises TypeError or ValueError for what is not JSON, such as bytes, and InvalidRequest for a piece above
         the cluster's `--max-append-size`. The job may catch these and continue."""
         writer = self._writer
         entry = pieces.entry_of(data)

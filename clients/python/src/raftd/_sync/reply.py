@@ -102,7 +102,7 @@ class Reply:
                 raise ValueError(f"ttl must be at least 1 second, or None, not {ttl}")
             question.append = [framework.entry(self.id, each) for each in question.append]
             if (size := max(map(stored_size, encoded(question.append)), default=0)) > pieces.UNCHECKED_BYTES:
-                self._log.chat.check_size(b'"%b"' % (b" " * size))
+                self._log.chat.check_size(pieces.entry_of(" " * size))
         self._log.start(question, state, log_ttl, if_revision, if_exists)
 
     def stop(self, reason: str | None = None) -> bool:
@@ -162,9 +162,9 @@ class Reply:
         return self._writer.lease
 
     def write(self, data: Any) -> None:
-        """Queues a piece of text, or any other JSON value as activity for the readers.
+        """Queues a piece of text, or any other JSON value as activity for the readers, who get NaN as null.
 
-        Raises TypeError or ValueError for what is not JSON, such as bytes or NaN, and InvalidRequest for a piece above
+        Raises TypeError or ValueError for what is not JSON, such as bytes, and InvalidRequest for a piece above
         the cluster's `--max-append-size`. The job may catch these and continue."""
         writer = self._writer
         entry = pieces.entry_of(data)
