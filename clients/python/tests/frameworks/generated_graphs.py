@@ -78,6 +78,7 @@ class Graph:
         self.random, self.numbers = Random(seed), count(10)
         self.world, self.hidden, self.gated = None, set(), set()
         self.spare_agents = 2
+        self.has_router = False
         self.compiled = self.agent(is_root=True) if self.chance(0.35) else self.workflow()
 
     def chance(self, share):
@@ -166,6 +167,7 @@ class Graph:
             return Command(goto="a")
 
         if shape == "handoff":
+            self.has_router = True
             return builder.add_node(hand_off).add_edge(START, "hand_off").compile()
         if shape == "single":
             return builder.add_edge(START, "a").compile()
@@ -218,7 +220,8 @@ class GraphChat(Chat):
         app = self.app.copy({"checkpointer": RaftdSaver(client, layout="auto" if self.seed % 7 else "keys")})
         lock = client.lease(self.name, ttl=LONG, wait=LONG)
         async with thread_replies(client, self.name).reply(id, lease_ttl=LONG) as reply, lock as lease:
-            await stream_reply(reply, app, repeated if input in QUESTIONS else input.plain, self.config, lease=lease)
+            given = repeated if input in QUESTIONS else input.plain
+            await stream_reply(reply, app, given, self.config, lease=lease, only_stored=self.graph.has_router)
 
     async def decide(self):
         state = await self.app.aget_state(self.config)

@@ -34,11 +34,13 @@ async def stream_reply(
     *,
     lease: Lease | None = None,
     inner: bool = False,
+    only_stored: bool = False,
     **options: Any,
 ) -> None:
     """Runs `graph.astream` with these `options`, and writes the text and tool activity of its messages to the reply.
     `input` may be None if `start` took the question. An interrupt or breakpoint becomes the activity `interrupt`. With
-    `inner`, readers also get the models that tools call, and keep the text that the graph does not store.
+    `inner`, readers also get the models that tools call. With `only_stored`, they end with only what the graph has
+    added to `messages`.
 
     A stop releases `lease`, on which the run's writes depend unless the saver has its own. A rerun of the job continues
     from the last checkpoint. Tool calls that an earlier run has left unanswered get a result before the new messages,
@@ -51,7 +53,8 @@ async def stream_reply(
     state = await graph.aget_state(address(thread), subgraphs=True)
     async with framework_run(reply, lease, position_of(state)) as run:
         attempt = await Inputs(run, graph, state).attempt(input, settings.pop("checkpoint_id", None))
-        answer = Answer(run, graph, attempt.known, inner)
+        answer = Answer(run, graph, attempt.known, only_stored)
+        events = Events(inner)
         if attempt.checkpoint:
             settings["checkpoint_id"] = attempt.checkpoint
         elif run.is_rerun and attempt.continues:
@@ -62,9 +65,9 @@ async def stream_reply(
         is_durable = options.setdefault("durability", "sync") == "sync"
         if attempt.has_work:
             with suppress(GraphInterrupt):
-                async with aclosing(Events(inner).of(graph, attempt.input, config, **options)) as events:
-                    async for event in events:
+                async with aclosing(events.of(graph, attempt.input, config, **options)) as stream:
+                    async for event in stream:
                         await answer.add(event)
                         if is_durable:
                             await run.confirm_delivery()
-        await answer.end(await graph.aget_state(address(thread), subgraphs=True))
+        await answer.end(await graph.aget_state(address(thread), subgraphs=True), events.has_failed)

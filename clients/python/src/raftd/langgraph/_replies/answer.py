@@ -1,9 +1,7 @@
 """Decides what readers get while a graph runs, and from its state afterwards."""
 
-from collections.abc import Hashable, Iterator, Mapping
-from typing import Any
-
-from langchain_core.messages import AIMessage
+from collections.abc import Callable, Hashable, Iterator, Mapping
+from typing import Any, NamedTuple
 
 from ..._conversations.output import Item
 from ..._conversations.run import Run
@@ -12,27 +10,32 @@ from . import messages
 from .events import Event
 
 MAX_REMEMBERED = 1000
-"""A graph without `messages` notes digests of its texts, by which a rerun finds them in the state."""
+"""A run notes digests of its texts, by which a rerun finds those that the state has outside `messages`."""
+
+
+class Shown(NamedTuple):
+    item: Item
+    message_id: str | None = None
+    model_call: Hashable = None
 
 
 class Answer:
-    def __init__(self, run: Run, graph: Any, known: list[str], inner: bool):
+    def __init__(self, run: Run, graph: Any, known: list[str], only_stored: bool):
         self._run = run
         self._graph = graph
         self._known = known
-        self._inner = inner
-        self._has_messages = "messages" in graph.channels
-        self._shown: list[Item] = []
+        self._only_stored = only_stored
+        self._shown: list[Shown] = []
         self._failed: list[Hashable] = []
 
     async def begin(self, state: Any) -> None:
         """Shows what an earlier attempt has stored."""
-        texts = {
-            messages.digest(each): each for each in _strings([state.values, [task.result for task in state.tasks]])
-        }
-        self._shown = [item for each in self._added(state) for item in messages.public(each)]
-        self._shown = self._shown or [texts[each] for each in self._run.notes.get("said", []) if each in texts]
-        await self._run.reconcile(self._shown)
+        added = self._added(state)
+        values = {**state.values, "messages": added} if isinstance(state.values, Mapping) else state.values
+        texts = {messages.digest(each): each for each in _strings([values, [task.result for task in state.tasks]])}
+        said = [Shown(texts[each]) for each in dict.fromkeys(self._run.notes.get("said", [])) if each in texts]
+        self._shown = _with_unstored(_public(added), said)
+        await self._run.reconcile(self._items())
 
     async def add(self, event: Event) -> None:
         if event.message is None:
@@ -41,47 +44,71 @@ class Answer:
             return
         while self._failed:
             await self._run.withdraw(self._failed.pop())
+        is_from_node = event.id == event.message.id
         if not event.is_complete:
             await self._run.extend(event.id, str(event.message.text))
             calls = getattr(event.message, "tool_call_chunks", [])
             items: list[Item] = [tool_call(each["name"], each["id"]) for each in calls if each["name"] and each["id"]]
-        elif event.id == event.message.id:
+        elif is_from_node:
             # A node may return old messages, or a copy of what its model has said.
             added = messages.without([event.message], self._known)
-            items = [item for each in added for item in messages.public(each) if item not in self._shown]
+            items = [item for each in added for item in messages.public(each) if item not in self._items()]
         else:
             items = list(messages.public(event.message))
         for item in items:
+            shown = Shown(item, event.message.id, None if is_from_node else event.id)
             if isinstance(item, str):
-                self._shown.append(item)
+                self._shown.append(shown)
                 await self._run.complete(event.id, item)
-                if not self._has_messages:
-                    said = [messages.digest(each) for each in self._shown if isinstance(each, str)]
+                if not self._only_stored:
+                    said = [messages.digest(each) for each in self._items() if isinstance(each, str)]
                     await self._run.remember(said=said[-MAX_REMEMBERED:])
-            elif item not in self._shown:
-                self._shown.append(item)
+            elif item not in self._items():
+                self._shown.append(shown)
                 await self._run.add(item)
 
-    async def end(self, state: Any) -> None:
+    async def end(self, state: Any, has_failed: Callable[[Hashable], bool]) -> None:
         added = self._added(state)
-        items = [item for each in added for item in messages.public(each)]
+        final = _public(added)
         if not state.tasks:
-            items += messages.direct_answers(added, _direct_tools(self._graph))
-        if self._inner or not self._has_messages:
-            items = self._shown + [each for each in items if each not in self._shown]
-        elif not any(isinstance(messages.parsed(each), AIMessage) for each in added):
-            # The graph may store its answer in another form or field.
-            others = {name: value for name, value in state.values.items() if name != "messages"}
-            stored = "".join(_strings([others, added]))
-            items += [
-                each for each in self._shown if isinstance(each, str) and each.strip() in stored and each not in items
-            ]
+            final += map(Shown, messages.direct_answers(added, _direct_tools(self._graph)))
+        if not self._only_stored:
+            final = _with_unstored(final, [each for each in self._shown if not has_failed(each.model_call)])
+        items = [each.item for each in final]
         # A breakpoint has no id.
         ids = [each.id for each in state.interrupts] or ([None] if state.tasks else [])
         await self._run.reconcile([*items, *({"type": "interrupt", "id": id} for id in ids)])
 
+    def _items(self) -> list[Item]:
+        return [each.item for each in self._shown]
+
     def _added(self, state: Any) -> list[Any]:
         return messages.without(messages.of_state(state), self._known)
+
+
+def _public(added: list[Any]) -> list[Shown]:
+    """A message that was emptied has an empty text, which replaces what was streamed."""
+    return [Shown(item, getattr(each, "id", None)) for each in added for item in [*messages.public(each)] or [""]]
+
+
+def _with_unstored(stored: list[Shown], shown: list[Shown]) -> list[Shown]:
+    """Inserts each shown item of which no version is stored, after the stored ones that were shown before it."""
+    items = [each.item for each in stored]
+    places = {each.message_id: place for place, each in enumerate(stored) if each.message_id}
+    said = [each.item for each in shown if each.model_call]
+    composed = [each for each in items if isinstance(each, str) and each not in said]
+    merged: list[Shown] = []
+    end = 0
+    for each in shown:
+        # A node may trim its model's text, or add to it.
+        item = next((text for text in composed if isinstance(each.item, str) and each.item.strip() in text), each.item)
+        place = items.index(item) if item in items else places.get(each.message_id or "")
+        if place is None:
+            merged.append(each)
+        else:
+            merged += stored[end : place + 1]
+            end = max(end, place + 1)
+    return merged + stored[end:]
 
 
 def _direct_tools(root: Any) -> set[str]:

@@ -38,6 +38,8 @@ class Events(BaseCallbackHandler):
         self._tool_namespaces: list[str] = []
         self._is_public: dict[UUID, bool] = {}
         self._handled: set[str | None] = set()
+        self._parents: dict[Hashable, UUID | None] = {}
+        self._failed: set[UUID] = set()
 
     async def of(self, graph: Any, input: Any, config: RunnableConfig, **options: Any) -> AsyncGenerator[Event, None]:
         config = merge_configs(config, {"callbacks": [self]})
@@ -51,6 +53,12 @@ class Events(BaseCallbackHandler):
         finally:
             task.cancel()
             await despite_cancellation(_joined(task))
+
+    def has_failed(self, id: Hashable) -> bool:
+        """Whether this model call has raised, or a node or chain around it."""
+        while id is not None and id not in self._failed:
+            id = self._parents.get(id)
+        return id is not None
 
     async def _follow(self, stream: AsyncGenerator[Any, None]) -> None:
         async with aclosing(stream):
@@ -71,12 +79,20 @@ class Events(BaseCallbackHandler):
             self._tool_namespaces.append(f"{(run.get('metadata') or {}).get(NAMESPACE)}|")
 
     def on_chain_start(self, *_: Any, **run: Any) -> None:
+        self._parents[run["run_id"]] = run.get("parent_run_id")
         if run.get("parent_run_id") in self._in_tools:
             self._in_tools.add(run["run_id"])
 
     on_retriever_start = on_chain_start
 
+    def on_chain_error(self, error: BaseException, **run: Any) -> None:
+        from langgraph.errors import GraphBubbleUp
+
+        if isinstance(error, Exception) and not isinstance(error, GraphBubbleUp):
+            self._failed.add(run["run_id"])
+
     def on_chat_model_start(self, *_: Any, **run: Any) -> None:
+        self._parents[run["run_id"]] = run.get("parent_run_id")
         if "nostream" not in (run.get("tags") or []):
             self._is_public[run["run_id"]] = run.get("parent_run_id") not in self._in_tools
 
@@ -93,6 +109,7 @@ class Events(BaseCallbackHandler):
 
     def on_llm_error(self, error: BaseException, **run: Any) -> None:
         if self._is_public.pop(run["run_id"], None):
+            self._failed.add(run["run_id"])
             self._put(Event(run["run_id"], None))
 
 

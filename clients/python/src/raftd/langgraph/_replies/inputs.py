@@ -52,7 +52,7 @@ class Inputs:
         run = self._run
         pending = await run.pending(self._count_stored, self._last_answers)
         has_checkpoint = run.is_rerun and (self._state.metadata or {}).get(REPLY) == run.id
-        if not run.notes and (has_checkpoint or run.start[1] != position_of(self._state)[1]):
+        if "base" not in run.notes and (has_checkpoint or run.start[1] != position_of(self._state)[1]):
             # Release 0.7 has begun the reply.
             known = messages.keys(messages.listed(self._state.values)[: run.start[0]])
             return Attempt(None, None, known, self._has_work({}))
@@ -70,7 +70,7 @@ class Inputs:
         if checkpoint not in (None, self._latest):
             state = await self._graph.aget_state(address(self._thread, checkpoint), subgraphs=True)
         now = command and await commands.progress_of(self._graph, state)
-        if not run.notes:
+        if "base" not in run.notes:
             base = checkpoint or self._latest
             stored = messages.keys(await self._messages_at(base))
             shown = (
