@@ -15,6 +15,8 @@ from ._calls import CONFIRMATION, CREDENTIAL, Calls, confirmed_call, parts_of
 
 WITHDRAWN = {"error": "The user sent another message instead of confirming this call. The tool did not run."}
 UNFINISHED = {"status": "This call has no result yet."}
+FROM_START = "question-"
+"""Begins the id of an event that delivers pending questions. Only those withdraw a confirmation."""
 
 
 def content_of(message: Any) -> Content:
@@ -39,6 +41,10 @@ def question(message: Any) -> dict[str, Any]:
     return content.model_dump(mode="json", exclude_none=True) | {"role": "user"}
 
 
+def input_id(pending: Sequence[Pending]) -> str:
+    return (FROM_START if _has_question(pending) else "") + Event.new_id()
+
+
 def arrange(
     reply: str, pending: Sequence[Pending], given: Content | None, history: Sequence[Event], root: str
 ) -> tuple[list[Event], Content]:
@@ -46,7 +52,7 @@ def arrange(
     history = get_active_events(list(history))
     if given and (responses := [part.function_response for part in given.parts or [] if part.function_response]):
         questions = [_question_event(content_of(each.message)) for each in pending if not each.is_partial]
-        _check_not_withdrawn(responses, [*history, *questions])
+        _check_not_withdrawn(responses, history, bool(questions))
         return questions, given
     own = [content_of(each.message) for each in pending if each.reply == reply]
     events = [
@@ -57,7 +63,11 @@ def arrange(
     events += map(_question_event, merged(own, [given] if given else [], _identity))
     if not events or events[-1].author != "user" or not (input := events.pop().content):
         raise ValueError(f"reply {reply} has no question. Pass one to start(append=[...]) or to stream_reply().")
-    return [*_missing_results(history), *events], input
+    return [*_missing_results(history, withdraws=_has_question(pending)), *events], input
+
+
+def _has_question(pending: Sequence[Pending]) -> bool:
+    return not all(each.is_partial for each in pending)
 
 
 def _part(item: Any) -> Part:
@@ -85,22 +95,24 @@ def _partial_event(message: Mapping[str, Any], history: Sequence[Event], root: s
     )
 
 
-def _check_not_withdrawn(responses: Sequence[FunctionResponse], history: Sequence[Event]) -> None:
+def _check_not_withdrawn(responses: Sequence[FunctionResponse], history: Sequence[Event], has_question: bool) -> None:
     ids = {each.id for each in responses if each.name == CONFIRMATION}
     is_requested = False
     for event in history:
         is_requested |= any(call.id in ids for call in event.get_function_calls())
-        if is_requested and event.author == "user" and event.content and not event.get_function_responses():
+        if is_requested and (has_question or event.id.startswith(FROM_START)):
             raise NotFound("a newer question has withdrawn this confirmation. The tool did not run: ask for it again.")
 
 
-def _missing_results(history: Sequence[Event]) -> list[Event]:
+def _missing_results(history: Sequence[Event], withdraws: bool) -> list[Event]:
     """ADK hides a call without a result from the model, and a hosted model rejects one that is long-running."""
     last = next((event.invocation_id for event in reversed(history) if event.content), None)
     calls = Calls(event for event in history if event.invocation_id == last)
     unconfirmed = {confirmed_call(call).get("id") for call, _ in calls.open.values()}
     results = []
     for call, event in reversed(calls.open.values()):
+        if not withdraws and (call.name == CONFIRMATION or call.id in unconfirmed):
+            continue
         if call.name == CONFIRMATION:
             # ADK closes a request only for the user's response or for an error.
             results.append(_result(call, event, WITHDRAWN).model_copy(update={"error_code": "WITHDRAWN"}))

@@ -39,7 +39,7 @@ async def stream_reply(
     session service is what `exclusive` yields. With `inner`, readers also get the agents that run as tools.
 
     `message` is the question, unless `start` took it, or the function responses that continue a paused run. Raises
-    NotFound for a confirmation that a newer question has withdrawn.
+    NotFound for a confirmation that a newer question in `start` has withdrawn.
 
     A rerun of the job replays the stored responses of models and tools, and then continues."""
     held = runner.session_service
@@ -70,7 +70,7 @@ async def stream_reply(
             if resumes:
                 del options["invocation_id"]  # ADK would ignore the question.
             preamble, input = _input.arrange(run.id, pending, input, session.events, runner.agent.name)
-            id = Event.new_id()
+            id = _input.input_id(pending)
             await run.remember(input=id, state=snapshot_of(session.state))
             await run.deliver(id, pending)
             recorder.expect_input(preamble, id, run.confirm_delivery)
