@@ -3,6 +3,7 @@
 import asyncio
 import re
 from contextlib import asynccontextmanager
+from functools import partial
 from uuid import uuid4
 
 import pytest
@@ -170,6 +171,15 @@ async def test_a_confirmation_covers_one_call_until_the_next_question(node):
 
 
 @in_loop
+async def test_a_confirmation_outlasts_a_question_that_the_job_was_given(node):
+    paid, pay = payments()
+    async with chat_with(node, agent(call("pay", amount=5), "Five", "Paid", tools=[pay])) as chat:
+        (request,) = [each for each in await chat.ask("Pay") if each.get("name") == "adk_request_confirmation"]
+        assert await chat.ask("How much?") == ["Five"]
+        assert words(await chat.ask(response(request, request["name"], confirmed=True))) == ["Paid"] and paid == [5]
+
+
+@in_loop
 async def test_a_long_running_tool_outlasts_a_question(node):
     def export():
         pass
@@ -304,6 +314,6 @@ async def test_the_manual_with_its_token_rules(closed):
         await example["handler"](sessions, "ada", "chat", "r1", "Pay")
         await example["job"](sessions, root, "ada", "chat", "r1")
         approval = activity((await shown(replies.reply("r1")))[0], "approval")
-        await replies.reply("r2").start()
-        await example["job"](sessions, root, "ada", "chat", "r2", example["decision"](approval["call_id"], True))
-        assert (await replies.reply("r2").read()).text == "Paid" and paid == [5]
+        click = (sessions, partial(example["job"], sessions, root), "ada", "chat", approval["call_id"], True)
+        assert (await (await example["on_click"](*click)).read()).text == "Paid"
+        assert await example["on_click"](*click) is None and paid == [5]

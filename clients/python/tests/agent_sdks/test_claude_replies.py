@@ -173,6 +173,21 @@ async def test_only_a_question_in_start_withdraws_a_deferred_call(client, is_in_
 
 
 @with_client
+async def test_the_manual_decides_a_deferred_call_once(client):
+    async def enqueue(key, reply_id, decisions):
+        await agent.decide()
+        async with agent.options() as options:
+            await example["job"](agent.store, options, key, reply_id)
+
+    example = framework_example("raftd.claude_agent")
+    agent = Agent(client, ["deferred"])
+    await agent.ask(QUESTION)
+    click = (agent.store, enqueue, agent.key, agent.result.deferred_tool_use.id, True)
+    assert (await (await example["on_click"](*click)).read()).text == "All done."
+    assert await example["on_click"](*click) is None and agent.world.tools == ["deferred_0_0"]
+
+
+@with_client
 async def test_a_rerun_shows_a_subagent_once_and_gives_it_its_results(client):
     agent = Agent(client, ["subagent"])
     reply, job = await agent.stalled(report := "secret within_subagent_0_0")

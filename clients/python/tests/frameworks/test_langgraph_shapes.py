@@ -16,7 +16,7 @@ from langchain_core.messages import AIMessage, ToolMessage
 from langchain_core.tools import tool
 from langgraph.func import entrypoint, task
 from langgraph.graph import START, MessagesState, StateGraph
-from langgraph.types import Command, interrupt
+from langgraph.types import Command, RetryPolicy, interrupt
 from raftd import AsyncClient, LeaseLost
 from raftd._leases import release
 from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
@@ -43,6 +43,11 @@ class Thread:
         if not self.has_stalled.is_set():
             self.has_stalled.set()
             await asyncio.Event().wait()
+
+    async def until_noted(self, _):
+        log = self.client.session((await self.replies.current_reply()).name)
+        while "said" not in (await log.info()).state["notes"]:
+            await asyncio.sleep(0.01)
 
     async def job(self, id, input, **options):
         lock = self.client.lease(self.name, ttl=LONG)
@@ -83,6 +88,44 @@ async def check_an_answer_in_another_field(thread):
     assert await thread.ask("Write") == "A poem"
 
 
+async def check_text_outside_the_messages_stays(thread):
+    async def write(_):
+        return update((await says("A poem").ainvoke("")).text)
+
+    thread.compile(write, state=Plain)
+    for update, expected, stored in [  # noqa: B007
+        (lambda text: {}, "A poem", ""),
+        (lambda text: {"answer": text.upper()}, "A poem", ""),
+        (lambda text: {"answer": text, "messages": [AIMessage("Done")]}, "A poem\n\nDone", "Done"),
+        (lambda text: {"messages": [AIMessage(text.upper())]}, "A poem\n\nA POEM", "A POEM"),
+        (lambda text: {"messages": [AIMessage(f"{text}!")]}, "A poem!", "A poem!"),
+        (lambda text: {"messages": [("assistant", f"{text}?")]}, "A poem?", "A poem?"),
+    ]:
+        assert await thread.ask("Write") == expected
+        assert await thread.ask("Write", only_stored=True) == stored
+
+
+async def check_a_rerun_restores_another_field_beside_messages(thread):
+    async def write(_):
+        return {"answer": (await says("A poem").ainvoke("")).text, "messages": [AIMessage("Done")]}
+
+    thread.compile(write, thread.until_noted, thread.stall_once, state=Plain)
+    assert await thread.ask("Write", crashes=True) == "A poem\n\nDone"
+
+
+async def check_a_failed_node_loses_its_text_but_a_paused_one_does_not(thread):
+    model = says("Bad draft", "Good draft")
+
+    async def write(_):
+        if (await model.ainvoke("")).text == "Bad draft":
+            raise ConnectionError
+        interrupt("Send it?")
+
+    builder = StateGraph(MessagesState).add_node(write, retry_policy=RetryPolicy(initial_interval=0, jitter=False))
+    thread.graph = builder.add_edge(START, "write").compile(thread.saver)
+    assert await thread.ask("Write") == "Good draft"
+
+
 async def check_a_graph_without_messages(thread):
     class State(TypedDict):
         answer: str
@@ -90,12 +133,7 @@ async def check_a_graph_without_messages(thread):
     async def write(_):
         return {"answer": (await says("A poem").ainvoke("")).text}
 
-    async def until_noted(_):
-        log = thread.client.session((await thread.replies.current_reply()).name)
-        while "said" not in (await log.info()).state["notes"]:
-            await asyncio.sleep(0.01)
-
-    thread.compile(write, until_noted, thread.stall_once, state=State)
+    thread.compile(write, thread.until_noted, thread.stall_once, state=State)
     with pytest.raises(ValueError, match="has no `messages`"):
         await thread.ask("Write")
     assert await thread.ask(input={"answer": ""}, crashes=True) == "A poem"
@@ -200,6 +238,9 @@ def test_the_manual_works_with_the_rules_that_it_lists(closed):
     token = closed.token("create", "graphs", *shlex.split(re.search("`(--write .*?)`", section)[1])).strip()
     example = framework_example("raftd.langgraph")
 
+    def review(_):
+        return {"messages": [AIMessage(interrupt("First?") + interrupt("Second?"))]}
+
     async def main():
         async with AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50) as client:
             graph = example["build"](client, says("One", "Two", "Edited", "Regenerated"), [])
@@ -214,5 +255,14 @@ def test_the_manual_works_with_the_rules_that_it_lists(closed):
                 assert (await replies.reply(answer).read()).text == answer
                 history = (await graph.aget_state(config)).values["messages"]
                 assert [each.text for each in history] == ["Question 1", "One", "Another", answer]
+            thread = Thread(client)
+            thread.compile(review)
+            common = (client, partial(example["job"], client, thread.graph), thread.name)
+            await example["ask"](*common, "1", "Pay")
+            for value in "ab":
+                click = (*common, (await thread.state()).interrupts[0].id, value)
+                reply = await example["on_click"](*click)
+                assert await example["on_click"](*click) is None
+            assert (await reply.read()).text == "ab"
 
     asyncio.run(main())

@@ -7,7 +7,7 @@ import claude_agent_sdk as claude
 
 from .. import AsyncReply, ReplyError
 from .._conversations.run import Run, framework_run
-from .._pending import Pending
+from .._pending import Pending, merged
 from .._replies import INTERRUPTED, approval
 from . import _entries as new
 from . import _transcript as transcript
@@ -104,8 +104,9 @@ class _Turn:
         if not prompt or self._is_asked():
             return list(pending)
         given = Pending(f"prompt after {self.run.start}", self.run.id, question(prompt))
-        own = [each.message["content"] for each in pending if each.reply == self.run.id]
-        return list(pending) if given.message["content"] in [*own, *map(transcript.text_of, own)] else [*pending, given]
+        own = [each for each in pending if each.reply == self.run.id]
+        earlier = [each for each in pending if each not in own]
+        return earlier + merged(own, [given], lambda each: transcript.text_of(each.message["content"]))
 
     def _is_asked(self) -> bool:
         return any(map(transcript.is_question, self.added))
