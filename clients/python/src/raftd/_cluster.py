@@ -54,6 +54,10 @@ class Cluster:
             self._own = (getpid(), nodes)
         return nodes
 
+    def has_access_of(self, other: "Cluster") -> bool:
+        """Whether both are known to reach the same cluster with the same token."""
+        return self.access._token == other.access._token and not set(self.urls).isdisjoint(other.urls)
+
     def attempts(self, call: Call[T], spent: float = 0.0) -> Attempts[T]:
         return attempts(call, self._nodes, min(self.timeout, call.time_limit), self.clock, spent)
 

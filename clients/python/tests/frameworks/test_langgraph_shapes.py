@@ -233,6 +233,20 @@ def test_a_graph(node, check):
     asyncio.run(main())
 
 
+def test_a_saver_with_its_own_token_needs_no_access_to_the_lease(closed):
+    def connect(*kinds):
+        token = closed.token("create", f"t{uuid4().hex}", *(f"--write={kind}/*" for kind in kinds)).strip()
+        return AsyncClient(*closed.urls, token=token, authority=closed.authority, timeout=50)
+
+    async def main():
+        async with connect("sessions", "leases") as client, connect("sessions", "kv") as other:
+            thread = Thread(client)
+            thread.graph = create_agent(says("Hello"), checkpointer=RaftdSaver(other))
+            assert await thread.ask("Hi") == "Hello"
+
+    asyncio.run(main())
+
+
 def test_the_manual_works_with_the_rules_that_it_lists(closed):
     section = (REPOSITORY / "docs/agents/frameworks.md").read_text().partition("## LangGraph")[2]
     token = closed.token("create", "graphs", *shlex.split(re.search("`(--write .*?)`", section)[1])).strip()

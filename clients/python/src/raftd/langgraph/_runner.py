@@ -37,6 +37,7 @@ class Runner:
             raise TypeError(
                 f"the first argument must be a raftd.Client or a raftd.AsyncClient, not {type(client).__name__}"
             )
+        self.cluster = client._transport.cluster
 
     @property
     def is_closed(self) -> bool:

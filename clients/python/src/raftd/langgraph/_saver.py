@@ -259,7 +259,7 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def _begin_write(self, config: RunnableConfig) -> Lease | str | None:
         self._sweeper.start()
-        if self._lease is None and (guard := guard_of(config)):
+        if self._lease is None and (guard := guard_of(config)) and self._runner.cluster.has_access_of(guard.cluster):
             return guard.lease
         return self._lease_of(Address.of_config(config).thread)
 

@@ -42,9 +42,9 @@ async def stream_reply(
     `inner`, readers also get the models that tools call. With `only_stored`, they end with only what the graph has
     added to `messages`.
 
-    A stop releases `lease`, on which the run's writes depend unless the saver has its own. A rerun of the job continues
-    from the last checkpoint. Tool calls that an earlier run has left unanswered get a result before the new messages,
-    since models reject them otherwise."""
+    A stop releases `lease`, on which the run's writes depend unless the saver has its own lease, token or addresses. A
+    rerun of the job continues from the last checkpoint. Tool calls that an earlier run has left unanswered get a result
+    before the new messages, since models reject them otherwise."""
     # The saver works without the package `langgraph`.
     from langgraph.errors import GraphInterrupt
 
@@ -59,7 +59,7 @@ async def stream_reply(
             settings["checkpoint_id"] = attempt.checkpoint
         elif run.is_rerun and attempt.continues:
             await answer.begin(state)
-        settings[GUARD] = Guard(reply.id, thread, lease, run.is_rerun)
+        settings[GUARD] = Guard(reply.id, thread, lease, reply._log.chat.transport.cluster, run.is_rerun)
         config = {**config, "configurable": settings, "metadata": {**config.get("metadata", {}), REPLY: reply.id}}
         # By default a step runs while the previous checkpoint is written, and a rerun would repeat both.
         is_durable = options.setdefault("durability", "sync") == "sync"

@@ -14,6 +14,7 @@ from langgraph.checkpoint.base import Checkpoint, CheckpointTuple
 from langgraph.checkpoint.serde.types import RESUME, TASKS
 
 from ... import Lease
+from ..._cluster import Cluster
 from .._resuming import LOOP_ENTRIES
 from .._steps import Steps
 from . import messages
@@ -34,6 +35,8 @@ class Guard:
     thread: str
     lease: Lease | None
     """For a saver that has none."""
+    cluster: Cluster
+    """That of the reply. A saver with another token or cluster may be unable to use the lease."""
     is_rerun: bool
     _continued: set[str] = field(default_factory=set)
     """The ids of the earlier attempt's checkpoints from which a graph has continued."""
