@@ -7,8 +7,8 @@ import claude_agent_sdk as claude
 
 from .. import AsyncReply, ReplyError
 from .._conversations.run import Run, framework_run
-from .._pending import Pending
-from .._replies import approval
+from .._pending import Pending, merged
+from .._replies import INTERRUPTED, approval
 from . import _entries as new
 from . import _transcript as transcript
 from ._mirror import Mirror
@@ -18,7 +18,6 @@ from ._store import RaftdSessionStore
 from ._subagents import Call, Subagents, report
 from ._transcript import Block, Entry
 
-INTERRUPTED = "The turn was interrupted before this call's result was stored. The call may have run."
 WITHDRAWN = "The user sent another message instead of approving this call."
 LOST = "The process ended before its background subagents had finished. Continue from where you left off."
 
@@ -105,8 +104,9 @@ class _Turn:
         if not prompt or self._is_asked():
             return list(pending)
         given = Pending(f"prompt after {self.run.start}", self.run.id, question(prompt))
-        own = [each.message["content"] for each in pending if each.reply == self.run.id]
-        return list(pending) if given.message["content"] in [*own, *map(transcript.text_of, own)] else [*pending, given]
+        own = [each for each in pending if each.reply == self.run.id]
+        earlier = [each for each in pending if each not in own]
+        return earlier + merged(own, [given], lambda each: transcript.text_of(each.message["content"]))
 
     def _is_asked(self) -> bool:
         return any(map(transcript.is_question, self.added))
