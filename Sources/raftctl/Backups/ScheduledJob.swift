@@ -20,8 +20,11 @@ struct ScheduledJob {
         if RepositoryLocation.areAlike(location, logLocation ?? ""), interval == scheduled { return true }
         if state["schedule_met"]?.bool == false || last == nil, interval == scheduled { return true }
         let hasLast: Bool = backups.contains { $0.revision == last?["revision"]?.uint64 }
+        let lastLocation = last?["location"]?.string ?? ""
         // It has lost the last backup, or each machine has a directory of this name.
-        if !hasLast, RepositoryLocation.areAlike(location, last?["location"]?.string ?? "") { return true }
+        if !hasLast, RepositoryLocation.areAlike(location, lastLocation) { return true }
+        // The job in the shipper's repository has taken the schedule over.
+        if !hasLast, let logLocation, RepositoryLocation.areAlike(lastLocation, logLocation) { return false }
         return wasMonitored != false && (hasLast || interval == scheduled)
     }
 }
