@@ -53,9 +53,14 @@ public struct ShippedLog: Sendable {
         let place: Int = segments.partitionPoint { ($0.chain, $0.indexes.lowerBound) > (chain, point.revision) }
         let near: [SegmentName] = segments[..<place].suffix(8).filter { $0.chain == chain }
         let around: [SegmentName] = near.filter { $0.indexes.contains(point.revision) }
-        guard !around.contains(where: { $0.times.contains(point.time) }) else { return false }
-        return around.contains { 0 < $0.end.time && $0.end.time < point.time }
-            || near.last { $0.end.revision <= point.revision }?.end.time ?? 0 > point.time
+        let before = near.last { $0.end.revision <= point.revision }?.end ?? RestorePoint(revision: 0, time: 0)
+        guard !around.contains(where: { $0.times.contains(point.time) }) else {
+            // A step back of over a minute counts as a clock correction only if the log continues across it.
+            let leadsOn =
+                before.revision < point.revision && around.contains { $0.indexes.contains(before.revision + 1) }
+            return !leadsOn && before.time > point.time + 60_000
+        }
+        return around.contains { 0 < $0.end.time && $0.end.time < point.time } || before.time > point.time
     }
 
     /// The last moment to which the log leads from a state; `nil` if it lacks the next entry.

@@ -20,19 +20,29 @@ public struct Inventory: Sendable {
         var members: [History.ID: [StoredBackup]] = [:]
         for run in listing.shipped.runs { members[History.ID(chain: run.chain)] = [] }
         for list in listing.lists where list.end != nil { members[History.ID(chain: list.chain)] = [] }
-        for backup in backups {
+        var lastBranch: (id: History.ID, shipped: RestorePoint?)?
+        for backup in backups.sorted(by: { $0.id.time < $1.id.time }) {
             guard let manifest = backup.manifest else { continue }
             var id = History.ID(chain: manifest.chain, branch: manifest.origin?.branch ?? 0)
-            if let chain = id.log, let time = manifest.origin?.entryTime,
+            // After a rollback, later backups pass the end of the abandoned log, which then contradicts none of them.
+            if let (branch, shipped) = lastBranch, let chain = id.log, branch.chain == chain,
+                shipped == manifest.origin?.shipped,
+                !listing.shipped.runs.contains(where: { $0.chain == chain && $0.end.time > branch.branch })
+            {
+                id = branch
+            } else if let chain = id.log, let time = manifest.origin?.entryTime,
                 listing.shipped.contradicts(RestorePoint(revision: backup.id.revision, time: time), in: chain)
             {
                 id.branch = backup.id.time
             }
+            if id.branch != 0 { lastBranch = (id, manifest.origin?.shipped) }
             ids[backup.id] = id
             members[id, default: []].append(backup)
         }
         historyIDs = ids
-        histories = members.map { History($0, backups: $1, log: listing) }.sorted { $0.id.number < $1.id.number }
+        histories = members.map { History($0, backups: $1.sorted(), log: listing) }.sorted {
+            $0.id.number < $1.id.number
+        }
         precondition(listing.shipped.segments.last?.cluster ?? cluster == cluster, "the log is not of \(cluster)")
     }
 
@@ -86,10 +96,10 @@ public struct Inventory: Sendable {
         return histories.filter(own.conflicts).map(\.id)
     }
 
-    /// The next backup of the same history.
+    /// The next backup of the same history that has a later revision.
     func successor(of backup: StoredBackup) -> StoredBackup? {
         histories.first { $0.id == historyIDs[backup.id] }?.backups.first {
-            $0 > backup && $0.id.revision >= backup.id.revision
+            $0 > backup && $0.id.revision > backup.id.revision
         }
     }
 

@@ -21,8 +21,12 @@ public final class Shipper {
         var checksum: UInt32?
         var list: SegmentList
 
-        /// False if the page is known to follow another entry.
-        func isContinued(by page: LogPage?) -> Bool { checksum == nil || page?.previous ?? checksum == checksum }
+        /// False if the page is known to follow another entry. If that entry is compacted, only the cluster's record
+        /// shows that it is the shipped one.
+        func isContinued(by page: LogPage?) -> Bool {
+            guard let checksum, let page else { return true }
+            return page.previous.map { $0 == checksum } ?? (page.head.shipping?.latest.through ?? 0 >= shipment.through)
+        }
     }
 
     /// Another shipper has reported first, so the nodes may have released the chunks of this one's page.
