@@ -50,4 +50,5 @@ def test_no_flag_takes_a_secret_or_a_cipher(programs):
     """Nats CVE-2026-33247: all users of a machine see its command lines. etcd GHSA-5x4g-q5rc-36jp: weak ciphers."""
     usage = output_of(programs.raftd, "--help")
     assert "--cluster-ca" in usage
-    assert not re.search(r"--[a-z-]*(token|secret|password|cipher)", usage)
+    flags = re.findall(r"--[a-z-]*(?:token|secret|password|cipher)[a-z-]*(?: <)?", usage)
+    assert set(flags) == {"--require-tokens"}, "only this switch, which takes no value, may have such a name"
