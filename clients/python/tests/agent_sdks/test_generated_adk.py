@@ -13,6 +13,11 @@ def test_a_few_agents(node):
     check_agents(AdkChat, node.url, 1000, 2)
 
 
+@pytest.mark.extended
+def test_a_subagent_that_continues_after_a_confirmation(node):
+    check_agents(AdkChat, node.url, 85, 1)
+
+
 @pytest.mark.nightly(job="generated-agents")
 def test_many_agents(node, seed):
     check_agents(AdkChat, node.url, seed, 200)

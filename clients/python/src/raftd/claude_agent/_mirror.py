@@ -27,7 +27,8 @@ class Mirror:
         self._changed = asyncio.Event()
 
     async def load(self, key: SessionKey) -> list[SessionStoreEntry] | None:
-        return await self._store.load(key)
+        entries: list[Any] | None = await self._store.load(key)
+        return _with_current_leaf(entries) if entries and "subpath" not in key else entries
 
     async def list_subkeys(self, key: SessionListSubkeysKey) -> list[str]:
         return await self._store.list_subkeys(key)
@@ -68,6 +69,18 @@ class Mirror:
             has_parent = entry.get("parentUuid") in self.stored | _ids(kept)
             kept.append(entry if has_parent else entry | {"parentUuid": last_uuid(kept or self._transcript)})
         return kept
+
+
+def _with_current_leaf(entries: list[Any]) -> list[Any]:
+    """The CLI resumes the branch that its last marker names. The result of a deferred call begins another branch, and
+    a process that was stopped there has stored no new marker."""
+    for place, entry in reversed(list(enumerate(entries))):
+        if entry.get("type") == "last-prompt" and "leafUuid" in entry:
+            later = [each for each in entries[place:] if each.get("uuid")]
+            known = {entry["leafUuid"], *(each["uuid"] for each in later)}
+            has_branched = any(each.get("parentUuid") not in known for each in later)
+            return [*entries, entry | {"leafUuid": last_uuid(entries)}] if has_branched else entries
+    return entries
 
 
 def _ids(entries: list[Entry]) -> set[str]:

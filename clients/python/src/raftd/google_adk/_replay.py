@@ -13,7 +13,7 @@ from google.adk.events import Event
 from google.adk.sessions import Session
 
 from .. import _json
-from ._calls import Source, is_below, is_on_branch_of, parts_of
+from ._calls import Calls, Source, is_below, is_on_branch_of, parts_of
 
 ABORTED = "INVOCATION_ABORTED"
 CONTINUED = "raftd:continued"
@@ -49,7 +49,7 @@ class Replay:
         self.input = events[0] if events else None
         self.remaining = list(events)
         self._session = session
-        self._finished = _of_finished_nodes(events)
+        self._finished = _of_finished_nodes(events, session.events) if events else []
         self._progress = asyncio.Event()
         changed = {name for event in events for name in event.actions.state_delta}
         self._final_state = {name: deepcopy(session.state[name]) for name in changed & session.state.keys()}
@@ -147,10 +147,13 @@ def _shape(event: Event) -> tuple[object, ...]:
     return calls, responses, kinds, actions.agent_state, actions.end_of_agent
 
 
-def _of_finished_nodes(events: Sequence[Event]) -> list[Event]:
+def _of_finished_nodes(events: Sequence[Event], history: Sequence[Event]) -> list[Event]:
     """ADK skips a workflow's node if the session has its events."""
     callers = {e.node_info.path for e in events if e.get_function_calls() and not _is_request(e)}
-    tools = [f"@{call.id}/" for event in events for call in event.get_function_calls()]
+    # A call from before a pause continues in this turn.
+    paused = [e for _, e in Calls(e for e in history if e.invocation_id == events[0].invocation_id).open.values()]
+    agents = callers | {e.node_info.path for e in paused if not _is_request(e)}
+    tools = [f"@{call.id}/" for event in (*paused, *events) for call in event.get_function_calls()]
     last = {event.node_info.path: index for index, event in enumerate(events) if "/" in event.node_info.path}
     with_result = {event.node_info.path for event in events if _has_result(event)}
     finished = [
@@ -158,7 +161,7 @@ def _of_finished_nodes(events: Sequence[Event]) -> list[Event]:
         for path, index in last.items()
         if path in with_result or (path not in callers and _has_successor(events[index], events[index + 1 :]))
         # Within an agent, only the nodes of a workflow that is a tool have the same path in every attempt.
-        if all(any(tool in path[len(caller) :] for tool in tools) for caller in callers if is_below(path, caller))
+        if all(any(tool in path[len(caller) :] for tool in tools) for caller in agents if is_below(path, caller))
     ]
     return [event for event in events if any(is_below(event.node_info.path + "/", path) for path in finished)]
 
