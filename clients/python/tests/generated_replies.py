@@ -176,13 +176,17 @@ class Trial:
         self.world.has_ended.set()
         tools, self.world.prompts = list(self.world.tools), []
         await self.job(following, FOLLOW_UP)
-        answer, (parts, _) = await following.read(), await reader
+        answer, (parts, end) = await following.read(), await reader
         assert answer.status == "complete" and answer.text and PRIVATE not in str([answer, parts]), (answer, parts)
         assert self.world.tools == tools, "a tool of the stopped run ran later"
         unknown = [name for name in tools if self.chat.is_visible(name) and name not in str(self.world.prompts)]
         assert not unknown, f"the model was not told of {unknown}: {self.world.prompts}"
         history = str(await self.chat.history())
-        if self.keep_partial:
+        # A reply that had already paused has no partial text, and the framework decides what it stores of that turn.
+        had_paused = end["status"] == "complete" and any(
+            isinstance(each, dict) and each["type"] == "approval" for each in parts
+        )
+        if self.keep_partial and not had_paused:
             assert all(text.strip() in history for text in texts_of(parts)), (parts, history)
 
     async def check(self, greets, expected_answers, expected_history):
