@@ -14,8 +14,9 @@ def test_a_few_agents(node):
 
 
 @pytest.mark.extended
-def test_a_subagent_that_continues_after_a_confirmation(node):
-    check_agents(AdkChat, node.url, 85, 1)
+@pytest.mark.parametrize("agent", [85, 185], ids=["subagent", "overtaken workflow node"])
+def test_a_node_that_continues_after_a_confirmation(node, agent):
+    check_agents(AdkChat, node.url, agent, 1)
 
 
 @pytest.mark.nightly(job="generated-agents")

@@ -156,9 +156,18 @@ def _of_finished_nodes(events: Sequence[Event], history: Sequence[Event]) -> lis
     tools = [f"@{call.id}/" for event in (*paused, *events) for call in event.get_function_calls()]
     last = {event.node_info.path: index for index, event in enumerate(events) if "/" in event.node_info.path}
     with_result = {event.node_info.path for event in events if _has_result(event)}
+    # After one of several confirmations, ADK runs a node's successors before the node has finished. It cannot skip
+    # nodes that have finished out of order.
+    overtaken = {
+        call.node_info.path
+        for call in paused
+        for later in history[history.index(call) :]
+        if _has_result(later) and not _is_parallel(Source.of(later), Source.of(call))
+    }
     finished = [
         path
         for path, index in last.items()
+        if path not in overtaken
         if path in with_result or (path not in callers and _has_successor(events[index], events[index + 1 :]))
         # Within an agent, only the nodes of a workflow that is a tool have the same path in every attempt.
         if all(any(tool in path[len(caller) :] for tool in tools) for caller in agents if is_below(path, caller))
