@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 
 from .. import AsyncClient, Client, Lease
 from .._attempts import Wait
+from .._cluster import Cluster
 from .._messages import Call
 from .._queues import LIMITS, Lane
 from .._sync.transport import Transport
@@ -37,7 +38,10 @@ class Runner:
             raise TypeError(
                 f"the first argument must be a raftd.Client or a raftd.AsyncClient, not {type(client).__name__}"
             )
-        self.cluster = client._transport.cluster
+
+    @property
+    def cluster(self) -> Cluster:
+        return self._client._transport.cluster
 
     @property
     def is_closed(self) -> bool:
