@@ -81,17 +81,13 @@ extension Repository {
             precondition(kept.isDisjoint(with: orphans), "a kept backup is among the orphans \(orphans)")
             try removeBackups(expired.union(orphans).map(\.description))
             garbage = try removeChunks(garbage, unlessInIndexesExcept: examined)
-            // Names never repeat, so a list whose objects are all gone has no effect, even if its prune is only paused.
-            let remaining: Set<String> = Set(stored.map(\.name)).subtracting(garbage.keys)
-            let spent: [String] = lists.filter {
-                $0.value.last == Repository.endOfList && remaining.isDisjoint(with: $0.value)
-            }.map(\.key)
-            try store.remove(spent, in: .deletions)
+            try removeSpentLists(lists, remainingChunks: Set(stored.map(\.name)).subtracting(garbage.keys))
             try removeTemporaryFiles(
                 [.backups: manifests, .snapshots: snapshots, .chunks: chunks, .indexes: indexes],
                 running: catalog.unfinished.filter { !expired.contains($0) }, finished: finished)
             if !catalog.unfinished.isEmpty || !expired.isEmpty { store.discardHiddenUploads() }
         }
+        // Every inventory has the listing of the whole folder, if its cluster has a log.
         let segments: Listing = try inventories.map(\.listing.sizes).first { !$0.isEmpty } ?? store.list(.log)
         return PruneResult(
             kept: finished.filter(kept.contains), removed: finished.filter(expired.contains), chunkCount: garbage.count,
@@ -110,6 +106,12 @@ extension Repository {
             }
         }
         return lists
+    }
+
+    /// Names never repeat, so a list whose objects are all gone has no effect, even if its prune is only paused.
+    private func removeSpentLists(_ lists: [String: [String]], remainingChunks: Set<String>) throws {
+        let spent = lists.filter { $0.value.last == Repository.endOfList && remainingChunks.isDisjoint(with: $0.value) }
+        try store.remove(Array(spent.keys), in: .deletions)
     }
 
     /// The manifests go first, so that no listed backup lacks a part.

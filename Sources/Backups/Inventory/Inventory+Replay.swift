@@ -85,20 +85,3 @@ extension Inventory {
         return "the log that was shipped after backup \(backup.id.short) is missing from the folder \(Folder.log)"
     }
 }
-
-extension Repository {
-    /// The inventory for a replay that passes a moment and continues in the running cluster. It lists the whole log
-    /// only if the segment lists do not cover that period.
-    public func inventory(from goal: ReplayGoal, to live: LogHead, _ catalog: Catalog) throws -> Inventory {
-        let shipment: Shipment? = live.shipping?.latest
-        let base: StoredBackup? = catalog.finished.last {
-            $0.id.cluster == live.cluster && $0.manifest?.chain == shipment?.chain
-                && goal.includes(RestorePoint(revision: $0.id.revision, time: $0.id.time))
-        }
-        if let base, let shipment {
-            let recent: Inventory = try inventory(of: live.cluster, catalog, after: base.id.revision)
-            if recent.end(after: base)?.revision ?? base.id.revision >= shipment.through { return recent }
-        }
-        return try inventory(of: live.cluster, catalog)
-    }
-}

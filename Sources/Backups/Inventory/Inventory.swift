@@ -125,21 +125,3 @@ public struct Inventory: Sendable {
         origin.branch = own?.id.branch ?? related.reduce(id.time) { max($0, $1.lastWrite, $1.id.number + 1) }
     }
 }
-
-extension Repository {
-    /// The inventory of each cluster that has a backup or a log, ascending.
-    public func inventories(_ catalog: Catalog) throws -> [Inventory] {
-        let logs: [ClusterID: LogListing] = try listLogs()
-        return Set(catalog.all.map(\.id.cluster)).union(logs.keys).sorted().map {
-            Inventory(of: $0, catalog, logs[$0] ?? LogListing())
-        }
-    }
-
-    /// - Parameter revision: limits the work to the log after it, as far as the segment lists have that.
-    public func inventory(of cluster: ClusterID, _ catalog: Catalog? = nil, after revision: LogIndex? = nil) throws
-        -> Inventory
-    {
-        let catalog: Catalog = try catalog ?? self.catalog(indexes: [:]) { $0.cluster == cluster }
-        return Inventory(of: cluster, catalog, try listLog(of: cluster, after: revision))
-    }
-}

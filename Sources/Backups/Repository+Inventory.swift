@@ -1,36 +1,43 @@
-import Raft
-import Replay
-import StateMachine
-
-/// The log objects of one cluster.
-struct LogListing: Sendable {
-    /// The most segments, and the most of their bytes, that are downloaded together.
-    private static let window: (count: Int, bytes: UInt64) = (1000, 32 << 20)
-
-    /// A chain ends before its fork.
-    var shipped: ShippedLog = ShippedLog()
-    /// May include other objects of the folder.
-    var sizes: Listing = [:]
-    /// At least the newest of each chain.
-    var lists: [SegmentList] = []
-    /// By chain, a revision that two segments have with different entries.
-    var forks: [UInt64: LogIndex] = [:]
-
-    /// The first of these segments that fit into one download.
-    func window(of segments: some Sequence<SegmentName>) -> [SegmentName] {
-        var bytes: UInt64 = 0
-        return segments.prefix(Self.window.count).prefix { name in
-            defer { bytes += sizes["\(name)"] ?? 0 }
-            return bytes < Self.window.bytes
-        }
-    }
-}
+public import Raft
+public import Replay
+public import StateMachine
 
 extension Repository {
     /// The lists of a chain that are read before a revision: a new one is empty, and two may overlap.
     static let precedingLists: Int = 3
     /// The overlapping segments that are compared at the end of each chain.
     private static let comparedSegments: Int = 16
+
+    /// The inventory of each cluster that has a backup or a log, ascending.
+    public func inventories(_ catalog: Catalog) throws -> [Inventory] {
+        let logs: [ClusterID: LogListing] = try listLogs()
+        return Set(catalog.all.map(\.id.cluster)).union(logs.keys).sorted().map {
+            Inventory(of: $0, catalog, logs[$0] ?? LogListing())
+        }
+    }
+
+    /// - Parameter revision: limits the work to the log after it, as far as the segment lists have that.
+    public func inventory(of cluster: ClusterID, _ catalog: Catalog? = nil, after revision: LogIndex? = nil) throws
+        -> Inventory
+    {
+        let catalog: Catalog = try catalog ?? self.catalog(indexes: [:]) { $0.cluster == cluster }
+        return Inventory(of: cluster, catalog, try listLog(of: cluster, after: revision))
+    }
+
+    /// The inventory for a replay that passes a moment and continues in the running cluster. It lists the whole log
+    /// only if the segment lists do not cover that period.
+    public func inventory(from goal: ReplayGoal, to live: LogHead, _ catalog: Catalog) throws -> Inventory {
+        let shipment: Shipment? = live.shipping?.latest
+        let base: StoredBackup? = catalog.finished.last {
+            $0.id.cluster == live.cluster && $0.manifest?.chain == shipment?.chain
+                && goal.includes(RestorePoint(revision: $0.id.revision, time: $0.id.time))
+        }
+        if let base, let shipment {
+            let recent: Inventory = try inventory(of: live.cluster, catalog, after: base.id.revision)
+            if recent.end(after: base)?.revision ?? base.id.revision >= shipment.through { return recent }
+        }
+        return try inventory(of: live.cluster, catalog)
+    }
 
     /// Lists all segments.
     func listLogs() throws -> [ClusterID: LogListing] {

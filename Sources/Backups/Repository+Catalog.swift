@@ -1,0 +1,43 @@
+extension Repository {
+    /// - Throws: also if there is no backup, unless the location is known to be an empty repository.
+    public func catalog() throws -> Catalog {
+        progress("listing \(location)")
+        let indexes: Listing = try store.list(.indexes)
+        let catalog = try catalog(indexes: indexes) { _ in true }
+        if catalog.all.isEmpty { try store.checkIsEmpty() }
+        // A listing that fails with "not found" looks like an empty one.
+        // discarded: an unfinished backup has no manifest
+        if catalog.finished.isEmpty, let id = catalog.unfinished.first, (try? manifest(of: id)) != nil,
+            try finishedBackups().isEmpty
+        {
+            throw BackupFailure(
+                "\(Folder.backups)/\(id) exists, but \(location) does not list it: check the storage, and retry")
+        }
+        return catalog
+    }
+
+    public func finishedBackups() throws -> Set<BackupID> { BackupID.finished(in: try store.list(.backups)) }
+
+    /// Lists and reads manifests. It starts over if one is pruned meanwhile, since a newer one has then appeared.
+    func catalog(indexes: Listing, where isIncluded: (BackupID) -> Bool) throws -> Catalog {
+        for _ in 0..<10 {
+            let finished = try finishedBackups().filter(isIncluded)
+            let catalog = try catalog(finished: finished, indexes: indexes)
+            if catalog.finished.count == finished.count { return catalog }
+        }
+        throw BackupFailure("backups keep disappearing from \(location): retry when no prune is running")
+    }
+
+    /// Reads the manifests of those finished backups that still exist.
+    func catalog(finished: Set<BackupID>, indexes: Listing) throws -> Catalog {
+        var manifests: [BackupID: BackupManifest?] = [:]
+        let names = Listing(uniqueKeysWithValues: finished.map { ("\($0)", 0) })
+        try store.readListed(names, in: .backups) { name, source in
+            guard let id = BackupID(name) else { return }
+            var damage: [DamagedObject] = []
+            let bytes = try Repository.noting(&damage, source.readAll)
+            manifests[id] = .some(try BackupManifest.decode(bytes ?? [], of: id))
+        }
+        return Catalog(manifests: manifests, unfinished: BackupID.all(in: indexes).subtracting(finished))
+    }
+}
