@@ -68,6 +68,20 @@ import Testing
         #expect(try conflict != nil)
     }
 
+    @Test(arguments: [(0, 2), (7, 14)] as [(UInt64, UInt64)])
+    func backupsWithoutAScheduleAreProtectedFromACopy(daysApart: UInt64, protectedDays: UInt64) throws {
+        let day: UInt64 = 86_400_000
+        let first = try world.backUp()
+        let staging = copy()
+        for _ in 0..<9 { world.put("production") }
+        world.source.time += daysApart * day
+        let last = try world.backUp()
+        staging.source.time = last.time + protectedDays * day - 60_000
+        #expect(try backUpAndPrune(staging).protected == [first, last])
+        staging.source.time += day
+        #expect(try backUpAndPrune(staging).kept.count == 1, "the disks were rolled back")
+    }
+
     @Test func anAbandonedHistoryIsPrunedOnceItHasStayedIdle() throws {
         let shipper = try world.follow()
         let image = world.revision

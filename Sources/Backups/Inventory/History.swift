@@ -19,6 +19,7 @@ struct History: Sendable, CustomStringConvertible {
     /// In milliseconds: the tolerated difference between clocks, and the time for a stopped shipper to return.
     private static let clockSkew: UInt64 = 60_000
     private static let shipperOutage: UInt64 = 900_000
+    private static let day: UInt64 = 86_400_000
 
     let id: ID
     /// Oldest first.
@@ -56,10 +57,18 @@ struct History: Sendable, CustomStringConvertible {
         let chain: UInt64? = backup.manifest?.chain
         func isRecent(_ time: UInt64, _ limit: UInt64) -> Bool { max(now, time) - min(now, time) < limit }
         if chain == id.chain || backup.id.revision < max(shipped.revision, backups.last?.id.revision ?? 0) {
-            return isRecent(lastWrite, max(id.chain == nil ? 0 : Self.shipperOutage, 2 * (origin?.backupInterval ?? 0)))
+            let scheduled: UInt64 = origin?.backupInterval ?? 0
+            guard id.chain == nil else { return isRecent(lastWrite, max(Self.shipperOutage, 2 * scheduled)) }
+            return isRecent(lastWrite, 2 * (scheduled > 0 ? scheduled : observedInterval))
         }
         // Shorter than a shipper waits before it accepts a gap, so that a gap delays no erasure.
         return chain != nil && id.log != nil && isRecent(shipped.time, 10 * (origin?.shippingInterval ?? 5000))
+    }
+
+    /// The interval of backups that have no schedule, as from cron: the longest between two of them, and at least a day.
+    private var observedInterval: UInt64 {
+        let times: [UInt64] = backups.map(\.id.time).sorted()
+        return zip(times, times.dropFirst()).reduce(Self.day) { max($0, min($1.1 - $1.0, 366 * Self.day)) }
     }
 
     private func grew(during other: History) -> Bool {
