@@ -25,7 +25,8 @@ public enum SessionWrites {
             return (try SessionWrite(arguments), try arguments.list("keys", maximum: SessionWrite.maximumKeyOperations))
         }
         var write: SessionWrite = parsed
-        if write.binds == true, try request.lease() == nil {
+        if write.binds == true, !request.http.headers.contains("if-lease"), !request.http.headers.contains("end-lease")
+        {
             throw .badRequest("invalid_lease", "`writer` needs the writer's lease in If-Lease or End-Lease")
         }
         write.condition = try request.putCondition()

@@ -20,6 +20,7 @@ public struct UsageRequest: Sendable {
         let body: [UInt8] = .object { json in
             json.pair("size", UInt64(state.contentBytes))
             json.pair("staged", UInt64(state.stagedBytes))
+            json.pair("uncompacted_history", UInt64(state.uncompactedHistoryBytes))
             for (name, usage) in [("sessions", sessions), ("keys", keys), ("heaps", heaps)] {
                 json.pair(name) { Self.write(usage, to: &$0) }
             }

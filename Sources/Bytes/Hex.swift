@@ -18,8 +18,19 @@ public enum Hex {
 
     /// Always 16 digits, the most significant first.
     public static func encode(_ value: UInt64) -> String {
-        let text = String(value, radix: 16)
-        return String(repeating: "0", count: 16 - text.utf8.count) + text
+        var text: [UInt8] = []
+        append(value, digitCount: 16, to: &text)
+        return String(decoding: text, as: UTF8.self)
+    }
+
+    /// Appends the least significant digits of a number, at most 16.
+    public static func append(_ value: UInt64, digitCount: Int, to text: inout [UInt8]) {
+        text.append(addingCapacity: digitCount) { output in
+            for place in (0..<digitCount).reversed() {
+                let digit = UInt8(truncatingIfNeeded: value &>> (4 &* place)) & 0xF
+                output.append(digit &+ (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10))
+            }
+        }
     }
 
     /// The bytes that `text` spells, or nil if it is not pairs of hexadecimal digits.

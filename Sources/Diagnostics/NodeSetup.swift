@@ -16,6 +16,8 @@ public struct NodeSetup: Sendable {
     public var keepsAuthentication: Bool = false
     /// The hosts whose `raftctl backup --follow` has recently polled this node.
     public var shippers: [String] = []
+    /// The bytes of a large history of etcd's API that no client compacts, or 0.
+    public var uncompactedHistory: UInt64 = 0
     /// The settings that should be equal on all members, by flag name, in bytes or milliseconds. Those that are unset
     /// and have no fixed default are absent.
     public var limits: [String: UInt64] = [:]
@@ -30,6 +32,7 @@ public struct NodeSetup: Sendable {
             "rejoins": .bool(rejoins), "replaces_disks": .bool(replacesDisks),
             "temporary_data": .bool(hasTemporaryData), "limits": .object(sorted),
             "keeps_authentication": .bool(keepsAuthentication), "shippers": .array(shippers.map(JSONValue.string)),
+            "uncompacted_history": JSONValue(uncompactedHistory),
         ]
     }
 }

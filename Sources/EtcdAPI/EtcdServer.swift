@@ -51,7 +51,7 @@ public final class EtcdServer {
         self.openCalls = openCalls
         self.environment = environment
         self.settings = settings
-        hub = WatchHub(keyspace: { replica.stateMachine.keyspace }, scheduler: environment)
+        hub = WatchHub(keyspace: { replica.sharedState.value.keyspace }, scheduler: environment)
         openCalls.deferLong = { [weak environment] in environment?.deferLong($0) }
     }
 

@@ -26,6 +26,7 @@ public struct LinkMonitor: Sendable {
     public private(set) var isDelayed: Bool = false
     /// True while they wait for congested links: its own, or its leader's. Only then is overload rejected.
     public private(set) var isCongested: Bool = false
+    public var readers = Readers()
 
     public init() {}
 
@@ -69,6 +70,7 @@ public struct LinkMonitor: Sendable {
 
     public mutating func keep(_ members: [Member]) {
         links = links.filter { link in members.contains { $0.instance == link.key } }
+        readers.keep(members)
     }
 
     /// Derives ``roundTrips``, ``isDelayed`` and ``isCongested``.

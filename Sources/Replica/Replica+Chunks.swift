@@ -8,7 +8,7 @@ extension Replica {
             mayLog(format: .upgrades)
             ? nil : raft.configuration.isEmpty ? unavailability(now: now) : upgradeNeed(.withUpgrades)
         return ClusterView(
-            now: now, state: stateMachine, configuration: raft.configuration, leader: raft.leader?.instance,
+            now: now, state: state, configuration: raft.configuration, leader: raft.leader?.instance,
             hasCaughtUp: freshness.hasCaughtUp
                 || raft.isLeader && raft.hasCommittedInTerm && stateMachine.lastApplied >= raft.commitIndex,
             isLagging: raft.leader != nil && staleness(now: now) != nil, isStopping: isStopping,
@@ -89,7 +89,7 @@ extension Replica {
 
     /// Follows the entry just applied, which was about contents.
     func contentsApplied(_ outcome: ContentsOutcome) {
-        chunks.apply(outcome, in: stateMachine)
+        state.read { chunks.apply(outcome, in: $0) }
         archiver.apply(outcome)
     }
 
@@ -97,7 +97,7 @@ extension Replica {
     func sessionResult(of query: Query, for id: ClientRequest.ID) -> Answer? {
         let (loaded, attempts) = chunks.takeBlocks(for: id)
         if let corruptionReason { return .failed(.unavailable(reason: corruptionReason)) }
-        switch stateMachine.answer(query, loaded: loaded) {
+        switch state.read({ $0.answer(query, loaded: loaded) }) {
         case .session(.archived(let blocks)), .withRevision(.session(.archived(let blocks)), _):
             needsFlush = true
             return chunks.loadBlocks(blocks, for: query, id: id, attempts: attempts)

@@ -54,9 +54,17 @@ extension Replica {
     }
 
     /// A voter that has announced no release counts as one of this release: a failing leader prevents announcements.
-    private func knowsLinkChecks(_ instance: InstanceID) -> Bool {
+    func knowsLinkChecks(_ instance: InstanceID) -> Bool {
         guard attributes?.isAtLeast(.withLinkChecks) == true else { return false }
         return stateMachine.attributes(of: instance)?.isAtLeast(.withLinkChecks) ?? raft.configuration.isVoter(instance)
+    }
+
+    /// Must be called regularly while clients follow this node's state: see ``Links/Readers``.
+    public func noteReader(now: Instant) {
+        guard links.readers.noteLocal(now: now), let leader = raft.leader?.instance, !discovery.isSuspended,
+            let member = raft.configuration.member(of: leader)
+        else { return }
+        ping(member, now: now)
     }
 
     func ping(_ member: Member, announcing transfer: Ping.Handover = .none, now: Instant) {
@@ -66,8 +74,10 @@ extension Replica {
         guard isKnown || knowsLinkChecks(instance) || raft.leader == nil && stateMachine.attributes(of: instance) != nil
         else { return links.forgetHealth(of: instance) }
         let own: Member.Number = raft.committedNumber ?? 0
+        let hasReaders = links.readers.areLocal(now: now) && knowsLinkChecks(instance)
         let request: PeerRequest = PeerRequest(
-            header: raft.header(for: instance), body: .ping(Ping(transfer: transfer, member: own)))
+            header: raft.header(for: instance),
+            body: .ping(Ping(transfer: transfer, member: own, hasReaders: hasReaders)))
         effects.append(
             .send(
                 request, to: address(of: member), isKnown ? .control : .administration,

@@ -74,6 +74,7 @@ extension Replica {
         if let member = raft.configuration.member(of: sender) { membership.healer.sightings.noteAlive(member.number) }
         if let refusal = refusal(of: request.header) { return refuse(refusal, request, token: token) }
         links.notePing(from: sender, now: now)
+        if !request.isLinkCheck { links.readers.note(ping.hasReaders || !knowsLinkChecks(sender), at: sender) }
         if ping.transfer != .none {
             leadershipTransfer.placement.noteTransfer(ping.transfer, from: request.header.term, now: now)
         }

@@ -16,7 +16,12 @@ public final class Replica {
 
     public internal(set) var raft: Raft
     public internal(set) var log: SegmentedLog
-    public internal(set) var stateMachine: StateMachine
+    public let state: SharedState
+    @inline(__always)
+    public internal(set) var stateMachine: StateMachine {
+        _read { yield state.value }
+        _modify { yield &state.value }
+    }
     /// `nil` does all work at once.
     public var budget: (any TurnBudget)?
     var unapplied: ApplyQueue = ApplyQueue()
@@ -94,7 +99,7 @@ public final class Replica {
         address = start.formation.address
         isAddressExplicit = start.formation.isAddressExplicit
         log = start.log
-        stateMachine = start.stateMachine
+        state = SharedState(start.stateMachine)
         chunks = ChunkStore(start.chunks, identity: start.identity, settings: settings.chunks)
         archiver = Archiver(store: chunks)
         snapshots = Snapshots(start.snapshot)
@@ -123,7 +128,10 @@ public final class Replica {
 
     /// Takes an input. The work that follows is collected until `flush`.
     public func receive(_ input: Input, now: Instant) {
-        if case .client(let request) = input, request.isStaleRead { return handleClientRequest(request, now: now) }
+        if case .client(let request) = input, request.isStaleRead {
+            noteReader(now: now)
+            return handleClientRequest(request, now: now)
+        }
         let renewals = reads.renewals.count
         // A renewal that joins others waits with them, and a flush costs more than it does.
         defer {

@@ -23,6 +23,14 @@ extension StateMachine {
             evictedBytes: history.revisions.evictedBytes)
     }
 
+    /// The bytes of the history if they exceed 64 MiB and no client seems to compact it; else 0. Compaction counts as
+    /// absent if the limit has evicted later revisions, or if most revisions came after it.
+    public var uncompactedHistoryBytes: Int {
+        let revisions = history.revisions
+        let isNeglected = revisions.compacted < max(revisions.floor, revisions.present / 2)
+        return isNeglected && revisions.bytes > 64 << 20 ? revisions.bytes : 0
+    }
+
     /// The most bytes that the history may take.
     public var historyLimit: Int {
         guard logContents < .backups else { return settings.historyLimit }

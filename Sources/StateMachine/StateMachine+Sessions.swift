@@ -73,13 +73,17 @@ extension StateMachine {
         _ write: SessionWrite, of command: SessionCommand, under claim: LeaseClaim?, _ moment: SessionMoment
     ) -> Outcome {
         let name = command.session
-        let header = sessionLogs.get(name)?.header
+        // Not the log itself: a second reference would make the write copy its entries.
+        let found = sessionLogs.get(name).map { (header: $0.header, revision: $0.revision) }
+        let header = found?.header
         let status = header?.status ?? .open
         if write.binds == true, claim == nil { return .leaseLost }
         if let rejection = status.rejection(of: write, under: claim, isHeld: { leases.isHeld($0) }) {
             return .session(rejection)
         }
-        if let refusal = refusal(of: write.condition, forSession: name) { return refusal }
+        guard write.condition.holds(for: found?.revision) else {
+            return .session(.revisionMismatch(current: found?.revision))
+        }
         let state: SessionState = (header?.state ?? SessionState()).applying(
             write.stateChanges, hashesPairs: logContents >= .format8)
         guard state.byteCount <= SessionState.maximumBytes else {
@@ -116,7 +120,8 @@ extension StateMachine {
         return .session(
             .written(
                 sessionLogs.write(
-                    write, state: state, status: status.after(write, under: claim), stage: stage, to: name, moment,
+                    write, state: state, status: status.after(write, under: claim), stage: stage, to: name,
+                    isCreated: found == nil, moment,
                     history: &history)))
     }
 
@@ -180,7 +185,7 @@ extension StateMachine {
         return found
     }
 
-    /// The ``LogClock`` time and the earliest deadline of a session log or stage, in milliseconds; `nil` without one.
+    /// The ``LogClock`` time and a lower bound for the deadlines of logs and stages, in milliseconds; `nil` without any.
     @inline(__always)
     public var sessionExpiry: (clock: UInt64, deadline: UInt64)? {
         let deadline = min(sessionLogs.deadlines.first ?? .max, sessionStages.logs.deadlines.first ?? .max)

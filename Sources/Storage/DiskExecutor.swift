@@ -97,6 +97,7 @@ struct FileCache: Sendable {
 
     /// An existing file, opened unless it is open.
     mutating func file(at path: String) throws(DiskFailure) -> OpenFile {
+        if let last = files.last, last.path == path { return last.file }
         if let place = files.firstIndex(where: { $0.path == path }) {
             let found = files.remove(at: place)
             files.append(found)

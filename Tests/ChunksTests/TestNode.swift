@@ -89,7 +89,7 @@ final class TestNode {
 
     private var view: ClusterView {
         ClusterView(
-            now: now, state: state, configuration: state.configuration, leader: store.identity.instance,
+            now: now, state: SharedState(state), configuration: state.configuration, leader: store.identity.instance,
             hasCaughtUp: true, isLagging: false, isStopping: false, isRemoved: false, contentsObstacle: nil)
     }
 

@@ -88,14 +88,35 @@ import Tiers
         #expect(store.state.historyStatus.changeCount == 790 * 128 && store.listing(at: 1) == "")
     }
 
-    @Test func compactionEvictsAtOnceAndFreesLater() {
+    @Test func compactionEvictsAtOnceAndFreesLater() throws {
         for value in 1...4 { store.write(.set("a", "\(value)")) }
         store.compact(4)
         #expect(store.state.historyStatus.changeCount == 2 && store.state.historyStatus.evictedBytes == 2 * 257 + 1)
         #expect(store.state.keyspace.oldestStart == 4 && store.state.keyspace.eventFloor == 0)
-        weak let evicted = store.state.history.revisions.log.first
+        var evicted = try #require(store.state.history.revisions.log.first?.newValue)
+        store.state.history.keys.evict(through: store.state.lastApplied)
         _ = store.state.releaseHistory(before: 4)
-        #expect(evicted == nil && store.state.keyspace.eventFloor == 4 && store.listing(at: 4) == "a=3@4")
+        #expect(store.state.keyspace.eventFloor == 4 && store.listing(at: 4) == "a=3@4")
+        // A write would copy the value if the history still had it.
+        let address = evicted.withUnsafeBytes { Int(bitPattern: $0.baseAddress) }
+        let writtenAddress = evicted.withUnsafeMutableBytes { Int(bitPattern: $0.baseAddress) }
+        #expect(address == writtenAddress)
+    }
+
+    @Test(arguments: [1, 1 << 32 - 1, 1 << 32, .max] as [Int64], [0, 1, .min] as [Int64])
+    func theHistoryKeepsNumbersOfAnySize(number: Int64, lease: Int64) {
+        var entry = KeyEntry(Versioned(value: [], revision: .max), hash: .zero)
+        entry.begin(.make(created: number - 1, modified: number, version: number, lease: lease))
+        var block = ChangeBlock()
+        for _ in 0..<ChangeBlock.capacity {
+            block.append(
+                KeyChange(revision: number, key: [1], before: entry, after: entry), links: .init(), totals: .init())
+        }
+        for found in [block.oldEntry(at: 0), block.newEntry(at: ChangeBlock.capacity - 1)] {
+            #expect(found?.versioned == entry.versioned)
+            #expect(
+                [found?.created, found?.modified, found?.version, found?.lease] == [number - 1, number, number, lease])
+        }
     }
 
     @Test func aFullHistoryLosesAQuarterAtOnceByTheSmallestLimit() throws {

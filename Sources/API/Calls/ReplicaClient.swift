@@ -7,10 +7,8 @@ public import StateMachine
 public protocol ReplicaClient: AnyObject {
     /// The state after all applied entries.
     var stateMachine: StateMachine { get }
-    /// Properties of `stateMachine` that requests read often. A copy of the state retains each of its parts.
-    var etcdRevision: Int64 { get }
-    var logContents: FormatFile.LogContents { get }
-    var tokenRevision: UInt64 { get }
+    /// The same without a copy, for what is read in every request or turn.
+    var sharedState: SharedState { get }
     /// True once the cluster has tokens: a request without one is rejected.
     var isClosed: Bool { get }
     /// The relation of the tokens in `stateMachine` to those of the cluster.
@@ -42,9 +40,11 @@ public struct AdmittedRequest {
 }
 
 extension ReplicaClient {
-    public var etcdRevision: Int64 { stateMachine.etcdRevision }
-    public var logContents: FormatFile.LogContents { stateMachine.logContents }
-    public var tokenRevision: UInt64 { stateMachine.tokenRevision }
+    public var sharedState: SharedState { SharedState(stateMachine) }
+    public var lastApplied: LogIndex { sharedState.value.position.index }
+    public var etcdRevision: Int64 { sharedState.value.etcdRevision }
+    public var logContents: FormatFile.LogContents { sharedState.value.logContents }
+    public var tokenRevision: UInt64 { sharedState.value.tokenRevision }
 
     /// Checks a request against its caller's rules, and audits administration and rejections.
     public func admit(_ request: ClientRequest.Body, by caller: Caller) throws(RequestFailure) -> AdmittedRequest {

@@ -53,7 +53,7 @@ public final class TokenVerifier {
     }
 
     /// True if this node requires tokens but has none, as on an empty disk. Only the leader can tell which are valid.
-    public var areMissing: Bool { replica.isClosed && !replica.stateMachine.isClosed }
+    public var areMissing: Bool { replica.isClosed && !replica.sharedState.value.isClosed }
 
     /// - Parameter isCurrent: true if the tokens are to be taken as they are known here.
     /// - Throws: 401 for credentials that are missing, wrong or expired.
@@ -75,7 +75,7 @@ public final class TokenVerifier {
             return isClosed ? try identify(token) : .caller(.anybody)
         case .none where isClosed:
             if let name = credentials.commonName {
-                guard let token = replica.stateMachine.token(named: Array(name.utf8)),
+                guard let token = replica.sharedState.read({ $0.token(named: Array(name.utf8)) }),
                     token.isValid(at: wallClock())
                 else {
                     throw .unauthorized(
@@ -83,7 +83,7 @@ public final class TokenVerifier {
                 }
                 return .caller(Caller(token, .certificate))
             }
-            guard let token = replica.stateMachine.token(named: AccessToken.anonymousName),
+            guard let token = replica.sharedState.read({ $0.token(named: AccessToken.anonymousName) }),
                 token.isValid(at: wallClock())
             else { throw .unauthorized("this cluster requires a token: send `Authorization: Bearer TOKEN`") }
             return .caller(Caller(token, .anonymous))
@@ -94,7 +94,9 @@ public final class TokenVerifier {
     }
 
     private func identify(_ token: BearerToken) throws(APIError) -> Verdict {
-        guard let (known, secret) = replica.stateMachine.token(bySecret: token.id) else { return .unknownToken }
+        guard let (known, secret) = replica.sharedState.read({ $0.token(bySecret: token.id) }) else {
+            return .unknownToken
+        }
         let now = wallClock()
         guard hasDigest(token, secret.digest) else { throw .unknownToken }
         guard known.isValid(at: now), secret.isValid(at: now) else {
@@ -158,7 +160,7 @@ public final class TokenVerifier {
         case .operatorToken: return true
         case .notNeeded: return !replica.isClosed
         case .anonymous, .secret, .certificate:
-            guard let token = replica.stateMachine.token(named: Array(caller.name.utf8)),
+            guard let token = replica.sharedState.read({ $0.token(named: Array(caller.name.utf8)) }),
                 token.isValid(at: wallClock()),
                 token.rules == caller.rules
             else { return false }

@@ -50,9 +50,10 @@ extension LeaseClaim {
     /// Reads `NAME;TOKEN`, the name percent-encoded as in a path.
     /// - Parameter source: the name of the header or argument that has it.
     public init(_ source: String, _ text: String) throws(ArgumentFailure) {
-        let parts = text.split(separator: ";", omittingEmptySubsequences: false)
-        guard parts.count == 2, let name = RequestTarget.percentDecoded(Array(parts[0].utf8)[...]),
-            let token = Decimal.number(String(parts[1]))
+        let bytes = Array(text.utf8)
+        guard let separator = bytes.firstIndex(of: UInt8(ascii: ";")),
+            let name = RequestTarget.percentDecoded(bytes[..<separator]),
+            let token = Decimal.number(utf8: bytes[(separator + 1)...])
         else { throw ArgumentFailure(source, "must be a lease's NAME;TOKEN, such as task-7;91") }
         self.init(name: try Arguments.checkedName(name, source), token: token)
     }

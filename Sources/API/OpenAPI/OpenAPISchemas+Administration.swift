@@ -45,7 +45,7 @@ extension OpenAPISchemas {
             "members": [{"fields": {"node_id": "string",
             "done": "boolean", "reason": "string|null", "leftovers": ["string"]}}],
             "removed_disks": [{"fields": {"node_id": "string", "instance_id": "string", "removed": "string"}}]}},
-         "Usage": {"fields": {"size": "count", "staged": "count",
+         "Usage": {"fields": {"size": "count", "staged": "count", "uncompacted_history": "count",
             "sessions": "UsageGroup", "keys": "UsageGroup", "heaps": "UsageGroup"}},
          "UsageGroup": {"fields": {"count": "count", "size": "count",
             "prefixes": [{"fields": {"prefix": "string", "count": "count", "size": "count"}}],

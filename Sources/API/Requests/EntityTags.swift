@@ -1,3 +1,5 @@
+import HTTP
+
 /// The value of If-Match or If-None-Match (RFC 9110, sections 8.8.3, 13.1.1 and 13.1.2).
 enum EntityTags: Equatable {
     struct Tag: Equatable {
@@ -53,8 +55,6 @@ enum EntityTags: Equatable {
     }
 
     private static func canonicalRevision(_ digits: ArraySlice<UInt8>) -> UInt64? {
-        let text = String(decoding: digits, as: UTF8.self)
-        guard let number = UInt64(text), String(number) == text else { return nil }
-        return number
+        digits.count > 1 && digits.first == UInt8(ascii: "0") ? nil : Decimal.number(utf8: digits)
     }
 }

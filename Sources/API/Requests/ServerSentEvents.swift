@@ -25,6 +25,10 @@ public enum ServerSentEvents {
     /// Escapes U+0085, U+2028 and U+2029, at which the `splitlines` of Python ends a line. JSON has them only within strings.
     static func append(json: ArraySlice<UInt8>, to text: inout [UInt8]) {
         let bytes = json.span
+        // The compiler vectorizes this loop, and most text is ASCII.
+        var union: UInt8 = 0
+        for index in bytes.indices { union |= bytes[index] }
+        guard union >= 0x80 else { return text += json }
         var copied = 0
         for index in bytes.indices {
             let length: Int

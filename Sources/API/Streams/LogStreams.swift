@@ -79,7 +79,7 @@ public final class LogStreams {
             throw APIError(error)
         }
         if streams.isEmpty {
-            lastApplied = replica.stateMachine.lastApplied
+            lastApplied = replica.lastApplied
             environment.startTimer(everyMilliseconds: Self.tickMilliseconds) { [weak self] in self?.tick() }
         }
         streams.insert(stream)
@@ -114,11 +114,13 @@ public final class LogStreams {
 
     /// Must be called after each turn of the replica.
     public func applied() {
-        guard !streams.isEmpty else { return }
-        let state = replica.stateMachine
-        guard state.lastApplied != lastApplied else { return }
+        guard !streams.isEmpty, replica.lastApplied != lastApplied else { return }
+        replica.sharedState.read { wakeReaders($0) }
+    }
+
+    private func wakeReaders(_ state: StateMachine) {
         let changed = state.sessionLogs(changedAfter: lastApplied).map { names in
-            var seen: Set<[UInt8]> = []
+            var seen = Set<[UInt8]>(minimumCapacity: names.count)
             return names.compactMap { name in byName[name].flatMap { seen.insert(name).inserted ? $0 : nil } }
         }
         lastApplied = state.lastApplied
@@ -159,7 +161,7 @@ public final class LogStreams {
         isScheduled = true
         environment.deferLong { [self] in
             isScheduled = false
-            serve(replica.stateMachine)
+            replica.sharedState.read { serve($0) }
         }
     }
 

@@ -4,14 +4,14 @@ import StateMachine
 
 /// The position of a reader after a batch of entries, as headers or as a `control` event.
 struct StreamControl {
-    private let offset: String
+    private let offset: [UInt8]
     private let isUpToDate: Bool
     /// These two are reported only after the last entry.
     let closure: SessionClosure?
     let isWriterLost: Bool
 
     init(at position: StreamOffset, of log: SessionView) {
-        offset = position.description
+        offset = position.utf8
         isUpToDate = position.next == log.indexes.upperBound
         closure = isUpToDate ? log.closure : nil
         isWriterLost = isUpToDate && log.isWriterLost
@@ -19,7 +19,8 @@ struct StreamControl {
 
     /// - Parameter cursor: `nil` unless the request is a long poll.
     func headers(cursor: String?) -> [HTTPHeader] {
-        var headers = ServerSentEvents.head.headers + [HTTPHeader("Stream-Next-Offset", offset)]
+        var headers =
+            ServerSentEvents.head.headers + [HTTPHeader("Stream-Next-Offset", String(decoding: offset, as: UTF8.self))]
         if let cursor {
             headers.append(HTTPHeader("Stream-Cursor", closure == nil ? cursor : StreamRequest.finalCursor))
         }
@@ -35,11 +36,11 @@ struct StreamControl {
     }
 
     /// Ends a `data` event. It has its own id, since a client may disconnect before the `control` event.
-    func appendDataID(to text: inout [UInt8]) { text += "\nid: \(offset)\n\n".utf8 }
+    func appendDataID(to text: inout [UInt8]) { appendID(isLast: false, to: &text) }
 
     func appendEvent(cursor: String, to text: inout [UInt8]) {
         let data: [UInt8] = .object(reserving: 160) { json in
-            json.pair("streamNextOffset", offset)
+            json.pair("streamNextOffset", utf8: offset)
             if isUpToDate { json.pair("upToDate", true) }
             if isWriterLost { json.pair("writerLost", true) }
             guard let closure else { return json.pair("streamCursor", cursor) }
@@ -49,6 +50,13 @@ struct StreamControl {
         }
         text += "event: control\ndata: ".utf8
         ServerSentEvents.append(json: data[...], to: &text)
-        text += "\nid: \(offset)\(closure == nil ? "" : StreamOffset.endSuffix)\n\n".utf8
+        appendID(isLast: closure != nil, to: &text)
+    }
+
+    private func appendID(isLast: Bool, to text: inout [UInt8]) {
+        text += "\nid: ".utf8
+        text += offset
+        if isLast { text += StreamOffset.endSuffix.utf8 }
+        text += "\n\n".utf8
     }
 }

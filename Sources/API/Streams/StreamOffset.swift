@@ -11,7 +11,17 @@ struct StreamOffset: Equatable, CustomStringConvertible {
     /// Half of the cluster ID. A restore keeps epochs but loses entries, so only this tells its logs apart.
     let cluster: UInt64
 
-    var description: String { "\(Hex.encode(epoch))_\(Hex.encode(next))_\(Hex.encode(cluster))" }
+    var utf8: [UInt8] {
+        var text: [UInt8] = []
+        text.reserveCapacity(50)
+        for number in [epoch, next, cluster] {
+            if !text.isEmpty { text.append(UInt8(ascii: "_")) }
+            Hex.append(number, digitCount: 16, to: &text)
+        }
+        return text
+    }
+
+    var description: String { String(decoding: utf8, as: UTF8.self) }
 }
 
 extension StreamOffset {

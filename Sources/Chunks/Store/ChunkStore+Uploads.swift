@@ -29,6 +29,7 @@ extension ChunkStore {
             return nil
         }
         if !upload.isAwaited { upload.waitingSince = now }
+        upload.hasChanged = true
         return upload
     }
 
@@ -36,7 +37,7 @@ extension ChunkStore {
         let part = Upload.Part(bytes, request: request)
         upload.parts.append(part)
         uploads.byteCount += bytes.count
-        startJob(.digest(bytes), for: .part(part))
+        startJob(.digest(bytes), for: .part(part, of: upload))
     }
 
     /// Has the members store the packs of a batch. The caller logs the entry, and ends the upload.
@@ -72,8 +73,13 @@ extension ChunkStore {
     }
 
     func driveUploads(_ view: ClusterView) {
-        let running = uploads.all.filter { $0.ending == nil }
+        guard !uploads.all.isEmpty else { return }
+        let visitsAll = view.now >= uploads.nextCheck
+        if visitsAll { uploads.nextCheck = view.now.advanced(byMilliseconds: Self.uploadPauseMilliseconds) }
+        let sweep = view.sweep
+        let running = uploads.all.filter { ($0.hasChanged || visitsAll || $0.sweep < sweep) && !$0.hasEnded }
         for upload in running {
+            upload.hasChanged = view.contentsObstacle != nil
             upload.renew(under: view.sweep)
             uploads.takeDigests(of: upload)
         }
@@ -81,8 +87,8 @@ extension ChunkStore {
             for member in view.configuration.members { requestHolds(for: running, of: member, view) }
         }
         for upload in running where upload.isAwaited { advance(upload, view) }
-        uploads.all.removeAll { $0.transfer == nil && $0.ending != nil }
-        if !running.isEmpty { wake(at: view.now.advanced(byMilliseconds: Self.uploadPauseMilliseconds)) }
+        uploads.all.removeAll { $0.hasEnded && $0.transfer == nil }
+        if uploads.all.contains(where: { !$0.hasEnded }) { wake(at: uploads.nextCheck) }
     }
 
     // MARK: Holders
@@ -100,7 +106,10 @@ extension ChunkStore {
         -> Bool
     {
         let holder = upload.holders[instance] ?? Upload.Holder()
-        guard holder.requested < upload.chunks.count, view.now >= holder.pauseEnd else { return false }
+        guard holder.requested < upload.chunks.count else { return false }
+        // It may have to wait for the pause or for the window.
+        upload.hasChanged = true
+        guard view.now >= holder.pauseEnd else { return false }
         let chunk: Chunk = upload.chunks[holder.requested]
         let isRenewal: Bool = holder.requested < holder.everHeld
         let weight = isRenewal ? 0 : chunk.size
@@ -130,6 +139,7 @@ extension ChunkStore {
 
     func holdAnswered(_ call: Upload.HoldRequest, _ response: ChunkResponse?, now: Instant) {
         let upload = call.upload
+        upload.hasChanged = true
         if case .noRoom = response { uploads.rejectedAt = now }
         if upload.isPacks { tickets.hasNews = true }
         var window: Uploads.Window = uploads.windows[call.holder] ?? Uploads.Window()

@@ -20,7 +20,7 @@ public final class ChunkStore {
     /// The purpose of a ``ChunkJob``.
     enum Job {
         /// The digest of an uploaded part.
-        case part(Upload.Part)
+        case part(Upload.Part, of: Upload)
         /// The digest of bytes from another member.
         case fetched(Fetch)
         /// A read of a local file, with its start time.
@@ -169,7 +169,9 @@ public final class ChunkStore {
 
     private func finishJob(_ id: UInt64, _ result: ChunkJob.Result, _ view: ClusterView) {
         switch jobs.removeValue(forKey: id) {
-        case .part(let part): if case .bytes(_, let digest) = result { part.digest = digest }
+        case .part(let part, let upload):
+            if case .bytes(_, let digest) = result { part.digest = digest }
+            upload.hasChanged = true
         case .fetched(let fetch): sourceAnswered(fetch, result.bytes(of: fetch.id), view)
         case .file(let fetch, let since):
             sourceAnswered(fetch, verifyFile(of: fetch.id, result, readSince: since, now: view.now), view)

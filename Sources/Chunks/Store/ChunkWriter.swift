@@ -113,7 +113,7 @@ extension ChunkStore {
     }
 
     func diskCompleted(_ view: ClusterView) {
-        if !ledger.hasGarbageToPurge { writer.removalFailure = nil }
+        if writer.removalFailure != nil, !ledger.hasGarbageToPurge { writer.removalFailure = nil }
         guard case .writing(let ids, _) = writer.job.take() else { return }
         for id in ids {
             ledger.change(id) {

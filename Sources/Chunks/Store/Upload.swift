@@ -97,7 +97,9 @@ final class Upload {
     var parts: [Part] = []
     var chunks: [Chunk] = []
     var digest: ContentDigest?
-    var write: Write?
+    var write: Write? { didSet { hasChanged = true } }
+    /// True if the next tick may find work for it. The others wait for ``Uploads/nextCheck``.
+    var hasChanged = true
     /// True for packs. Their submitter logs them, and ends the upload.
     var isPacks: Bool = false
     /// See ``Raft/Hold/isRewrite``.
@@ -111,7 +113,9 @@ final class Upload {
     /// The time at which a member last stored one of its chunks.
     var lastStored: Instant = .zero
     /// The response to all further requests, once it has ended.
-    var ending: Answer?
+    var ending: Answer? { didSet { hasEnded = true } }
+    /// Cheaper to read than `ending`, which would be copied.
+    private(set) var hasEnded = false
 
     init(number: UInt64, transfer: ContentsRequest.Transfer?) {
         self.number = number
@@ -156,6 +160,8 @@ struct Uploads {
 
     /// Ascending by number.
     var all: [Upload] = []
+    /// The time at which all uploads are visited, for their time limits and for changes of the members.
+    var nextCheck = Instant.zero
     /// The size of all parts.
     var byteCount: Int = 0
     /// The last time that a member had no space for a chunk.

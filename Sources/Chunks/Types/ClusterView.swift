@@ -3,10 +3,10 @@ public import StateMachine
 
 /// The facts about its node and cluster that the chunk store may use.
 ///
-/// It is built for one call and never stored: a kept state would make every later entry copy tree nodes.
-public struct ClusterView {
+/// It is built for one call and never stored, since the state changes afterwards.
+public final class ClusterView {
     let now: Instant
-    let state: StateMachine
+    private let shared: SharedState
     /// The latest configuration in the log, which may be uncommitted.
     let configuration: Configuration
     let leader: InstanceID?
@@ -20,11 +20,11 @@ public struct ClusterView {
     let contentsObstacle: String?
 
     public init(
-        now: Instant, state: StateMachine, configuration: Configuration, leader: InstanceID?, hasCaughtUp: Bool,
+        now: Instant, state: SharedState, configuration: Configuration, leader: InstanceID?, hasCaughtUp: Bool,
         isLagging: Bool, isStopping: Bool, isRemoved: Bool, contentsObstacle: String?
     ) {
         self.now = now
-        self.state = state
+        shared = state
         self.configuration = configuration
         self.leader = leader
         self.hasCaughtUp = hasCaughtUp
@@ -33,6 +33,9 @@ public struct ClusterView {
         self.isRemoved = isRemoved
         self.contentsObstacle = contentsObstacle
     }
+
+    @inline(__always)
+    var state: StateMachine { _read { yield shared.value } }
 
     /// The number of the last garbage collection round.
     var sweep: UInt64 { state.contents.sweep }

@@ -5,4 +5,14 @@ public enum Decimal {
         guard text.utf8.allSatisfy(ASCII.isDigit) else { return nil }
         return UInt64(text)
     }
+
+    public static func number(utf8 digits: ArraySlice<UInt8>) -> UInt64? {
+        var number: UInt64 = 0
+        for byte in digits {
+            let digit = UInt64(byte &- UInt8(ascii: "0"))
+            guard digit < 10, number <= (.max - digit) / 10 else { return nil }
+            number = 10 * number + digit
+        }
+        return digits.isEmpty ? nil : number
+    }
 }

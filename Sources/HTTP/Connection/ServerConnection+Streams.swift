@@ -67,7 +67,8 @@ extension ServerConnection {
     public func isOpen(_ id: RequestID) -> Bool { openStream(id) != nil }
 
     /// True if all earlier responses are encoded and fewer than `limits.outputBytes` are waiting to be sent.
-    public func isWritable(_ id: RequestID) -> Bool {
+    /// Mutating, so that a call on a stored connection does not copy it.
+    public mutating func isWritable(_ id: RequestID) -> Bool {
         guard let index = openStream(id) else { return false }
         return slots[index].stream?.hasBegun ?? false && outputBytes < limits.outputBytes
     }
@@ -75,6 +76,7 @@ extension ServerConnection {
     /// Encodes what is there of a stream that answers the first request.
     /// - Returns: true if the stream has ended and is completely encoded.
     mutating func emitStream() -> Bool {
+        if slots[0].stream?.hasBegun == true, slots[0].stream?.hasEnded == false { return false }
         guard let stream = slots[0].stream else { return false }
         let slot = slots[0]
         if !stream.hasBegun {
@@ -109,7 +111,8 @@ extension [UInt8] {
         // Spares a large part its copy.
         if isEmpty, !isChunk { return self = part }
         guard isChunk, !part.isEmpty else { return append(contentsOf: part) }
-        append(contentsOf: String(part.count, radix: 16).utf8)
+        if isEmpty { reserveCapacity(part.count + 20) }
+        Hex.append(UInt64(part.count), digitCount: 16 - part.count.leadingZeroBitCount / 4, to: &self)
         append(contentsOf: "\r\n".utf8)
         append(contentsOf: part)
         append(contentsOf: "\r\n".utf8)

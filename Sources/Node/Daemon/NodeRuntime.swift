@@ -1,3 +1,4 @@
+import API
 import Logging
 import MCP
 import Raft
@@ -47,6 +48,7 @@ final class NodeRuntime {
             server.certificates = certificates
         }
         driver.onExit = { [stdio] in stdio?.restoreModes() }
+        driver.hasReaders = { [unowned self] in server.openCalls.count > 0 || stdio != nil }
         driver.onFlushed = { [unowned self] in
             server.applied()
             stdio?.applied()

@@ -38,6 +38,7 @@ extension ReplicaDriver {
         figures.events = events
         figures.setup = setup
         figures.setup?.keepsAuthentication = requiresTokens || recorder?.hasFailed == false
+        figures.setup?.uncompactedHistory = UInt64(stateMachine.uncompactedHistoryBytes)
         // After six intervals, a shipper also counts as stopped for a takeover.
         let expiry: UInt64 = 6 * (stateMachine.backups.shipping?.latest.interval ?? 0)
         figures.setup?.shippers = shippers.filter { now.milliseconds(since: $0.time) < expiry }.map(\.host)

@@ -61,6 +61,8 @@ final class ReplicaDriver: ReplicaAccess {
     var isStopping = false
     /// Called after each flush, which may have applied entries.
     var onFlushed: (() -> Void)?
+    /// Tells whether clients follow this node's state.
+    var hasReaders: () -> Bool = { false }
     /// Called before the process ends at once.
     var onExit: (() -> Void)?
 
@@ -97,7 +99,8 @@ final class ReplicaDriver: ReplicaAccess {
             reportFillingDisk()
         }
         disk.logReserve = {
-            LogReserve(segmentSize: replica.settings.log.segmentSize, stateBytes: replica.stateMachine.approximateBytes)
+            LogReserve(
+                segmentSize: replica.settings.log.segmentSize, stateBytes: replica.state.read { $0.approximateBytes })
         }
         directoryTimer = Timer(on: loop) { [unowned self] in
             self.disk.checkDirectory { [weak self] in self?.stopWithoutDirectory() }
@@ -110,9 +113,7 @@ final class ReplicaDriver: ReplicaAccess {
     // MARK: Requests and answers
 
     var stateMachine: StateMachine { replica.stateMachine }
-    var etcdRevision: Int64 { replica.stateMachine.etcdRevision }
-    var logContents: FormatFile.LogContents { replica.stateMachine.logContents }
-    var tokenRevision: UInt64 { replica.stateMachine.tokenRevision }
+    var sharedState: SharedState { replica.state }
     var isClosed: Bool { replica.isClosed || requiresTokens || recorder?.record.tokenRevision ?? 0 > 0 }
     var tokenStanding: TokenStanding { replica.tokenStanding(now: now) }
     var standing: ReplicaStanding { replica.standing }
@@ -228,6 +229,7 @@ final class ReplicaDriver: ReplicaAccess {
 
     private func turnEnded() {
         if log.isBehind, logAttempts.admit(at: loop.nowNanoseconds) != nil { log.catchUp() }
+        if hasReaders() { replica.noteReader(now: now) }
         let hasMoved = replica.needsFlush
         guard replica.hasWork else { return }
         let effects: [Effect] = replica.flush(now: now, wallClock: WallClock.milliseconds)

@@ -130,10 +130,8 @@ final class EventStreams {
 
     /// Must be called when entries may have been applied.
     func applied() {
-        guard !streams.isEmpty else { return }
-        let state = replica.stateMachine
-        guard state.lastApplied != lastApplied else { return }
-        lastApplied = state.lastApplied
+        guard !streams.isEmpty, replica.lastApplied != lastApplied else { return }
+        lastApplied = replica.lastApplied
         // At once if nobody waits: what is written now leaves in this turn.
         if !isPlanned { serve() }
     }
@@ -176,13 +174,14 @@ final class EventStreams {
     /// Does a slice of the work, and plans the next one if some is left.
     private func serve() {
         loop.begin("streams of server-sent events")
-        let state = replica.stateMachine
-        route(state)
-        var work = 0
-        while work < EventStreams.sliceWork, !due.isEmpty, work == 0 || !loop.shouldYield {
-            work += serve(due.removeFirst(), state)
+        replica.sharedState.read { state in
+            route(state)
+            var work = 0
+            while work < EventStreams.sliceWork, !due.isEmpty, work == 0 || !loop.shouldYield {
+                work += serve(due.removeFirst(), state)
+            }
+            if !due.isEmpty || router.isBehind(state) { plan() }
         }
-        if !due.isEmpty || router.isBehind(state) { plan() }
     }
 
     /// Finds the streams that the next changes concern.

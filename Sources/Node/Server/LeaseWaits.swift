@@ -99,7 +99,7 @@ final class LeaseWaits {
 
     /// Must be called when entries may have been applied.
     func applied() {
-        guard !waiting.isEmpty, replica.stateMachine.leasesHash != leases else { return }
+        guard !waiting.isEmpty, replica.sharedState.read({ $0.leasesHash }) != leases else { return }
         let state = replica.stateMachine
         leases = state.leasesHash
         // Who has closed its side may be dead, and must get no lease that others wait for.

@@ -261,8 +261,9 @@ final class MCPConnection {
     var isHoldingBack: Bool { ownFeed?.isHoldingBack ?? false || feeds.contains { $0.feed.isHoldingBack } }
 
     /// Sends notifications of applied changes, as far as the client accepts them.
-    func sendNotifications() {
-        let (state, now) = (replica.stateMachine, clock())
+    func sendNotifications() { replica.sharedState.read { sendNotifications($0, now: clock()) } }
+
+    private func sendNotifications(_ state: StateMachine, now: UInt64) {
         takeURIs()
         while isWritable(), ownFeed?.needsStep(state, now: now) == true, let step = ownFeed?.next(state, now: now) {
             switch step {

@@ -76,7 +76,7 @@ final class SessionCalls {
         _ reply: @escaping @Sendable (Answer) -> Reply
     ) {
         let complete: (Answer) -> Void = { [replica] answer in
-            guard replica.stateMachine.mcpSession(scope.id) != nil else {
+            guard replica.sharedState.read({ $0.mcpSession(scope.id) }) != nil else {
                 return completion(0) { .error(.noSuchSession) }
             }
             completion(answer.byteCount) { reply(answer) }

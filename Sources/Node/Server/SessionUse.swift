@@ -12,9 +12,10 @@ final class SessionUse {
 
     /// Notes that a client uses this session, unless that was recorded recently.
     func note(_ id: MCPSessionID) {
-        let state = replica.stateMachine
-        guard let session = state.mcpSession(id), state.isUseOld(of: session) else { return }
-        if used.count < MCPSessionCommand.maximumTouched { used.insert(id) }
+        let isOld = replica.sharedState.read { state in
+            if let session = state.mcpSession(id) { state.isUseOld(of: session) } else { false }
+        }
+        if isOld, used.count < MCPSessionCommand.maximumTouched { used.insert(id) }
     }
 
     /// Writes the entry. To be called at intervals.

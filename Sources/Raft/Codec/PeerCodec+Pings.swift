@@ -2,8 +2,8 @@ import Bytes
 
 /// The bodies of a ping and its response:
 ///
-///       16 Ping  transfer (1): 0 none, 1 by an operator, 2 for placement, plus 128 if padded; the sender's member
-///                number (4); the padding, a byte string that is not empty
+///       16 Ping  transfer (1): 0 none, 1 by an operator, 2 for placement, plus 64 with readers, plus 128 if padded;
+///                the sender's member number (4); the padding, a byte string that is not empty
 ///     0x90 Ping  flags (1): 1 can lead, 2 congested, 4 leaderless, 8 reaches a majority, 16 reports links;
 ///                priority (4); with flag 8, the round trip in microseconds (4); with flag 16, a `LinkReport` other
 ///                than the default: three Booleans (1 each) and two counts (4 each)
@@ -17,24 +17,27 @@ extension PeerCodec {
         static let all: UInt8 = 31
     }
 
+    private static let readersFlag: UInt8 = 64
     private static let paddedFlag: UInt8 = 128
 
     static func append(_ ping: Ping, to writer: inout ByteWriter) {
-        writer.append(ping.transfer.rawValue | (ping.padding.isEmpty ? 0 : paddedFlag))
+        writer.append(
+            ping.transfer.rawValue | (ping.hasReaders ? readersFlag : 0) | (ping.padding.isEmpty ? 0 : paddedFlag))
         writer.append(ping.member)
         if !ping.padding.isEmpty { writer.appendLengthPrefixed(ping.padding) }
     }
 
     static func readPing(from reader: inout FieldReader) throws(Failure) -> Ping {
         let code: UInt8 = try reader.byte("transfer")
-        guard let transfer = Ping.Handover(rawValue: code & ~paddedFlag) else {
+        guard let transfer = Ping.Handover(rawValue: code & ~(paddedFlag | readersFlag)) else {
             throw .malformed("transfer: \(code) is unknown")
         }
         let member = try reader.uint32("member")
-        guard code & paddedFlag != 0 else { return Ping(transfer: transfer, member: member) }
+        let hasReaders = code & readersFlag != 0
+        guard code & paddedFlag != 0 else { return Ping(transfer: transfer, member: member, hasReaders: hasReaders) }
         let padding = try reader.bytes("padding")
         guard !padding.isEmpty else { throw .malformed("padding: it is empty") }
-        return Ping(transfer: transfer, member: member, padding: padding)
+        return Ping(transfer: transfer, member: member, padding: padding, hasReaders: hasReaders)
     }
 
     static func append(_ condition: MemberCondition, to writer: inout ByteWriter) {

@@ -19,10 +19,10 @@ public enum Event: Sendable {
     case hardStatePersisted
     /// The log is durable up to here.
     case persisted(LogPosition)
-    /// A linearizable read that has just arrived.
-    case read(id: UInt64)
-    /// A member is to learn the present commit index without delay; `nil` stands for all.
-    case commitAwaited(by: InstanceID?)
+    /// A linearizable read that has just arrived. With `asksAll`, its round tells every member the commit index.
+    case read(id: UInt64, asksAll: Bool = false)
+    /// A member is to learn the present commit index without delay.
+    case commitAwaited(by: InstanceID)
     /// The leader's response to a ReadIndex request: the index, with the term of the response.
     case readIndexHeard(LogPosition)
     /// Entries that a `Ready.LogRead` asked for, read from disk; empty when the disk or the log no longer had them.

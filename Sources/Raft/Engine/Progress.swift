@@ -39,6 +39,8 @@ public struct Progress: Sendable, Equatable {
     public var hasSpace = true
     /// The highest heartbeat round answered.
     var ackedRound: UInt64 = 0
+    /// The last round that it answered within `readPatienceMilliseconds`, as one of the first majority.
+    var fastRound: UInt64?
     /// The commit index that it waits for, and the highest one that it was sent. They affect only latency.
     var awaitedCommit: LogIndex = 0
     var sentCommit: LogIndex = 0

@@ -35,12 +35,14 @@ extension Raft {
     /// another member has said so.
     @inline(__always)
     public var isRemoved: Bool {
-        wasMemberForSure && !committedConfiguration.configuration.isMember(identity.instance) || isDismissed
+        if isDismissed { return true }
+        if committedConfiguration.configuration.isMember(identity.instance) { return false }
+        return wasMemberForSure
     }
 
     /// True if another member has reported this node's removal, which its own log may lack.
     @inline(__always)
-    public var isDismissed: Bool { dismissedNumber != nil && dismissedNumber == committedNumber }
+    public var isDismissed: Bool { if let dismissedNumber { dismissedNumber == committedNumber } else { false } }
 
     /// This node's number in the committed configuration.
     public var committedNumber: Member.Number? {
@@ -64,7 +66,10 @@ extension Raft {
     }
 
     /// The member of that number, or a removed one that is still told of its removal: the recipient of a request in `Ready`.
-    public func member(_ number: Member.Number) -> Member? { configuration[number] ?? removedMember(number) }
+    public func member(_ number: Member.Number) -> Member? {
+        // `??` would copy the engine.
+        if let member = configuration[number] { member } else { removedMember(number) }
+    }
 
     /// A removed member that is still told of its removal.
     public func removedMember(_ number: Member.Number) -> Member? {

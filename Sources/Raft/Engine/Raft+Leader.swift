@@ -64,8 +64,8 @@ extension Raft {
         lastCommit = now
     }
 
-    mutating func noteAwaitedCommit(by instance: InstanceID?) {
-        for place in progress.indices where instance == nil || progress[place].instance == instance {
+    mutating func noteAwaitedCommit(by instance: InstanceID) {
+        for place in progress.indices where progress[place].instance == instance {
             progress[place].awaitedCommit = commitIndex
         }
     }
@@ -219,11 +219,12 @@ extension Raft {
         broadcastHeartbeat(now: now)
     }
 
-    mutating func broadcastHeartbeat(now: Instant) {
-        let round = readRounds.begin(now: now)
+    /// - Parameter isPartial: true to leave out all but the fast majority of the previous round.
+    mutating func broadcastHeartbeat(isPartial: Bool = false, now: Instant) {
+        let round = readRounds.begin(isPartial: isPartial, now: now)
         noteRemovalNotices(round: round)
         let faultTolerance = faultTolerance(now: now)
-        for place in progress.indices {
+        for place in progress.indices where !isPartial || progress[place].fastRound == round - 1 {
             let progress = progress[place]
             guard let member = member(progress.number) else { continue }
             // A member that was silent may have been restarted, with an older program or an older disk. It first gets a plain heartbeat,
@@ -244,6 +245,7 @@ extension Raft {
     mutating func handleHeartbeatResponse(_ response: HeartbeatResponse, header: PeerHeader, now: Instant) {
         guard header.term == currentTerm, response.isAccepted, let place = contact(header, now: now) else { return }
         progress[place].ackedRound = max(progress[place].ackedRound, response.round)
+        noteSpeed(at: place, round: response.round, now: now)
         progress[place].hasSpace = response.hasSpace
         progress[place].resume()
         if let lastLog = response.lastLog {

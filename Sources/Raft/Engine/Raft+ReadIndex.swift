@@ -4,6 +4,9 @@
 ///
 /// Every heartbeat broadcast is a round. A read is confirmed by any round that was sent after it arrived. One round serves all reads that
 /// wait; a lost round is not repeated, the next one takes its place.
+///
+/// A round for reads goes only to the majority that confirmed the previous round, if that was fast. When one of those is
+/// late, another round goes to all members.
 struct ReadRounds: Sendable {
     private struct Waiting: Sendable {
         let id: UInt64
@@ -15,6 +18,10 @@ struct ReadRounds: Sendable {
 
     private(set) var current: UInt64 = 0
     private(set) var currentStart: Instant = .zero
+    /// True if the current round went to a majority only.
+    private(set) var isPartial = false
+    /// True if the next round must go to all members.
+    var asksAll = false
     private var waiting: [Waiting] = []
     /// Reads that arrived before an entry of this term was committed.
     private var early: [UInt64] = []
@@ -29,7 +36,9 @@ struct ReadRounds: Sendable {
         waiting.first.map { $0.round <= current && $0.round > confirmed() } ?? false
     }
 
-    mutating func begin(now: Instant) -> UInt64 {
+    mutating func begin(isPartial: Bool, now: Instant) -> UInt64 {
+        self.isPartial = isPartial
+        asksAll = false
         currentStart = now
         current += 1
         return current
@@ -60,8 +69,9 @@ struct ReadRounds: Sendable {
 }
 
 extension Raft {
-    mutating func addRead(_ id: UInt64) {
+    mutating func addRead(_ id: UInt64, asksAll: Bool) {
         guard isLeader else { return ready.failedReads.append(id) }
+        if asksAll { readRounds.asksAll = true }
         if hasCommittedInTerm {
             readRounds.add(id, commitIndex: commitIndex)
         } else {
@@ -79,7 +89,34 @@ extension Raft {
             let due: Instant = readRounds.currentStart.advanced(byMilliseconds: roundTrips.pauseMilliseconds)
             guard now >= due else { return appendDeadline = min(appendDeadline, due) }
         }
-        broadcastHeartbeat(now: now)
+        let isPartial = hasFastMajority && !readRounds.asksAll && !roundTrips.isDistant
+        broadcastHeartbeat(isPartial: isPartial, now: now)
+    }
+
+    /// Asks all members once a partial round is late.
+    mutating func widenReadRound(now: Instant) {
+        guard readRounds.isPartial, !readRounds.isEmpty, !isHandingOver else { return }
+        if now >= readRoundDue {
+            broadcastHeartbeat(now: now)
+        } else {
+            appendDeadline = min(appendDeadline, readRoundDue)
+        }
+    }
+
+    mutating func noteSpeed(at place: Int, round: UInt64, now: Instant) {
+        guard round == readRounds.current, now < readRoundDue, !progress[place].isLearner, !hasFastMajority else {
+            return
+        }
+        progress[place].fastRound = round
+    }
+
+    private var readRoundDue: Instant {
+        readRounds.currentStart.advanced(byMilliseconds: settings.readPatienceMilliseconds)
+    }
+
+    private var hasFastMajority: Bool {
+        let fast = progress.indices.count { progress[$0].fastRound == readRounds.current && !progress[$0].isLearner }
+        return fast + (isVoter ? 1 : 0) >= configuration.quorum
     }
 
     /// Commits a read index at a follower. A heartbeat commits only what the follower had acknowledged when it was sent,

@@ -160,7 +160,7 @@ public struct Raft: Sendable {
         case .propose(let payloads): propose(payloads)
         case .hardStatePersisted: countOwnVote(now: now)
         case .persisted(let position): markPersisted(position)
-        case .read(let id): addRead(id)
+        case .read(let id, let asksAll): addRead(id, asksAll: asksAll)
         case .commitAwaited(let instance): noteAwaitedCommit(by: instance)
         case .readIndexHeard(let position): readIndexHeard = position
         case .entriesRead(let entries, let member): sendEntriesRead(entries, to: member, now: now)
@@ -192,6 +192,7 @@ public struct Raft: Sendable {
             advanceCommit(now: now)
             settleQuorumProof(now: now)
             startReadRound(now: now)
+            widenReadRound(now: now)
             replicate(now: now)
             announceCommit(now: now)
             continueTransfer(now: now)
@@ -200,6 +201,7 @@ public struct Raft: Sendable {
             commitReadIndex()
         }
         handOutCommitted()
+        trimLog(now: now)
         checkInvariants()
         ready.deadline = isLeader ? leaderDeadline : followerDeadline
         var work = Ready()
@@ -263,7 +265,16 @@ public struct Raft: Sendable {
         }
         ready.committed = entries
         handedOutIndex = commitIndex
-        log.trim(through: min(commitIndex, persistedIndex), toByteCount: settings.windowBytes)
+    }
+
+    private mutating func trimLog(now: Instant) {
+        guard log.windowByteCount > min(settings.windowBytes, settings.replicatedWindowBytes) else { return }
+        var index = min(commitIndex, persistedIndex)
+        log.trim(through: index, toByteCount: settings.windowBytes)
+        for place in progress.indices where progress[place].isHeard(withinMilliseconds: silenceMilliseconds, now: now) {
+            index = min(index, progress[place].matchIndex)
+        }
+        log.trim(through: index, toByteCount: settings.replicatedWindowBytes)
     }
 
     // MARK: Messages

@@ -123,10 +123,7 @@ public struct RaftLog: Sendable {
 
     /// Drops the oldest entries up to `index` from memory until the rest has at most `bytes`.
     public mutating func trim(through index: LogIndex, toByteCount bytes: Int) {
-        while windowByteCount > bytes, head < entries.count, entries[head].index <= index {
-            windowByteCount -= entries[head].byteCount
-            head += 1
-        }
+        while windowByteCount > bytes, head < entries.count, entries[head].index <= index { forgetFirst() }
         dropForgotten()
     }
 
@@ -134,10 +131,7 @@ public struct RaftLog: Sendable {
     /// - Precondition: the log holds `position`.
     public mutating func compact(through position: LogPosition) {
         precondition(matches(position), "\(position) is compacted, and the log up to \(lastPosition) does not hold it")
-        while head < entries.count, entries[head].index <= position.index {
-            windowByteCount -= entries[head].byteCount
-            head += 1
-        }
+        while head < entries.count, entries[head].index <= position.index { forgetFirst() }
         dropForgotten()
         let next = runs.firstIndex { $0.first > position.index + 1 } ?? runs.count
         if next > 0 {
@@ -151,7 +145,14 @@ public struct RaftLog: Sendable {
     /// Drops all entries: the log continues after `position`.
     public mutating func reset(to position: LogPosition) { self = RaftLog(base: position) }
 
-    /// Frees the memory of dropped entries once they are more than half: moving the rest is paid for by then.
+    /// Frees the payload of the oldest entry in memory.
+    private mutating func forgetFirst() {
+        windowByteCount -= entries[head].byteCount
+        entries[head] = LogEntry(term: 0, index: 0, kind: .noop, payload: [])
+        head += 1
+    }
+
+    /// Removes the slots of dropped entries once they are more than half: moving the rest is paid for by then.
     private mutating func dropForgotten() {
         guard head > entries.count / 2 else { return }
         entries.removeFirst(head)

@@ -17,6 +17,10 @@ public struct RaftSettings: Sendable, Equatable {
     public var commitNoticeMilliseconds: UInt64 = 2
     /// The size of the committed entries kept in memory for followers that lag a little; older ones are read from disk.
     public var windowBytes = 32 << 20
+    /// The same for entries that no reachable follower lacks. They spare a new leader reads from disk.
+    public var replicatedWindowBytes: Int = 4 << 20
+    /// The time that a read waits for the fastest majority, before all members are asked.
+    public var readPatienceMilliseconds: UInt64 = 1
 
     public init() {}
 }

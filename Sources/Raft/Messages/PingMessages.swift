@@ -12,11 +12,15 @@ public struct Ping: Sendable, Equatable {
     public let member: Member.Number
     /// Empty, except in a link check, which came with release 0.8.
     public let padding: [UInt8]
+    /// True if clients follow the sender's state, so that it wants commits without delay. It came with release 0.8.
+    public let hasReaders: Bool
 
-    public init(transfer: Handover = .none, member: Member.Number = 0, padding: [UInt8] = []) {
+    public init(transfer: Handover = .none, member: Member.Number = 0, padding: [UInt8] = [], hasReaders: Bool = false)
+    {
         self.transfer = transfer
         self.member = member
         self.padding = padding
+        self.hasReaders = hasReaders
     }
 }
 

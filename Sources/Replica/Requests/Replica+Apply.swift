@@ -19,7 +19,7 @@ struct ApplyQueue {
     var worker: Worker = .idle
     /// No request expires before this time: the leader's worker may take longer than this node's.
     var graceEnd: Instant = .zero
-    /// True if a session log has changed in this turn. Followers learn of that at once, for the readers of their streams.
+    /// True if a session log has changed in this turn. Followers with readers learn of that at once.
     var hasChangedSession: Bool = false
 
     /// True while a worker applies the first entry, and until its result is taken.
@@ -69,15 +69,21 @@ extension Replica {
             if !isNext || unapplied.isOnWorker { unapplied.append(entry) }
         }
         if !unapplied.isEmpty, !unapplied.isOnWorker { needsFlush = true }
-        if unapplied.hasChangedSession { announceCommit(to: nil, now: now) }
+        if unapplied.hasChangedSession {
+            for place in raft.progress.indices {
+                guard let instance = raft.progress[place].instance, links.readers.mayExist(at: instance) else {
+                    continue
+                }
+                announceCommit(to: instance, now: now)
+            }
+        }
         unapplied.hasChangedSession = false
         if !flowControl.window.isEmpty { flowControl.window.advance(to: stateMachine.lastApplied, links, now: now) }
         freshness.applied(stateMachine.lastApplied)
         answerReads()
     }
 
-    /// - Parameter instance: `nil` for all members.
-    func announceCommit(to instance: InstanceID?, now: Instant) {
+    func announceCommit(to instance: InstanceID, now: Instant) {
         guard raft.isLeader, !raft.progress.isEmpty else { return }
         raft.step(.commitAwaited(by: instance), now: now)
         needsFlush = true

@@ -109,7 +109,7 @@ extension Replica {
             let sources = ids.map(PendingReads.Source.client) + reads.fromPeers
             (reads.fromPeers, reads.mayRenew) = ([], false)
             reads.rounds[reads.nextRound] = PendingReads.Round(sources: sources, ending: ending, since: now)
-            raft.step(.read(id: reads.nextRound), now: now)
+            raft.step(.read(id: reads.nextRound, asksAll: !tokenKnowledge.held.isEmpty), now: now)
             reads.nextRound += 1
             return
         }
@@ -285,13 +285,13 @@ extension Replica {
         default: break
         }
         if let corruptionReason { return .failed(.unavailable(reason: corruptionReason)) }
-        // The frequent queries do not copy the state.
+        // The frequent queries are inlined.
         return switch query {
         case .get(let key): .value(stateMachine.get(key))
         case .etcdKey(let key): .etcdKey(stateMachine.etcdKey(key), revision: stateMachine.etcdRevision)
         case .etcd(let operation): stateMachine.keyspace.answer(operation)
         case .revision: .revision(stateMachine.lastApplied)
-        default: stateMachine.answer(query, ending: ending)
+        default: state.read { $0.answer(query, ending: ending) }
         }
     }
 }

@@ -25,6 +25,12 @@ struct KeyEntry: Sendable {
         self.hash = hash
     }
 
+    /// A version from the history. It has no hash, so it must not enter the store.
+    init(past versioned: Versioned, life: KeyLife?) {
+        self.init(versioned, hash: .zero)
+        self.life = life
+    }
+
     /// - Precondition: it has none yet.
     mutating func begin(_ life: KeyLife) {
         var hasher = ElementHasher(.keyLife)
@@ -44,49 +50,79 @@ struct KeyEntry: Sendable {
 /// The revisions and the lease of a key in etcd's API. An object, so that clusters without etcd's clients spend one word on it.
 ///
 /// Unchecked: `place` is set before another thread can see the object.
-final class KeyLife: @unchecked Sendable, ByteEncodable {
-    /// The bytes that it takes.
+class KeyLife: @unchecked Sendable, ByteEncodable {
+    /// The form with a lease, or with a version beyond 32 bits. It takes 64 bytes instead of 48.
+    private final class Wide: KeyLife, @unchecked Sendable {
+        private let numbers: (version: Int64, lease: Int64)
+
+        init(created: Int64, modified: Int64, version: Int64, lease: Int64) {
+            numbers = (version, lease)
+            super.init(created: created, modified: modified, shortVersion: 0)
+        }
+
+        override var version: Int64 { numbers.version }
+        override var lease: Int64 { numbers.lease }
+    }
+
+    /// The most bytes that it takes.
     static let overhead = 64
 
     /// In etcd's revisions.
-    let created, modified: Int64
-    /// The puts since its creation.
-    let version: Int64
-    /// 0 for none.
-    let lease: Int64
+    final let created, modified: Int64
+    private let shortVersion: UInt32
     /// The place of its change in this node's ``ChangeLog``, which sets and checks it. No part of the state.
-    var place: Int = -1
+    final var place: Int32 = -1
 
-    init(created: Int64, modified: Int64, version: Int64, lease: Int64) {
-        (self.created, self.modified, self.version, self.lease) = (created, modified, version, lease)
+    private init(created: Int64, modified: Int64, shortVersion: UInt32) {
+        self.created = created
+        self.modified = modified
+        self.shortVersion = shortVersion
+    }
+
+    /// The puts since its creation.
+    var version: Int64 { Int64(shortVersion) }
+    /// 0 for none.
+    var lease: Int64 { 0 }
+
+    static func make(created: Int64, modified: Int64, version: Int64, lease: Int64) -> KeyLife {
+        guard lease == 0, let shortVersion = UInt32(exactly: version) else {
+            return Wide(created: created, modified: modified, version: version, lease: lease)
+        }
+        return KeyLife(created: created, modified: modified, shortVersion: shortVersion)
     }
 
     /// The life of an entry that replaces `previous` at a revision.
-    convenience init(after previous: KeyEntry?, at revision: Int64, lease: Int64) {
-        self.init(
+    static func make(after previous: KeyEntry?, at revision: Int64, lease: Int64) -> KeyLife {
+        make(
             created: previous?.created ?? revision, modified: revision, version: (previous?.version ?? 0) + 1,
             lease: lease)
     }
 
-    /// Four varints, in the order above.
-    func encode(into writer: inout ByteWriter) {
-        for number in [created, modified, version, lease] { writer.appendVarint(UInt64(bitPattern: number)) }
+    /// Four varints.
+    final func encode(into writer: inout ByteWriter) {
+        writer.appendVarint(UInt64(bitPattern: created))
+        writer.appendVarint(UInt64(bitPattern: modified))
+        writer.appendVarint(UInt64(bitPattern: version))
+        writer.appendVarint(UInt64(bitPattern: lease))
     }
 
-    convenience init(reading reader: inout ByteReader) throws(ByteReader.Failure) {
-        let (created, modified, version) = (
-            try reader.readRevision(), try reader.readRevision(), try reader.readRevision()
-        )
-        self.init(
-            created: created, modified: modified, version: version, lease: Int64(bitPattern: try reader.readVarint()))
+    static func read(from reader: inout ByteReader, limit: Int64 = ByteReader.maximumRevision) throws(ByteReader
+        .Failure) -> KeyLife
+    {
+        try make(
+            created: reader.readRevision(limit: limit), modified: reader.readRevision(limit: limit),
+            version: reader.readRevision(limit: limit), lease: Int64(bitPattern: reader.readVarint()))
     }
 }
 
 extension ByteReader {
-    /// Reads one of etcd's revisions: a varint that leaves room to count on.
-    mutating func readRevision() throws(Failure) -> Int64 {
+    /// Leaves room to count on.
+    static var maximumRevision: Int64 { 3 << 61 - 1 }
+
+    /// Reads one of etcd's revisions, a varint.
+    mutating func readRevision(limit: Int64 = maximumRevision) throws(Failure) -> Int64 {
         let number = try readVarint()
-        guard number < 3 << 61 else { throw .malformed("no cluster reaches revision \(number)") }
+        guard number <= limit else { throw .malformed("no cluster reaches revision \(number)") }
         return Int64(number)
     }
 }

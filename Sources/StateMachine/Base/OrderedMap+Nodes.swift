@@ -22,7 +22,7 @@ extension OrderedMap {
         func copy() -> Branch { Branch(leaves: leaves, separators: separators) }
 
         /// Sets the value of `key` and returns the one it had. May leave one leaf more than fits: the map splits.
-        func put(_ key: [UInt8], shape: Shape, making make: (Value?) -> Value) -> Value? {
+        func put(_ key: [UInt8], shape: Shape, making make: ([UInt8], Value?) -> Value) -> Value? {
             let index = separators.upperBound(of: key)
             own(index)
             if let previous = leaves[index].put(key, making: make) { return previous }
@@ -119,15 +119,15 @@ extension OrderedMap {
         }
 
         /// Sets the value of `key` and returns the one it had.
-        func put(_ key: [UInt8], making make: (Value?) -> Value) -> Value? {
+        func put(_ key: [UInt8], making make: ([UInt8], Value?) -> Value) -> Value? {
             let position = keys.lowerBound(of: key)
             if keys.has(key, at: position) {
                 let previous = values[position]
-                values[position] = make(previous)
+                values[position] = make(keys[position], previous)
                 return previous
             }
             keys.insert(key, at: position)
-            values.insertSparingly(make(nil), at: position)
+            values.insertSparingly(make(key, nil), at: position)
             return nil
         }
 

@@ -66,10 +66,10 @@ public struct OrderedMap<Value: Sendable>: Sendable {
     /// Sets the value of `key` and returns the one it had.
     /// - Complexity: O(log n), and a copy of a leaf and a branch if a copy of the map shares them.
     @discardableResult
-    public mutating func put(_ key: [UInt8], _ value: Value) -> Value? { put(key) { _ in value } }
+    public mutating func put(_ key: [UInt8], _ value: Value) -> Value? { put(key) { _, _ in value } }
 
-    /// The same, with a value that `make` derives from the previous one.
-    mutating func put(_ key: [UInt8], making make: (Value?) -> Value) -> Value? {
+    /// The same, with a value that `make` derives from the previous one. It also gets the map's own copy of the key.
+    mutating func put(_ key: [UInt8], making make: ([UInt8], Value?) -> Value) -> Value? {
         let branch = separators.upperBound(of: key)
         own(branch)
         if let previous = branches[branch].put(key, shape: shape, making: make) { return previous }
@@ -193,8 +193,9 @@ public struct OrderedMap<Value: Sendable>: Sendable {
 
     private func path(to key: [UInt8]) -> Path? {
         let branch = separators.upperBound(of: key)
-        let leaf = branches[branch].separators.upperBound(of: key)
-        guard let position = branches[branch].leaves[leaf].position(of: key) else { return nil }
+        let node = branches[branch]
+        let leaf = node.leaves.count == 1 ? 0 : node.separators.upperBound(of: key)
+        guard let position = node.leaves[leaf].position(of: key) else { return nil }
         return Path(branch: branch, leaf: leaf, position: position)
     }
 

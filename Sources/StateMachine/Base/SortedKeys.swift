@@ -34,7 +34,7 @@ struct SortedKeys: Sendable {
     /// The number of keys that sort before `key` or equal it.
     /// - Complexity: O(log n).
     func upperBound(of key: [UInt8]) -> Int {
-        partition(around: key) { !KeyOrder.precedes(key, $0) }
+        keys.isEmpty ? 0 : partition(around: key) { !KeyOrder.precedes(key, $0) }
     }
 
     /// True if `key` is at `index`, which may be `count`. Reads the stored key only if the heads are equal.

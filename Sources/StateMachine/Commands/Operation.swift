@@ -6,34 +6,36 @@ public import Raft
 // and none is used twice.
 
 /// A change of the state.
-public enum Operation: Sendable, Equatable {
+///
+/// Indirect, since a write is copied a dozen times on its way.
+public indirect enum Operation: Sendable, Equatable {
     case put(key: [UInt8], value: [UInt8], condition: Condition)
     case delete(key: [UInt8], condition: Condition)
     /// Several operations, carried out atomically.
     case transaction(Transaction)
-    indirect case session(SessionCommand)
+    case session(SessionCommand)
     /// Deletes session logs whose names begin with this ``Name``, a batch at a time.
     case deleteSessions(prefix: [UInt8])
     /// Deletes session logs whose TTL has passed by the time of this entry, a batch at a time.
     case expireSessions
     case heap(HeapCommand)
-    indirect case contents(ContentsCommand)
+    case contents(ContentsCommand)
     case mcpSession(MCPSessionCommand)
     case token(TokenCommand)
     case lease(LeaseCommand)
     case etcd(EtcdCommand)
-    indirect case backup(BackupCommand)
-    indirect case purge(PurgeCommand)
+    case backup(BackupCommand)
+    case purge(PurgeCommand)
     /// Carried out only if the claimed lease is still held. It may end with that: if nothing comes of the operation, it does not.
-    indirect case underLease(LeaseClaim, ends: Bool = false, Operation)
+    case underLease(LeaseClaim, ends: Bool = false, Operation)
     /// A put or a transaction, whose keys expire.
-    indirect case expiring(KeyExpiry, Operation)
+    case expiring(KeyExpiry, Operation)
     /// Deletes the keys that begin with this, at most ``KeyValueStore/maximumDeleted``.
     case deleteAll(prefix: [UInt8])
     /// A member publishes its attributes.
     case announce(MemberAttributes)
     /// A member publishes its settings.
-    indirect case publishSettings(MemberSettings)
+    case publishSettings(MemberSettings)
     /// Every node records the hash of its state at this entry.
     case compareHashes
     /// A member reports the hash that it recorded at the last ``compareHashes``.

@@ -11,7 +11,7 @@ public struct ImportedEntry: Sendable {
 
     public init() {}
 
-    fileprivate var life: KeyLife { KeyLife(created: created, modified: modified, version: version, lease: lease) }
+    fileprivate var life: KeyLife { .make(created: created, modified: modified, version: version, lease: lease) }
 }
 
 /// Builds a state from etcd's data. Everything passes through the loaders of snapshot items, which validate it.

@@ -78,12 +78,13 @@ extension Keyspace {
             }
             last = change.revision
             page.examined += 1
-            guard keys.contains(change.key), change.after == nil ? wanted.deletes : wanted.puts else { continue }
+            guard keys.contains(change.key), change.newValue == nil ? wanted.deletes : wanted.puts else { continue }
             var event = WatchEvent()
-            event.type = change.after == nil ? .delete : .put
+            event.type = change.newValue == nil ? .delete : .put
             event.kv =
-                change.after.map { KeyValue(change.key, $0) } ?? .with { ($0.key, $0.modRevision) = (change.key, last) }
-            if watch.prevKV { event.prevKV = change.before.map { KeyValue(change.key, $0) } }
+                revisions.log.newEntry(at: place).map { KeyValue(change.key, $0) }
+                ?? .with { ($0.key, $0.modRevision) = (change.key, last) }
+            if watch.prevKV { event.prevKV = revisions.log.oldEntry(at: place).map { KeyValue(change.key, $0) } }
             page.byteCount += event.byteCount
             page.events.append(event)
         }

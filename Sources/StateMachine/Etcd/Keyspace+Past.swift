@@ -30,7 +30,7 @@ extension Keyspace {
         var isWanted: Bool = true
         func visitDeleted(before key: [UInt8]?) {
             while isWanted, let place = deleted.next(before: key) {
-                guard place >= later.lowerBound, let last = log[place].before, last.created <= wanted,
+                guard place >= later.lowerBound, let last = log.oldEntry(at: place), last.created <= wanted,
                     let entry = log.entry(before: later.lowerBound, leadingTo: place)
                 else { continue }
                 isWanted = body(log[place].key, entry)

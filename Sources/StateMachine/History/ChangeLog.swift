@@ -1,20 +1,5 @@
 import Bytes
 
-/// A change of a key, with the entry that it replaced.
-final class KeyChange: Sendable {
-    let revision: Int64
-    let key: [UInt8]
-    /// `nil` for a creation, and for a delete.
-    let before, after: KeyEntry?
-
-    init(revision: Int64, key: [UInt8], before: KeyEntry?, after: KeyEntry?) {
-        self.revision = revision
-        self.key = key
-        self.before = before
-        self.after = after
-    }
-}
-
 /// The changes of keys that are in this node's memory, in the order of their revisions.
 ///
 /// A change keeps its place until it is dropped. Places differ between nodes, so no result of a command may depend on
@@ -40,22 +25,15 @@ struct ChangeLog: Sendable, RandomAccessCollection {
         }
 
         /// The bytes that one change counts for, by the sizes of its key and of the value that it replaces.
+        /// It is an upper bound for what is allocated. All releases must agree on it, since it decides what is evicted.
         static func cost(keyCount: Int, replacedCount: Int) -> Int { 256 + keyCount + replacedCount }
     }
 
-    /// The distances back to two earlier versions of a key; 0 for none. `skip` leads to the version whose number lacks
-    /// the lowest set bit, so that a search among n versions takes O(log² n) steps.
-    private struct Links: Sendable {
-        var previous: UInt32 = 0
-        var skip: UInt32 = 0
-    }
+    private typealias Links = ChangeBlock.Links
 
     /// Consecutive changes. Only the last run grows.
     private struct Run: Sendable {
-        /// `nil` once dropped.
-        var changes: [KeyChange?] = []
-        var totals: [Totals] = []
-        var links: [Links] = []
+        var blocks: [ChangeBlock] = []
         var creations: KeyedOffsets = KeyedOffsets()
         var deletions: KeyedOffsets = KeyedOffsets()
         /// The lowest create revision of a deleted key.
@@ -63,6 +41,8 @@ struct ChangeLog: Sendable, RandomAccessCollection {
     }
 
     static let runLength: Int = 4096
+    /// The bits of a place that ``KeyLife`` keeps. So many changes would take 200 GB even without values.
+    private static let placeMask = Int(Int32.max)
 
     /// All changes from this revision on are here.
     private(set) var floor: Int64
@@ -74,24 +54,29 @@ struct ChangeLog: Sendable, RandomAccessCollection {
 
     init(floor: Int64 = 0) { self.floor = floor }
 
-    subscript(place: Int) -> KeyChange {
-        guard let change = runs[run(of: place)].changes[place % Self.runLength] else {
-            preconditionFailure("change \(place) was dropped")
-        }
-        return change
-    }
+    subscript(place: Int) -> ChangeBlock.Record { block(of: place).records[place % ChangeBlock.capacity] }
 
-    func totals(before place: Int) -> Totals {
-        place == endIndex ? totals : runs[run(of: place)].totals[place % Self.runLength]
-    }
+    /// The entry that a change replaced; `nil` for a creation.
+    func oldEntry(at place: Int) -> KeyEntry? { block(of: place).oldEntry(at: place % ChangeBlock.capacity) }
+
+    /// The entry that a change wrote; `nil` for a delete.
+    func newEntry(at place: Int) -> KeyEntry? { block(of: place).newEntry(at: place % ChangeBlock.capacity) }
+
+    func totals(before place: Int) -> Totals { place == endIndex ? totals : self[place].totals }
 
     /// The places of the changes from a revision on.
     /// - Complexity: O(log n).
     func places(from revision: Int64) -> Range<Int> {
-        partitionPoint { $0.revision >= revision }..<endIndex
+        indices.partitionPoint { self[$0].revision >= revision }..<endIndex
     }
 
     private func run(of place: Int) -> Int { place / Self.runLength - startIndex / Self.runLength }
+
+    @inline(__always)
+    private func block(of place: Int) -> ChangeBlock {
+        precondition(place >= startIndex, "change \(place) was dropped")
+        return runs[run(of: place)].blocks[place % Self.runLength / ChangeBlock.capacity]
+    }
 
     // MARK: Changing
 
@@ -100,9 +85,8 @@ struct ChangeLog: Sendable, RandomAccessCollection {
         let links: Links = links(for: change)
         if offset == 0 { runs.append(Run()) }
         let last: Int = runs.count - 1
-        runs[last].changes.append(change)
-        runs[last].totals.append(totals)
-        runs[last].links.append(links)
+        if offset % ChangeBlock.capacity == 0 { runs[last].blocks.append(ChangeBlock()) }
+        runs[last].blocks[offset / ChangeBlock.capacity].append(change, links: links, totals: totals)
         if change.before == nil { runs[last].creations.append(change.key, at: offset) }
         if change.after == nil {
             runs[last].deletions.append(change.key, at: offset)
@@ -112,7 +96,7 @@ struct ChangeLog: Sendable, RandomAccessCollection {
             runs[last].creations.sort()
             runs[last].deletions.sort()
         }
-        change.after?.life?.place = endIndex
+        change.after?.life?.place = Int32(endIndex & Self.placeMask)
         totals.add(change)
         endIndex += 1
     }
@@ -122,7 +106,9 @@ struct ChangeLog: Sendable, RandomAccessCollection {
     mutating func drop(before revision: Int64) {
         let start: Int = places(from: revision).lowerBound
         runs.removeFirst(run(of: start))
-        for offset in 0..<start % Self.runLength { runs[0].changes[offset] = nil }
+        for offset in 0..<start % Self.runLength {
+            runs[0].blocks[offset / ChangeBlock.capacity].clear(at: offset % ChangeBlock.capacity)
+        }
         startIndex = start
         floor = Swift.max(floor, revision)
     }
@@ -131,8 +117,9 @@ struct ChangeLog: Sendable, RandomAccessCollection {
 
     /// The place of the change that wrote an entry; `nil` if it is not here.
     func place(of entry: KeyEntry) -> Int? {
-        guard let life = entry.life, life.modified >= floor, indices.contains(life.place) else { return nil }
-        return life.place
+        guard let life = entry.life, life.modified >= floor, life.place >= 0 else { return nil }
+        let place = startIndex + ((Int(life.place) - startIndex) & Self.placeMask)
+        return place < endIndex ? place : nil
     }
 
     /// The entry that the key of the change at `place` had before all changes from `first` on; `nil` if it was created
@@ -142,12 +129,12 @@ struct ChangeLog: Sendable, RandomAccessCollection {
         while true {
             let links: Links = links(at: place)
             let distance: UInt32 = links.skip != 0 && place - Int(links.skip) >= first ? links.skip : links.previous
-            guard distance != 0, place - Int(distance) >= first else { return self[place].before }
+            guard distance != 0, place - Int(distance) >= first else { return oldEntry(at: place) }
             place -= Int(distance)
         }
     }
 
-    private func links(at place: Int) -> Links { runs[run(of: place)].links[place % Self.runLength] }
+    private func links(at place: Int) -> Links { self[place].links }
 
     private func links(for change: KeyChange) -> Links {
         guard var target = change.before.flatMap(place) else { return Links() }

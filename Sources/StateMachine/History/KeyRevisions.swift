@@ -89,17 +89,18 @@ struct KeyRevisions: Sendable {
 // The first item: present, floor, compacted. Then the changes, in order: revision, key (length, bytes), u8 (0: there was no such key), and if
 // it is 1 what the key had: index u64, value (length, bytes), u8 (0: no life), life. What a change wrote follows from the next one, or the keys.
 extension KeyRevisions: SnapshotItems {
-    func forEach(from place: Int, _ body: (KeyChange) -> Bool) {
-        for change in log[(start + place)...] where !body(change) { return }
+    func forEach(from place: Int, _ body: (Int) -> Bool) {
+        for place in start + place..<log.endIndex where !body(place) { return }
     }
 
     func encode(from cursor: inout SnapshotCursor, into writer: inout ByteWriter) -> Bool {
         guard isCounting else { return true }
         if cursor.place == 0 { for number in [present, floor, compacted] { writer.appendVarint(UInt64(number)) } }
-        return cursor.write(self, to: &writer) { change, writer in
+        return cursor.write(self, to: &writer) { place, writer in
+            let change = log[place]
             writer.appendVarint(UInt64(change.revision))
             writer.appendLengthPrefixed(change.key)
-            guard let before = change.before else { return writer.append(kind: 0) }
+            guard let before = log.oldEntry(at: place) else { return writer.append(kind: 0) }
             writer.append(kind: 1, before.versioned.revision, before.versioned.value, before.life)
         }
     }
@@ -128,19 +129,24 @@ extension KeyRevisions: SnapshotItems {
                     try reader.readUInt64(), try reader.readLengthPrefixedBytes(maxCount: reader.remaining)
                 )
                 before = KeyEntry(Versioned(value: value, revision: index), hash: .entry(key, value, revision: index))
-                if try reader.readFlag() { before?.begin(try KeyLife(reading: &reader)) }
+                if try reader.readFlag() { before?.begin(try KeyLife.read(from: &reader)) }
             }
             changes.append(KeyChange(revision: revision, key: key, before: before, after: nil))
         }
 
         /// - Parameter keys: the present ones.
-        func finish(_ keys: OrderedMap<KeyEntry>) -> KeyRevisions {
-            var next: [[UInt8]: KeyChange] = [:]
-            let newestFirst = changes.reversed().map { change in
-                let after = next.updateValue(change, forKey: change.key).map(\.before) ?? keys.get(change.key)
-                return KeyChange(revision: change.revision, key: change.key, before: change.before, after: after)
+        mutating func finish(_ keys: OrderedMap<KeyEntry>) -> KeyRevisions {
+            defer { self = Loader() }
+            var nextPlaces: [[UInt8]: Int] = [:]
+            for place in changes.indices.reversed() {
+                if let next = nextPlaces.updateValue(place, forKey: changes[place].key) {
+                    changes[place].key = changes[next].key
+                    changes[place].after = changes[next].before
+                } else {
+                    changes[place].after = keys.get(changes[place].key)
+                }
             }
-            return newestFirst.reversed().reduce(into: revisions) { $0.append($1) }
+            return changes.reduce(into: revisions) { $0.append($1) }
         }
     }
 }

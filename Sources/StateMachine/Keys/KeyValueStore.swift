@@ -47,12 +47,14 @@ struct KeyValueStore: Sendable {
         var entry = KeyEntry(versioned, hash: hash)
         let revision: Int64? =
             history.revisions.isCounting ? history.revisions.revision(forEntryAt: position.revision) : nil
-        let previous: KeyEntry? = map.put(key) { previous in
-            if let revision { entry.begin(KeyLife(after: previous, at: revision, lease: lease)) }
+        var storedKey = key
+        let previous: KeyEntry? = map.put(key) { stored, previous in
+            storedKey = stored
+            if let revision { entry.begin(KeyLife.make(after: previous, at: revision, lease: lease)) }
             return entry
         }
         if let revision {
-            history.revisions.append(KeyChange(revision: revision, key: key, before: previous, after: entry))
+            history.revisions.append(KeyChange(revision: revision, key: storedKey, before: previous, after: entry))
             replace(previous?.life, by: entry.life, of: key)
         }
         self.hash += entry.hash
@@ -157,7 +159,7 @@ extension KeyValueStore {
     }
 
     mutating func restoreLife(from reader: inout ByteReader) throws(ByteReader.Failure) {
-        let (key, life) = (try reader.readStoredKey(), try KeyLife(reading: &reader))
+        let (key, life) = (try reader.readStoredKey(), try KeyLife.read(from: &reader))
         guard var entry = map.get(key), entry.life == nil else {
             throw .malformed("a life is of no key, or stands twice")
         }

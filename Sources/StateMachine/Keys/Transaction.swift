@@ -135,7 +135,7 @@ extension Transaction: ByteEncodable {
                 branches[branch].append(try TransactionOperation(reading: &reader))
             }
         }
-        for branch in branches where Set(branch.map(\.key)).count < branch.count {
+        for branch in branches where branch.count > 1 && Set(branch.map(\.key)).count < branch.count {
             throw .malformed("a branch of a transaction names a key twice")
         }
         self.init(compare: compare, then: branches[0], otherwise: branches[1])

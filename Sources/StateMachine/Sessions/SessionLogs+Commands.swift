@@ -39,12 +39,12 @@ extension SessionLogs {
     ///   - state: the log's state with the write's changes.
     ///   - status: likewise.
     ///   - stage: begins where the truncated log ends, unless that is empty.
+    ///   - isCreated: true if the log does not exist yet.
     mutating func write(
         _ write: SessionWrite, state: SessionState, status: SessionStatus, stage: SessionLog?, to name: [UInt8],
-        _ moment: SessionMoment,
-        history: inout ChangeHistory
+        isCreated: Bool, _ moment: SessionMoment, history: inout ChangeHistory
     ) -> SessionWritten {
-        let isCreated: Bool = create(name, header: SessionHeader(at: moment))
+        if isCreated { put(name, SessionLog(header: SessionHeader(at: moment))) }
         let written: SessionWritten? = change(name) { log, chunks in
             var header: SessionHeader = log.header ?? .implied
             if log.header == nil { header.changedAt = log.head(in: chunks.archive)?.timestamp ?? 0 }
@@ -153,6 +153,7 @@ extension SessionLogs {
     /// Deletes logs whose deadline has passed, the earliest first, as many as one entry may.
     /// - Returns: their names.
     mutating func expire(at moment: SessionMoment, history: inout ChangeHistory) -> [[UInt8]] {
+        reorderDeadlines()
         let names = expiryBatch(at: moment.clock)
         for name in names where remove(name) {
             history.append(Resource(.session, name), .removed, .expiry, revision: moment.revision)

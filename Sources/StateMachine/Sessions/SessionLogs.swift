@@ -72,6 +72,9 @@ struct SessionLogs: Sendable {
         }
     }
 
+    /// Makes the first deadline exact, so that the leader does not log another expiry for a postponed one.
+    mutating func reorderDeadlines() { deadlines.reorder() }
+
     private mutating func note(_ name: [UInt8], _ log: SessionLog) {
         ownBytes += SessionLogs.ownBytes(name, log)
         hash += .sessionLog(name, log)

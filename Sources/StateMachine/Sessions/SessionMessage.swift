@@ -23,7 +23,13 @@ public struct SessionMessage: Sendable, Equatable {
 
 // The bytes of a message: u8 2, opaque u8 (0 or 1), u8 (0: no id), id (length, bytes) if it is 1, data (length, bytes).
 extension SessionMessage: ByteEncodable {
-    func encode(into writer: inout ByteWriter) { writer.append(kind: Self.mark, isOpaque, id, data) }
+    func encode(into writer: inout ByteWriter) {
+        writer.append(Self.mark)
+        writer.append(flag: isOpaque)
+        writer.append(flag: id != nil)
+        if let id { writer.appendLengthPrefixed(id) }
+        writer.appendLengthPrefixed(data)
+    }
 
     /// The message as a log keeps it.
     func encode(timestamp: UInt64) -> [UInt8] {

@@ -58,6 +58,7 @@ struct SessionStages: Sendable {
 
     /// Removes abandoned stages, as many as one entry may.
     mutating func expire(at moment: SessionMoment, archive: inout BlockTable) {
+        logs.reorderDeadlines()
         remove(logs.expiryBatch(at: moment.clock), archive: &archive)
     }
 

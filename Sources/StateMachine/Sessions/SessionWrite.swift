@@ -93,7 +93,9 @@ extension SessionWrite: ByteEncodable {
         condition = try Condition(reading: &reader)
         truncation = try reader.readFlag() ? try reader.readUInt64() : nil
         ttl = try reader.readFlag() ? try reader.readUInt64() : nil
-        for _ in 0..<(try reader.readCount(minimumSize: 4)) { messages.append(try SessionMessage(reading: &reader)) }
+        let messageCount = try reader.readCount(minimumSize: 4)
+        messages.reserveCapacity(min(messageCount, Self.maximumMessages))
+        for _ in 0..<messageCount { messages.append(try SessionMessage(reading: &reader)) }
         for _ in 0..<(try reader.readCount(minimumSize: 2)) {
             stateChanges.append(try SessionState.Change(reading: &reader))
         }

@@ -134,7 +134,7 @@ public struct SnapshotExtractor: Sendable {
                 items += lease.keys.map { .leasedKey($0.key, revision: $0.revision, ttl: lease.milliseconds) }
             case .keyLives:
                 let key = try reader.readStoredKey()
-                guard let ttl = etcdTTLs[try KeyLife(reading: &reader).lease] else { continue }
+                guard let ttl = etcdTTLs[try KeyLife.read(from: &reader).lease] else { continue }
                 items.append(.leasedKey(key, revision: nil, ttl: ttl))
             case nil where kind != SnapshotFormat.head:
                 throw .unknown("unknown frame kind \(kind): upgrade this binary")

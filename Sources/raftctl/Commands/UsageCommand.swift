@@ -46,6 +46,7 @@ struct UsageCommand: ClusterCommand {
         if let staged = usage["staged"]?.uint64, staged > 0 {
             Console.say("unfinished large writes: \(Printable.size(staged))")
         }
+        if let warning = HistoryWarning(usage) { Console.say("\(warning.message). \(HistoryWarning.advice).") }
         for (member, noun) in Self.groups {
             guard let group = usage[member]?.object else { continue }
             Console.say("\n\(ShownText.count(group["count"]?.uint64 ?? 0, noun)): \(Self.size(group))")

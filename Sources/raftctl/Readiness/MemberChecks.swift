@@ -80,6 +80,12 @@ struct MemberChecks {
         return Finding(check: "shippers", message: "only \(host) ships the log", remedy: nil, warning: advice)
     }
 
+    var history: Finding? {
+        members.lazy.compactMap { $0["setup"]?.object.flatMap(HistoryWarning.init) }.first.map {
+            Finding(check: "history", message: $0.message, remedy: nil, warning: HistoryWarning.advice)
+        }
+    }
+
     private func check(
         _ name: String, _ field: String, is wanted: Bool, passed: String, failed: String, remedy: String
     ) -> Finding {

@@ -29,7 +29,7 @@ struct Readiness {
         let shipper: String? = backupState["continuous"]?.object?["host"]?.string
         return [status, members.voters] + members.security + [authentication] + members.healing
             + [backups, continuousBackup, verification] + members.agreement + members.timing
-            + [members.missingVolumes, shipper.flatMap(members.loneShipper)].compactMap(\.self)
+            + [members.missingVolumes, members.history, shipper.flatMap(members.loneShipper)].compactMap(\.self)
     }
 
     private var status: Finding {

@@ -36,6 +36,12 @@ import Tiers
         #expect(try PeerCodec.decodeRequest(PeerCodec.encode(request)) == request)
     }
 
+    @Test(arguments: [[], [0]] as [[UInt8]]) func aPingReportsReaders(padding: [UInt8]) throws {
+        let ping = Ping(transfer: .forPlacement, member: 3, padding: padding, hasReaders: true)
+        let request = PeerRequest(header: Samples.requests[0].header, body: .ping(ping))
+        #expect(try PeerCodec.decodeRequest(PeerCodec.encode(request)) == request)
+    }
+
     @Test(arguments: Samples.responses) func everyResponseSurvivesTheRoundTrip(response: PeerResponse) throws {
         #expect(try PeerCodec.decodeResponse(PeerCodec.encode(response)) == response)
     }

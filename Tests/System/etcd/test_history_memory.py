@@ -1,0 +1,54 @@
+"""The memory that a node spends on the past: etcd's history, and the applied part of the Raft log."""
+
+from base64 import b64encode
+
+import pytest
+from testbed.support.callers import api
+from testbed.support.commands import run
+from testbed.support.etcd import call
+from testbed.support.metrics import anonymous_memory, metric
+from testbed.support.waiting import eventually
+
+MIB = 1 << 20
+
+
+def test_applied_entries_leave_memory(started_node):
+    node = started_node("--segment-size=64MiB")
+    empty = anonymous_memory(node)
+    for number in range(600):
+        assert api(node).ask("PUT", f"/v1/kv/{number}", "x" * 100_000).status == 201
+    eventually("the memory to match the state", lambda: anonymous_memory(node) - empty < 60e6 + 16 * MIB)
+
+
+@pytest.mark.extended
+@pytest.mark.ci
+@pytest.mark.parametrize("value_size", [1, 256])
+def test_the_history_takes_less_than_it_counts(started_node, value_size):
+    node = started_node("--max-txn-ops=1000", "--segment-size=64MiB")
+    value = b64encode(bytes(value_size)).decode()
+    puts = [{"request_put": {"key": b64encode(b"%20d" % at).decode(), "value": value}} for at in range(1000)]
+
+    def overwrite():
+        for _ in range(150):
+            assert call(api(node), "kv/txn", success=puts).status == 200
+        return anonymous_memory(node), metric(node, "history_size_bytes")
+
+    # The first round fills the structures that have a fixed size.
+    allocated, counted = (after - before for before, after in zip(overwrite(), overwrite(), strict=True))
+    assert 0.3 * counted < allocated < counted
+
+
+def test_a_large_history_is_reported_until_it_is_compacted(programs, member):
+    def warnings():
+        commands = [["usage"], ["health", "--production"]]
+        outputs = [run(programs.raftctl, *words, f"--endpoints={member.url}").output for words in commands]
+        return ["no client compacts" in output and "max-history-size" in output for output in outputs]
+
+    assert call(api(member), "kv/put", key=b"hello").status == 200
+    assert warnings() == [False, False]
+    for _ in range(70):
+        assert api(member).ask("PUT", "/v1/kv/large", "x" * MIB).status in (200, 201)
+    assert warnings() == [True, True]
+    revision = call(api(member), "kv/put", key=b"hello").json()["header"]["revision"]
+    assert call(api(member), "kv/compaction", revision=revision).status == 200
+    assert warnings() == [False, False]
