@@ -4,7 +4,7 @@ import Simulation
 import StateMachine
 import Testing
 
-@Suite struct CommitNoticeTests {
+@Suite struct ReadersTests {
     @Test func onlyFollowersWithReadersLearnOfACommitAtOnce() throws {
         var settings = SimulationSettings()
         settings.publishesAttributes = true
