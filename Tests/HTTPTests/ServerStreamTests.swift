@@ -36,7 +36,7 @@ struct ServerStreamTests {
         expect(connection.startStream(id, head, now: 0))
         expect(!connection.startStream(id, head, now: 0) && !connection.respond(id, head, now: 0))
         expect(text(connection.takeOutput()[...]) == chunkedHead + "\r\n")
-        #expect(connection.isWritable(id) && connection.isOpen(id) && connection.deadline == nil)
+        expect(connection.isWritable(id) && connection.isOpen(id) && connection.deadline == nil)
         connection.write(id, bytes("0123456789abcdefg"))
         connection.write(id, [])
         connection.write(id, bytes("h"))
@@ -95,10 +95,10 @@ struct ServerStreamTests {
             // What is written before its turn waits.
             connection.startStream(first[1], head, now: 0)
             connection.write(first[1], bytes("early"))
-            #expect(!connection.isWritable(first[1]) && connection.isOpen(first[1]))
+            expect(!connection.isWritable(first[1]) && connection.isOpen(first[1]))
             expect(connection.takeOutput().isEmpty)
             connection.respond(first[0], HTTPResponse(.ok), now: 0)
-            #expect(connection.isWritable(first[1]) && !connection.canResume)
+            expect(connection.isWritable(first[1]) && !connection.canResume)
             let zero = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
             expect(text(connection.takeOutput()[...]) == zero + chunkedHead + "\r\n5\r\nearly\r\n")
             connection.endStream(first[1], now: 0)
@@ -126,11 +126,11 @@ struct ServerStreamTests {
         var connection = connection(outputBytes: 200)
         let id = ids(connection.receive(get("/stream").span, now: 0))[0]
         connection.startStream(id, head, now: 0)
-        #expect(connection.isWritable(id))
+        expect(connection.isWritable(id))
         connection.write(id, [UInt8](repeating: 7, count: 200))
-        #expect(!connection.isWritable(id) && connection.isOpen(id))
+        expect(!connection.isWritable(id) && connection.isOpen(id))
         expect(connection.takeOutput().count > 200)
-        #expect(connection.isWritable(id))
+        expect(connection.isWritable(id))
         connection.write(id, [UInt8](repeating: 7, count: 200))
         connection.endStream(id, now: 0)
         expect(connection.takeOutput().count > 200)
@@ -175,7 +175,7 @@ struct ServerStreamTests {
         let id = ids(connection.receive(get("/stream").span, now: 0))[0]
         connection.startStream(id, head, now: 0)
         connection.receiveEnd()
-        #expect(!connection.isFinished && connection.isWritable(id))
+        expect(!connection.isFinished && connection.isWritable(id))
         connection.endStream(id, now: 0)
         #expect(connection.isFinished)
     }

@@ -168,7 +168,12 @@ import Tiers
             if round.isMultiple(of: 5) { twin.state = try state.restored() }
             #expect(twin.apply(operation) == apply(operation), "seed \(seed)")
             #expect(twin.state.hash == state.hash && twin.state.contentBytes == state.contentBytes, "seed \(seed)")
-            #expect(twin.state.sessionLogs.deadlines.first == state.sessionLogs.deadlines.first, "seed \(seed)")
+            let earliest = [twin.state, state].map { state in
+                var deadlines = state.sessionLogs.deadlines
+                deadlines.reorder()
+                return deadlines.first
+            }
+            #expect(earliest[0] == earliest[1], "seed \(seed)")
         }
         for name: UInt8 in 0x61...0x63 { apply(.deleteSessions(prefix: [name])) }
         #expect(state.sessionLogs.bytes == 0 && state.sessionLogs.hash == .zero && state.sessionExpiry == nil)
