@@ -36,7 +36,8 @@ import Tiers
         let first = try rolledBack.backUp([2], to: repository, time: time).manifest.id
         #expect(try newest == first)
         let second = try rolledBack.backUp([3], to: repository, time: time).manifest.id
-        #expect(try repository.prune(keeping: 2).kept == [first, second])
+        #expect(try repository.prune(keeping: 2).removed.isEmpty, "so far, it may be a copy")
+        #expect(try repository.prune(keeping: 2, now: 3 * 86_400_000).kept == [first, second])
     }
 
     @Test func aCorruptSnapshotDoesNotReplaceTheLastIntactOne() throws {

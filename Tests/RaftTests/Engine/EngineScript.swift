@@ -140,6 +140,8 @@ struct EngineScript {
         let unbound = try arguments.number(after: "unbound").map { [Member.Number($0)] } ?? []
         let learners = try arguments.number(after: "learner").map { [Member.Number($0)] } ?? []
         let spares = Int(try arguments.number(after: "spare") ?? 0)
+        // Messages take no time here, so every read round would be partial and set a deadline for `tick`.
+        settings.readPatienceMilliseconds = 0
         cluster = EngineCluster(size: size, settings: settings, unbound: unbound, learners: learners, spares: spares)
     }
 

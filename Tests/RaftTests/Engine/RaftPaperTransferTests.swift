@@ -102,7 +102,9 @@ import Testing
         #expect(peer.step(.read(id: 2)).heartbeats.isEmpty)
         let ready = peer.step(.unreachable(3))
         #expect(ready.reads.map(\.id) == [1])
-        #expect(ready.heartbeats.count == 2)
+        #expect(ready.heartbeats.count == 1)
+        peer.wait(1)
+        #expect(peer.step(.tick).heartbeats.count == 2)
         #expect(peer.raft.canReconfigure)
     }
 

@@ -112,8 +112,18 @@ import Tiers
         let full = try #require(simulation.leader?.replica)
         full.leadershipTransfer.lastAttempt = .zero
         #expect(min(full.storageDeadline, full.transferAttemptDeadline) > simulation.now.advanced(byMilliseconds: 1))
-        // Reads and elections go on.
-        #expect(try simulation.ask(.get("full-0"), at: followers[1]).isValue)
+        // Reads continue at every node that had space for the committed entries, which is a majority.
+        var served = 0
+        for place in 0..<3 {
+            let answer = try simulation.ask(.get("full-0"), at: place)
+            if try simulation.replica(place).raft.log.lastIndex >= full.raft.commitIndex {
+                #expect(answer.isValue, "\(answer)")
+                served += 1
+            } else {
+                #expect("\(answer)".contains("its disk is full"))
+            }
+        }
+        #expect(served >= 2)
         #expect(simulation.leader?.replica?.raft.log.lastIndex == last)
         try free(simulation)
         try simulation.put("after", "value", at: followers[1])
