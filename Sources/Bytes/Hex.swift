@@ -1,7 +1,5 @@
 /// Hexadecimal (RFC 4648 section 8). Encodes in lower case, decodes either case.
 public enum Hex {
-    private static let digits = Array("0123456789abcdef".utf8)
-
     /// Two digits for each byte.
     public static func encode(_ bytes: [UInt8]) -> String {
         var text: [UInt8] = []
@@ -11,10 +9,7 @@ public enum Hex {
     }
 
     /// Appends the two digits of a byte.
-    static func append(_ byte: UInt8, to text: inout [UInt8]) {
-        text.append(digits[Int(byte >> 4)])
-        text.append(digits[Int(byte & 0xF)])
-    }
+    static func append(_ byte: UInt8, to text: inout [UInt8]) { append(UInt64(byte), digitCount: 2, to: &text) }
 
     /// Always 16 digits, the most significant first.
     public static func encode(_ value: UInt64) -> String {

@@ -65,7 +65,8 @@ public enum KeyOrder {
     /// - Precondition: `offset <= key.count`
     @inlinable
     public static func head(of key: [UInt8], from offset: Int) -> UInt64 {
-        precondition(offset <= key.count, "no byte \(offset) in a key of \(key.count)")
+        // A message that captured `key` would cost every lookup a dozen retains.
+        precondition(offset <= key.count, "a head starts beyond its key")
         if key.count >= 8 {
             let start: Int = min(offset, key.count &- 8)
             // Safe: eight bytes follow the start, and any bits are an integer.

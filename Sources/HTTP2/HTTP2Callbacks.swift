@@ -175,7 +175,8 @@ private func withOwner<Argument>(
     _ owner: UnsafeMutableRawPointer?, _ argument: Argument?, _ body: (HTTP2Connection, Argument) -> Int32
 ) -> Int32 {
     guard let owner, let argument else { return NGHTTP2_ERR_CALLBACK_FAILURE.rawValue }
-    return body(Unmanaged.fromOpaque(owner).takeUnretainedValue(), argument)
+    // No retain: nghttp2 calls back only from within a method of the connection.
+    return Unmanaged.fromOpaque(owner)._withUnsafeGuaranteedRef { body($0, argument) }
 }
 
 extension UnsafeBufferPointer<UInt8> {

@@ -7,7 +7,7 @@ public func precondition(
     _ condition: @autoclosure () -> Bool, _ message: @autoclosure () -> String = String(), file: StaticString = #fileID,
     line: UInt = #line
 ) {
-    if _slowPath(!condition()) { abort(message(), file, line) }
+    if _slowPath(!condition()) { abort(message, file, line) }
 }
 
 /// Aborts the process with `message`, in every build configuration.
@@ -15,10 +15,12 @@ public func precondition(
 public func preconditionFailure(
     _ message: @autoclosure () -> String = String(), file: StaticString = #fileID, line: UInt = #line
 ) -> Never {
-    abort(message(), file, line)
+    abort(message, file, line)
 }
 
-@usableFromInline @inline(never)
-func abort(_ message: String, _ file: StaticString, _ line: UInt) -> Never {
-    fatalError("broken invariant: \(message)", file: file, line: line)
+/// The closure and the attribute hide the message's side effects from the optimizer. Otherwise each caller of a function
+/// with a precondition would retain all that it has loaded before the call.
+@usableFromInline @inline(never) @_semantics("programtermination_point")
+func abort(_ message: () -> String, _ file: StaticString, _ line: UInt) -> Never {
+    fatalError("broken invariant: \(message())", file: file, line: line)
 }

@@ -57,7 +57,7 @@ extension StateMachine {
                 decoded == nil || decoded == (try? Command.decode(payload: entry.payload)),
                 "\(entry.position) has another command")
             let command: Command = if let decoded { decoded } else { try Command(readingToEndOf: &reader) }
-            if limit < .max, isLong(command.operation, limit: limit) { return nil }
+            if limit < .max, !command.operation.isPut, isLong(command.operation, limit: limit) { return nil }
             advance(to: entry.position, at: time)
             return once(command, index: entry.index)
         } catch {

@@ -1,3 +1,5 @@
+import Etcd
+
 // The entries that a worker applies, since they would take too long on the event loop (decision 0035).
 
 extension StateMachine {
@@ -35,5 +37,15 @@ extension StateMachine {
         for name in batch(sessionLogs) { sum += cost(of: SessionCommand(name, .delete)) }
         for key in batch(sessionStages.logs) { sum += sessionStages.logs.get(key)?.cost(of: 0 ..< .max) ?? 0 }
         return sum
+    }
+}
+
+extension Operation {
+    /// True for the put of one key, which is never long. Unlike `isLong`, this does not copy the state.
+    var isPut: Bool {
+        switch self {
+        case .put, .etcd(.operation(.put)): true
+        default: false
+        }
     }
 }

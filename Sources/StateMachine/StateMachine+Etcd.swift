@@ -149,6 +149,7 @@ extension StateMachine {
         return plan
     }
 
+    @inline(__always)
     private func check(_ put: PutRequest) throws(EtcdError) {
         if put.ignoreValue || put.ignoreLease, keys.get(put.key) == nil { throw .keyNotFound }
         guard put.lease != 0 else { return }

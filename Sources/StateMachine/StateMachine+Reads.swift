@@ -4,6 +4,7 @@ public import Raft
 
 extension StateMachine {
     /// The index of the last entry applied; 0 before the first.
+    @inline(__always)
     public var lastApplied: LogIndex { position.index }
 
     /// The attributes that the members have announced, ascending by instance.
@@ -176,6 +177,7 @@ extension StateMachine {
     }
 
     /// True if a member's log may come to be read by a program that does not know what came with the release.
+    @inline(__always)
     public func mayMisread(_ member: Member, _ release: Release) -> Bool { members.mayMisread(member, release) }
 
     /// The key of a request as it was recorded, if an earlier release has executed that: only so its retry is found.

@@ -28,7 +28,7 @@ extension StateMachine {
                 sessionLogs.fork(name, to: target, through: nil, knowsOrigin: false, moment, history: &history))
         case .trim(let first): return .session(sessionLogs.trim(name, before: first, moment, history: &history))
         case .deleteIf(let condition):
-            return refusal(of: condition, forSession: name) ?? deleteSession(name, index: index)
+            return condition.mismatch(with: sessionLogs.get(name)?.revision) ?? deleteSession(name, index: index)
         case .delete: return deleteSession(name, index: index)
         case .stage(let batch):
             let rejection = sizeRejection(of: command) { _ in
@@ -81,9 +81,7 @@ extension StateMachine {
         if let rejection = status.rejection(of: write, under: claim, isHeld: { leases.isHeld($0) }) {
             return .session(rejection)
         }
-        guard write.condition.holds(for: found?.revision) else {
-            return .session(.revisionMismatch(current: found?.revision))
-        }
+        if let mismatch = write.condition.mismatch(with: found?.revision) { return mismatch }
         let state: SessionState = (header?.state ?? SessionState()).applying(
             write.stateChanges, hashesPairs: logContents >= .format8)
         guard state.byteCount <= SessionState.maximumBytes else {
@@ -131,12 +129,6 @@ extension StateMachine {
         let log = sessionLogs.get(command.session) ?? SessionLog()
         let isTooLarge = newSize(log) > max(log.size, Int(clamping: limit))
         return isTooLarge ? .session(.logTooLarge(name: command.session, limit: limit)) : nil
-    }
-
-    private func refusal(of condition: Condition, forSession name: [UInt8]) -> Outcome? {
-        guard condition != .none else { return nil }
-        let revision: UInt64? = sessionLogs.get(name)?.revision
-        return condition.holds(for: revision) ? nil : .session(.revisionMismatch(current: revision))
     }
 
     func sessionMoment(_ index: LogIndex) -> SessionMoment {
@@ -190,5 +182,12 @@ extension StateMachine {
     public var sessionExpiry: (clock: UInt64, deadline: UInt64)? {
         let deadline = min(sessionLogs.deadlines.first ?? .max, sessionStages.logs.deadlines.first ?? .max)
         return deadline == .max ? nil : (clock.now, deadline)
+    }
+}
+
+extension Condition {
+    /// - Parameter revision: of a session log; `nil` if it is absent.
+    fileprivate func mismatch(with revision: UInt64?) -> Outcome? {
+        holds(for: revision) ? nil : .session(.revisionMismatch(current: revision))
     }
 }

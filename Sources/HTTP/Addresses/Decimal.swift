@@ -1,10 +1,7 @@
 /// Parses unsigned decimal numbers. Unlike `UInt64(_:)` it accepts no sign.
 public enum Decimal {
     /// - Returns: nil if `text` is not all digits, or does not fit 64 bits.
-    public static func number(_ text: some StringProtocol) -> UInt64? {
-        guard text.utf8.allSatisfy(ASCII.isDigit) else { return nil }
-        return UInt64(text)
-    }
+    public static func number(_ text: some StringProtocol) -> UInt64? { number(utf8: Array(text.utf8)[...]) }
 
     public static func number(utf8 digits: ArraySlice<UInt8>) -> UInt64? {
         var number: UInt64 = 0

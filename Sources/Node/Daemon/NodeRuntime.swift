@@ -48,7 +48,7 @@ final class NodeRuntime {
             server.certificates = certificates
         }
         driver.onExit = { [stdio] in stdio?.restoreModes() }
-        driver.hasReaders = { [unowned self] in server.openCalls.count > 0 || stdio != nil }
+        driver.hasReaders = { [calls = server.openCalls, isStdio = stdio != nil] in isStdio || calls.count > 0 }
         driver.onFlushed = { [unowned self] in
             server.applied()
             stdio?.applied()

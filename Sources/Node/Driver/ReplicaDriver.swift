@@ -279,6 +279,7 @@ final class ReplicaDriver: ReplicaAccess {
         loop.onTurnEnd = nil
         loop.onTurnMeasured = nil
         onFlushed = nil
+        hasReaders = { false }
         backupTimer?.close()
         directoryTimer?.close()
         deadlineTimer?.close()

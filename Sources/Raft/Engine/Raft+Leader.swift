@@ -114,6 +114,7 @@ extension Raft {
 
     /// True while the entry that gives the place of a lost disk to a new node is not committed. Until then that node is sent no entries:
     /// if it held some and the binding were lost, the next leader would take it for the lost disk.
+    @inline(__always)
     private func isVacantYet(_ number: Member.Number) -> Bool {
         configurationIndex > commitIndex && committedConfiguration.configuration.isVacant(number)
     }

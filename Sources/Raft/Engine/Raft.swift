@@ -144,6 +144,7 @@ public struct Raft: Sendable {
     @inline(__always)
     public var hasCommittedInTerm: Bool { isLeader && commitIndex >= termStartIndex }
 
+    @inline(__always)
     var isVoter: Bool { configuration.isVoter(identity.instance) }
     var isOnlyVoter: Bool { isVoter && configuration.voters.count == 1 }
 
@@ -306,6 +307,7 @@ public struct Raft: Sendable {
 
 extension Raft {
     /// Checks what must hold after every step, in release builds too. O(members).
+    @inline(__always)
     func checkInvariants() {
         precondition(commitIndex <= log.lastIndex, "commitIndex \(commitIndex) > last index \(log.lastIndex)")
         precondition(handedOutIndex <= commitIndex, "handed out \(handedOutIndex) > commitIndex \(commitIndex)")

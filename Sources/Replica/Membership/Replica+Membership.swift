@@ -61,6 +61,7 @@ struct Membership {
 extension Replica {
     /// Goes on with changes of membership. Once a turn, before the engine's.
     func driveMembership(now: Instant) {
+        guard membership.current != nil || !membership.queue.isEmpty || !administration.requests.isEmpty else { return }
         settleChange(now: now)
         driveAdministration(now: now)
         guard raft.isLeader else { return returnChanges(now: now) }
