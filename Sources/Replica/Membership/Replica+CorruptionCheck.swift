@@ -73,9 +73,8 @@ extension Replica {
 
     /// The report on the present comparison, if the state lacks it and no write of it is under way.
     private var wantedReport: HashReport? {
-        let comparison = stateMachine.comparison
-        guard let noted = stateMachine.noted, noted.index == comparison.index,
-            comparison.report(of: identity.instance) == nil, !isPending(.hashReport), !isStopping,
+        guard let noted = stateMachine.noted, noted.index == stateMachine.comparison.index,
+            stateMachine.comparison.report(of: identity.instance) == nil, !isPending(.hashReport), !isStopping,
             raft.committedConfiguration.configuration.isMember(identity.instance)
         else { return nil }
         return HashReport(instance: identity.instance, index: noted.index, hash: noted.hash)

@@ -4,11 +4,15 @@ import StateMachine
 /// The publication of this node's attributes in the replicated state: its client address, version and limits, which all nodes know then.
 struct AttributePublication {
     /// The attributes that the state should have; and the same for as long as an older program could still use this directory.
-    var attributes: (final: MemberAttributes, provisional: MemberAttributes)?
+    var attributes: (final: MemberAttributes, provisional: MemberAttributes)? {
+        didSet { basis = nil }
+    }
     /// Makes them once the limit of the state is known.
     var make: ((_ maxStateSize: UInt64) -> (final: MemberAttributes, provisional: MemberAttributes))?
     /// True if the state had them at the start of this flush.
     var isPublished: Bool = false
+    /// All else that `isPublished` depends on, as of the last comparison.
+    var basis: (applied: LogIndex, stored: FormatFile.LogContents, recorded: FormatFile.LogContents)?
 }
 
 extension Replica {
@@ -36,6 +40,9 @@ extension Replica {
 
     /// Writes the attributes if the state lacks them, like a client's write.
     func publishAttributes(now: Instant) {
+        let basis = (stateMachine.lastApplied, storage.logContents, recordedLogContents)
+        if publication.isPublished, let known = publication.basis, known == basis { return }
+        publication.basis = basis
         let isPublished: Bool = attributes.map(stateMachine.memberAttributes.contains) ?? false
         publication.isPublished = isPublished
         guard !isPublished, let attributes = unpublishedAttributes, now >= nextAttempt(of: .attributes) else { return }

@@ -8,7 +8,8 @@ struct ApplyQueue {
     enum Worker {
         case idle
         case applying(since: Instant)
-        case done(ApplyJob.Result, since: Instant)
+        /// Indirect, so that a turn does not copy the size of a state to learn that there is none.
+        indirect case done(ApplyJob.Result, since: Instant)
     }
 
     private var entries: FIFO<LogEntry> = FIFO()

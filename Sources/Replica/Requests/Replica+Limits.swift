@@ -24,6 +24,10 @@ struct Admission {
     let contentBytes: Int
     /// The smallest limit of the state that a member has published, or this node's own.
     let stateLimit: UInt64
+
+    /// `inout`, since a read of the property would copy the engine at every commit.
+    @inline(never)
+    fileprivate static func isRemoved(_ raft: inout Raft) -> Bool { raft.isRemoved }
 }
 
 /// The reason why a write does not fit into the state.
@@ -43,7 +47,7 @@ extension Replica {
             configuration: raft.configurationPosition)
         guard admission?.basis != basis else { return }
         admission = Admission(
-            basis: basis, isRemoved: raft.isRemoved, isUpgraded: isUpgraded,
+            basis: basis, isRemoved: Admission.isRemoved(&raft), isUpgraded: isUpgraded,
             contentBytes: stateMachine.contentBytes,
             stateLimit: stateMachine.memberAttributes.reduce(stateLimit ?? .max) { min($0, $1.maxStateSize) })
     }

@@ -17,8 +17,9 @@ struct Snapshots {
     private(set) var newest: Stored?
     /// Older ones that are still being sent.
     private var retired: [Stored] = []
-    /// A copy of the state whose entries are not all durable here yet.
-    private var waiting: SnapshotWriter?
+    /// A copy of the state whose entries are not all durable here yet. At most one: an optional would be copied, at
+    /// the size of a state, in every turn.
+    private var waiting: [SnapshotWriter] = []
     /// The one that is being written.
     private var writing: (id: UInt64, index: LogIndex)?
     private var nextID: UInt64 = 1
@@ -32,7 +33,7 @@ struct Snapshots {
 
     /// False if there is nothing to write and nothing to remove, as in most turns.
     @inline(__always)
-    var hasWork: Bool { waiting != nil || !retired.isEmpty }
+    var hasWork: Bool { !waiting.isEmpty || !retired.isEmpty }
 
     /// True if a snapshot of an earlier state is on disk, whole or in part.
     func hasFile(before index: LogIndex) -> Bool {
@@ -41,27 +42,27 @@ struct Snapshots {
 
     /// True if another may be begun.
     @inline(__always)
-    func isFree(now: Instant) -> Bool { waiting == nil && writing == nil && now >= retryAt }
+    func isFree(now: Instant) -> Bool { waiting.isEmpty && writing == nil && now >= retryAt }
 
     /// The time at which a failed one is tried again.
     func deadline(now: Instant) -> Instant { retryAt > now ? retryAt : .never }
 
     mutating func begin(_ state: StateMachine) {
-        waiting = SnapshotWriter(id: nextID, state)
+        waiting = [SnapshotWriter(id: nextID, state)]
         nextID += 1
     }
 
     /// The writer that waits, once all entries of its state are durable here: a log that ends before a snapshot made from it counts as
     /// damaged.
     mutating func takeWriter(durable index: LogIndex) -> SnapshotWriter? {
-        guard let writer = waiting, writer.position.index <= index else { return nil }
-        waiting = nil
+        guard let writer = waiting.first, writer.position.index <= index else { return nil }
+        waiting = []
         writing = (writer.id, writer.position.index)
         return writer
     }
 
     /// Drops a snapshot that is not being written yet, since a received one replaces the state.
-    mutating func abandonWaiting() { waiting = nil }
+    mutating func abandonWaiting() { waiting = [] }
 
     /// Ends the writing of snapshot `id`.
     /// - Returns: false if it was not being written
