@@ -23,9 +23,14 @@ class Counts:
     allocations: int
 
 
-def launcher(folder: Path) -> tuple[str, ...]:
-    """The command that runs another under callgrind, with its dumps in `folder`."""
-    return ("valgrind", "--quiet", "--tool=callgrind", "--trace-children=yes", f"--callgrind-out-file={folder}/%p")
+def launcher(folder: Path, is_counting: bool = True) -> tuple[str, ...]:
+    """The command that runs another under callgrind, with its dumps in `folder`. It runs faster while not counting."""
+    options = (f"--instr-atstart={'yes' if is_counting else 'no'}", f"--callgrind-out-file={folder}/%p")
+    return ("valgrind", "--quiet", "--tool=callgrind", "--trace-children=yes", *options)
+
+
+def start_counting(pid: int) -> None:
+    subprocess.run(["vgdb", f"--pid={pid}", "instrumentation", "on"], check=True, capture_output=True)
 
 
 def take_counts(pids: list[int], folder: Path) -> list[Counts]:

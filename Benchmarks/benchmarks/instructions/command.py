@@ -1,19 +1,21 @@
 """Usage: scripts/measure/instructions [--requests N] [--build NAME] [--record]
 
 The instructions and heap allocations that a request takes outside the kernel, counted by callgrind on three nodes: on
-the leader, and on a follower. Requests come from one REST client, and over gRPC with 1,000 in flight. They are counted
-in batches, and the lowest count is taken: the others have more of the node's own work in them, which depends on how
-busy the machine is. Exit status 1 if a count is missing from docs/benchmarks/instructions.json, or more than a tenth
-above it. That file has the figures of two builds: `release`, and `tests`, which has checks that cost instructions.
+the leader, and the mean of the followers. Requests come from one REST client, over gRPC with 1,000 in flight, and from
+streamed replies with two readers each, alone and 48 at once. They are counted in batches, and the lowest count is
+taken: the others have more of the node's own work in them, which depends on how busy the machine is. Exit status 1 if
+a count is missing from docs/benchmarks/instructions.json, or more than a tenth above it. That file has the figures of
+two builds: `release`, and `tests`, which has checks that cost instructions.
 --record never raises a figure: to accept a higher one, delete it from the file first. Needs valgrind and a C compiler.
 """
 
 import json
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -27,6 +29,7 @@ from testbed.running import Arguments, fresh_folder, run
 
 from benchmarks.instructions import callgrind, record
 from benchmarks.instructions.record import ALLOCATIONS, RECORD, Figures
+from benchmarks.instructions.replies import Reply, stream
 from benchmarks.instructions.slow_clock import SlowClock
 from benchmarks.loadgen.driver import Generator, Load, build
 
@@ -53,6 +56,13 @@ CONCURRENT_REQUESTS = {
 """The load of each row, and the nodes that are counted."""
 CONCURRENT_BATCHES = 2
 """Each has as many requests as are in flight."""
+REPLIES = 48
+STREAMS = {"streamed batch": 1, "grouped streamed batch": REPLIES}
+"""The batches of tokens that are in flight."""
+LAN_SECONDS = 0.004
+"""From this round trip on, nodes send other messages."""
+
+Roles = dict[str, list[Node]]
 
 
 def main() -> int:
@@ -87,28 +97,39 @@ def main() -> int:
 
 
 def count_all(folder: Path, requests: int) -> Figures:
-    """The counts per request of each kind, on the leader and on a follower."""
+    """The counts per request of each kind, on the leader and per follower."""
     found = Programs.find()
     programs = Programs(folder / "raftd", found.raftctl)
     # valgrind cannot read the debug information of Swift.
     subprocess.run(["strip", "--strip-debug", "-o", programs.raftd, found.raftd], check=True)
     generator = build(folder)
     clock = SlowClock(folder)
-    sites = [Site(launcher=clock.launcher + callgrind.launcher(folder))] * 3
+    sites = [Site(launcher=clock.launcher + callgrind.launcher(folder, is_counting=False))] * 3
     patient = ["--heartbeat-interval=1000", "--election-timeout-min=3000", "--election-timeout-max=5000"]
     with Cluster.on_free_ports(programs, folder, patient, sites=sites) as cluster:
         cluster.start(timeout=120.0)
         cluster.wait_upgraded()
         leader = cluster.wait_leader()
-        nodes = {"leader": leader, "follower": next(node for node in cluster.nodes if node is not leader)}
+        nodes = {"leader": [leader], "follower": [node for node in cluster.nodes if node is not leader]}
+        cluster.wait_for("round trips of a LAN", lambda: all(map(is_on_lan, cluster.nodes)) or None, timeout=120.0)
         clock.engage()
         try:
+            for node in cluster.nodes:
+                callgrind.start_counting(node.process.pid)
             with on_one_core(cluster.nodes):
                 counted = count_single_client(nodes, folder, requests)
-            return counted | count_concurrent(nodes, folder, generator)
+            counted |= count_concurrent(nodes, folder, generator)
+            # Last, since a follower that has had readers gets more messages.
+            with on_one_core(cluster.nodes):
+                return counted | count_streams(nodes, folder)
         finally:
             for node in cluster.running:
                 node.kill()
+
+
+def is_on_lan(node: Node) -> bool:
+    round_trips = re.findall(r"^raftd_link_round_trip_seconds\S* (\S+)$", node.get("/metrics").text, re.MULTILINE)
+    return sum(float(seconds) < LAN_SECONDS for seconds in round_trips) == 2
 
 
 @contextmanager
@@ -130,9 +151,9 @@ def on_one_core(nodes: list[Node]) -> Iterator[None]:
     allow(cores)
 
 
-def count_single_client(nodes: dict[str, Node], folder: Path, requests: int) -> Figures:
+def count_single_client(nodes: Roles, folder: Path, requests: int) -> Figures:
     counted: Figures = {}
-    with Client(nodes["leader"].client_port, timeout=30.0) as client:
+    with Client(nodes["leader"][0].client_port, timeout=30.0) as client:
 
         def send(request: Callable[[Client], Answer], count: int) -> None:
             for _ in range(count):
@@ -146,15 +167,16 @@ def count_single_client(nodes: dict[str, Node], folder: Path, requests: int) -> 
     return {name: count for name, count in counted.items() if counted[name.removesuffix(ALLOCATIONS)] > HEARTBEATS}
 
 
-def count_concurrent(nodes: dict[str, Node], folder: Path, binary: Path) -> Figures:
+def count_concurrent(nodes: Roles, folder: Path, binary: Path) -> Figures:
     def send(generator: Generator, count: int) -> None:
         generator.send(count).check()
-        # A linearizable read makes the follower apply the last entries within this batch.
-        nodes["follower"].get("/v1/kv/instructions-key", timeout=60.0)
+        # A linearizable read makes a follower apply the last entries within this batch.
+        for follower in nodes["follower"]:
+            follower.get("/v1/kv/instructions-key", timeout=60.0)
 
     counted: Figures = {}
     for name, (load, roles) in CONCURRENT_REQUESTS.items():
-        with Generator(binary, load, [nodes["leader"].client_port]) as generator:
+        with Generator(binary, load, [nodes["leader"][0].client_port]) as generator:
             # Keeps the handshakes and empty caches out of the counts.
             send(generator, 100)
             chosen = {role: nodes[role] for role in roles}
@@ -162,19 +184,33 @@ def count_concurrent(nodes: dict[str, Node], folder: Path, binary: Path) -> Figu
     return counted
 
 
+def count_streams(nodes: Roles, folder: Path) -> Figures:
+    ports = [node.client_port for node in nodes["leader"] + nodes["follower"]]
+    counted: Figures = {}
+    with ExitStack() as stack:
+        replies = [Reply(f"reply-{n}", ports[n % 3 :] + ports[: n % 3], stack) for n in range(REPLIES)]
+        stream(replies, REPLIES, REPLIES)
+        for name, at_once in STREAMS.items():
+            counted |= count_batches(name, partial(stream, replies, at_once), 4 * REPLIES, 2, nodes, folder)
+    return counted
+
+
 def count_batches(
-    name: str, send: Callable[[int], None], size: int, batches: int, nodes: dict[str, Node], folder: Path
+    name: str, send: Callable[[int], None], size: int, batches: int, nodes: Roles, folder: Path
 ) -> Figures:
-    """The lowest counts per request of each node, over `batches` calls of `send` with `size` requests."""
-    pids = [node.process.pid for node in nodes.values()]
+    """The lowest counts per request and node of each role, over `batches` calls of `send` with `size` requests."""
+    pids = [node.process.pid for members in nodes.values() for node in members]
     callgrind.take_counts(pids, folder)
     counted: Figures = {}
     for _ in range(batches):
         send(size)
-        for role, counts in zip(nodes, callgrind.take_counts(pids, folder), strict=True):
+        taken = dict(zip(pids, callgrind.take_counts(pids, folder), strict=True))
+        for role, members in nodes.items():
+            counts = [taken[node.process.pid] for node in members]
+            requests = size * len(members)
             batch = {
-                f"{name}, {role}": counts.instructions // size,
-                f"{name}, {role}{ALLOCATIONS}": round(counts.allocations / size, 1),
+                f"{name}, {role}": sum(each.instructions for each in counts) // requests,
+                f"{name}, {role}{ALLOCATIONS}": round(sum(each.allocations for each in counts) / requests, 1),
             }
             counted = record.lowest(batch, counted)
     return counted
