@@ -40,7 +40,8 @@ def main() -> int:
         for name in options.rows:
             row = ROWS[name]
             seconds = options.long_seconds if row.crosses_snapshots else options.seconds
-            results[name], failures = measure_row(Trial(found, generator, row, seconds), options.rounds)
+            trial = Trial(found, generator, row, seconds, options.long_requests)
+            results[name], failures = measure_row(trial, options.rounds)
             for line in report.table_lines(name, results[name]):
                 print(line, flush=True)
             record["rows"][name] = report.row_record(row, seconds, results[name])
@@ -80,7 +81,8 @@ def parse() -> argparse.Namespace:
     add("--systems", nargs="+", choices=ALL_SYSTEMS, default=ALL_SYSTEMS, help="(default: all)")
     add("--rounds", type=count, default=3, metavar="N", help="of each row (default: 3)")
     add("--seconds", type=positive, default=3, metavar="S", help="of each run (default: 3)")
-    add("--long-seconds", type=positive, default=20, metavar="S", help="of each run of the long row (default: 20)")
+    add("--long-requests", type=count, default=600_000, metavar="N", help="of the long row (default: 600,000)")
+    add("--long-seconds", type=positive, metavar="S", help="runs the long row for a time instead")
     add(
         "--want",
         nargs="+",

@@ -50,7 +50,7 @@ def environment(binaries: dict[str, Path]) -> dict[str, Any]:
     }
 
 
-def row_record(row: Row, seconds: float, runs: Runs) -> dict[str, Any]:
+def row_record(row: Row, seconds: float | None, runs: Runs) -> dict[str, Any]:
     lead = ratio(runs)
     return {
         "load": asdict(row.load) | {"uses_all_nodes": row.uses_all_nodes, "seconds": seconds},

@@ -67,7 +67,7 @@ def problems(row: Row, run: Run) -> list[str]:
     if run.leader_changed:
         found.append("the leader changed; repeat the row on a quiet machine")
     if row.crosses_snapshots and run.snapshot_advance <= 0:
-        found.append("a node took no snapshot; raise --long-seconds")
+        found.append("a node took no snapshot; raise --long-requests")
     return found
 
 

@@ -18,7 +18,7 @@ class Row:
     uses_all_nodes: bool = False
     """Connections are spread over the three nodes, instead of all going to the leader."""
     crosses_snapshots: bool = False
-    """It runs longer, and every node must take a snapshot meanwhile."""
+    """Each system gets the same, large number of requests, and every node must take a snapshot meanwhile."""
 
     def load_for(self, system: str) -> Load:
         """A peer gets the same requests in its own protocol."""

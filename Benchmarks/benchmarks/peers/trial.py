@@ -26,7 +26,9 @@ class Trial:
     """By system."""
     generator: Path
     row: Row
-    seconds: float
+    seconds: float | None
+    requests: int
+    """The length of a run without `seconds`."""
 
     def run(self, name: str) -> Run:
         """Raises NodeFailure if the run yields no figures, and then keeps its data and logs."""
@@ -57,11 +59,12 @@ class Trial:
             with Generator(self.generator, replace(load, operation="put", clients_per_connection=50), ports) as writer:
                 writer.send(load.keys).check()
         with Generator(self.generator, load, ports) as generator:
-            generator.run_for(WARM_UP_SECONDS)
+            if self.seconds is not None:
+                generator.run_for(WARM_UP_SECONDS)
             old_snapshots = system.snapshot_indexes()
             nodes_start = system.cpu_seconds()
             loop_start = system.main_thread_seconds(leader)
-            phase = generator.run_for(self.seconds)
+            phase = generator.send(self.requests) if self.seconds is None else generator.run_for(self.seconds)
             nodes_seconds = system.cpu_seconds() - nodes_start
             loop_seconds = system.main_thread_seconds(leader) - loop_start
         if phase.succeeded == 0:
