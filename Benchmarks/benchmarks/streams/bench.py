@@ -3,15 +3,16 @@
 import json
 import os
 import shutil
+import socket
 import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from testbed import children, databases
 from testbed.node import NodeFailure
-from testbed.ports import free_ports
+from testbed.ports import LOOPBACK, free_ports
 from testbed.running import fresh_folder
 
 from benchmarks.loadgen.compiler import compile_c
@@ -20,16 +21,31 @@ from benchmarks.peers.nats_system import NatsSystem
 from benchmarks.peers.raftd_system import RaftdSystem
 from benchmarks.peers.system import System
 
+REDIS_REPLICAS = {"redis": 0, "redis-replicated": 2}
+
 
 class RedisSystem(System):
-    """One server, without replicas."""
+    """A primary, followed by its replicas."""
+
+    def __init__(self, binary: Path, folder: Path, replicas: int):
+        super().__init__(binary, folder)
+        self._replicas = replicas
 
     def start(self) -> None:
-        self.client_ports = free_ports(1)
-        self.processes = [databases.start_redis(self.client_ports[0], self.folder, "--maxclients", "100000")]
+        self.client_ports = free_ports(1 + self._replicas)
+        for number, port in enumerate(self.client_ports):
+            (folder := self.folder / str(number)).mkdir()
+            role = ["--replicaof", LOOPBACK, str(self.client_ports[0])] if number else []
+            flags = ["--maxclients", "100000", "--repl-diskless-sync-delay", "0", *role]
+            self.processes.append(databases.start_redis(port, folder, *flags))
 
     def find_leader(self) -> int | None:
-        return 0 if databases.answers_ping(self.client_ports[0]) else None
+        """Once a write is durable on all servers."""
+        with suppress(OSError), socket.create_connection((LOOPBACK, self.client_ports[0]), timeout=5) as connection:
+            connection.sendall(f"SET ready 1\r\nWAITAOF 1 {self._replicas} 1000\r\nQUIT\r\n".encode())
+            with connection.makefile() as lines:
+                return 0 if lines.read().split() == ["+OK", "*2", ":1", f":{self._replicas}", "+OK"] else None
+        return None
 
     def snapshot_indexes(self) -> list[int]:
         return [0]
@@ -63,8 +79,10 @@ class Bench:
         system: System
         if self.name == "nats":
             system = NatsSystem(self.binary, folder, "append")
+        elif self.name in REDIS_REPLICAS:
+            system = RedisSystem(self.binary, folder, REDIS_REPLICAS[self.name])
         else:
-            system = (RedisSystem if self.name == "redis" else RaftdSystem)(self.binary, folder)
+            system = RaftdSystem(self.binary, folder)
         try:
             system.start()
             system.wait_leader()

@@ -15,15 +15,15 @@ from tempfile import TemporaryDirectory
 from testbed.bystanders import Bystanders
 from testbed.figures import markdown_head, markdown_row, median
 from testbed.node import NodeFailure
-from testbed.packages import require_debian
-from testbed.programs import Programs
+from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, run
+from testbed.support.conda import require_conda
 
 from benchmarks.peers import binaries
 from benchmarks.peers.report import version
-from benchmarks.streams.bench import Bench, Result, build
+from benchmarks.streams.bench import REDIS_REPLICAS, Bench, Result, build
 
-SYSTEMS = ["raftd", "redis", "nats"]
+SYSTEMS = ["raftd", *REDIS_REPLICAS, "nats"]
 COLUMNS = ["system", "replies", "delivered/s", "batches/s", "p50 ms", "p99 ms", "server CPU s/s", "generator CPU s/s"]
 DELIVERIES_PER_REPLY = 2 * 50
 BISECTIONS = 2
@@ -38,9 +38,11 @@ def main() -> int:
     _, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     found = {"raftd": Programs.find().raftd} if "raftd" in options.systems else {}
-    if "redis" in options.systems:
-        require_debian("redis-server")
-        found["redis"] = Path("redis-server")
+    if names := [name for name in REDIS_REPLICAS if name in options.systems]:
+        # Debian 12 has Redis 7.0, and WAITAOF needs 7.2.
+        redis = REPOSITORY / ".build" / "redis" / "bin" / "redis-server"
+        require_conda("redis", [redis], ["redis-server>=7.2"])
+        found |= dict.fromkeys(names, redis)
     found |= binaries.find(options.systems, options.binaries)
     print(", ".join(f"{name} {version(str(binary), '--version')}" for name, binary in found.items()))
     with TemporaryDirectory() as folder:

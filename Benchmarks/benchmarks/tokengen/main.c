@@ -83,7 +83,8 @@ static void open_party(Reply *reply, Party *party, const Protocol *protocol, siz
     party->reply = reply;
     party->connection.protocol = protocol;
     party->connection.session.state = party;
-    size_t node = (reply - run.replies + port_offset) % run.port_count;
+    size_t first = run.system->has_primary ? 0 : reply - run.replies;
+    size_t node = (first + port_offset) % run.port_count;
     connection_open(&party->connection, atoi(run.ports[node]), run.epoll);
 }
 
@@ -218,8 +219,9 @@ static void measure(double warm_up_seconds, double seconds) {
 static const System *find_system(const char *name) {
     if (strcmp(name, "raftd") == 0) return &raftd_system;
     if (strcmp(name, "redis") == 0) return &redis_system;
+    if (strcmp(name, "redis-replicated") == 0) return &replicated_redis_system;
     if (strcmp(name, "nats") == 0) return &nats_system;
-    fatal("unknown system %s; use raftd, redis or nats", name);
+    fatal("unknown system %s; use raftd, redis, redis-replicated or nats", name);
 }
 
 int main(int count, char **arguments) {

@@ -9,8 +9,9 @@
 static size_t value_size(Slice input) {
     Slice line = slice_before(input, CRLF);
     if (line.data == NULL) return 0;
-    if (line.data[0] != '$' && line.data[0] != '*') fatal("Redis sent: %.*s", TEXT(line));
     size_t size = line.size + CRLF.size;
+    if (line.data[0] == ':') return size;
+    if (line.data[0] != '$' && line.data[0] != '*') fatal("Redis sent: %.*s", TEXT(line));
     size_t count = slice_decimal(slice_drop(line, 1));
     if (line.data[0] == '$') {
         size += count + CRLF.size;
@@ -47,6 +48,18 @@ static size_t receive_as_writer(Session *session, Slice input, Tally *) {
     return size;
 }
 
+static void send_batch_and_wait(Reply *reply, Slice batch) {
+    send_batch(reply, batch);
+    buffer_add(&reply->writer.connection.session.output, LITERAL("WAITAOF 1 1 0\r\n"));
+}
+
+// Without a timeout, WAITAOF responds only after the fsync on the primary and on a replica.
+static size_t receive_as_waiting_writer(Session *session, Slice input, Tally *) {
+    size_t size = value_size(input);
+    if (size > 0 && input.data[0] == '*') writer_acknowledged(session->state);
+    return size;
+}
+
 static void read_next(Session *session) {
     Party *reader = session->state;
     buffer_add(&session->output, LITERAL("*6\r\n$5\r\nXREAD\r\n$5\r\nBLOCK\r\n$1\r\n0\r\n$7\r\nSTREAMS\r\n"));
@@ -72,4 +85,13 @@ const System redis_system = {
     .before_token = "",
     .after_token = "",
     .send = send_batch,
+};
+
+const System replicated_redis_system = {
+    .writer = {.open = open_writer, .receive = receive_as_waiting_writer},
+    .reader = {.open = open_reader, .receive = receive_as_reader},
+    .before_token = "",
+    .after_token = "",
+    .send = send_batch_and_wait,
+    .has_primary = true,
 };

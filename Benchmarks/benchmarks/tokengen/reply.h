@@ -48,11 +48,14 @@ typedef struct {
     // Renews leases on a separate connection. NULL if the system has none.
     void (*renew)(Buffer *output, const Reply *replies, size_t count);
     Protocol renewer;
+    // True if only the first port accepts writes.
+    bool has_primary;
 } System;
 
 extern const System nats_system;
 extern const System raftd_system;
 extern const System redis_system;
+extern const System replicated_redis_system;
 
 void party_ready(Party *party);
 void writer_acknowledged(Party *writer);
