@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 LONGEST_KEY = 255
 """Of an idempotency key."""
-_UNRESERVED = re.compile(r"[A-Za-z0-9_-]+")
+_PLAIN_NAME = re.compile(r"[A-Za-z0-9_/-]+")
 
 
 @dataclass(slots=True)
@@ -141,8 +141,9 @@ def thing(kind: str, name: str) -> tuple[str, bytes]:
 
 def segment(name: str) -> str:
     """A key or a name as one part of a path. Nobody on the way may take it for a relative path."""
-    if isinstance(name, str) and _UNRESERVED.fullmatch(name):
-        return name
+    if isinstance(name, str) and _PLAIN_NAME.fullmatch(name):
+        # `replace` returns a plain str, which would change the path under which a member of a str Enum is stored.
+        return name.replace("/", "%2F") if "/" in name else name
     return quote(name, safe="").replace(".", "%2E") if name in (".", "..") else quote(name, safe="")
 
 
