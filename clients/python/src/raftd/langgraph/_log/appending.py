@@ -24,6 +24,9 @@ from .segments import Segment
 from .sizes import Sizes
 
 SMALLEST_DELTA = 512
+SMALL_VALUE = 2048
+SMALL_VALUE_EFFORT = 4
+"""A value below SMALL_VALUE bytes is usually a new message, so its sources are at most so many times as large."""
 MOST_SOURCES = 4
 
 
@@ -40,7 +43,7 @@ class Value(NamedTuple):
         return cls(version, lambda: typed, is_unchanged)
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Draft:
     """A record with plain values in place of its blobs."""
 
@@ -148,7 +151,8 @@ class Appender:
         channels = {number: name for name, (number, _) in parent.values.items()} if parent else {}
         channels |= {number: name for name, number in segment.latest.items()}
         ranked = sorted(channels, key=lambda number: (channels[number] != channel, -segment.blobs[number].size))
-        usable = [number for number in ranked if segment.blobs[number].size <= deltas.SEARCH_EFFORT * size]
+        largest = size * (SMALL_VALUE_EFFORT if size < SMALL_VALUE else deltas.SEARCH_EFFORT)
+        usable = [number for number in ranked if segment.blobs[number].size <= largest]
         return {number: segment.value(number, self._codec, channels[number])[1] for number in usable[:MOST_SOURCES]}
 
     def _blob(self, number: int, typed: Typed, sources: Mapping[int, bytes]) -> Blob:

@@ -37,8 +37,11 @@ def difference(target: bytes, sources: Mapping[int, bytes]) -> tuple[list[Range]
     while probe + NEEDLE <= len(target):
         needle = target[probe : probe + NEEDLE]
         for number, source in sources.items():
-            offset = source.find(needle, ends[number], ends[number] + probe - done + NEARBY)
-            if offset < 0 and effort >= len(source):
+            start = ends[number]
+            end = start + probe - done + NEARBY
+            offset = source.find(needle, start, end)
+            is_partial = start > 0 or end < len(source)
+            if offset < 0 and is_partial and effort >= len(source):
                 offset = source.find(needle)
                 effort -= len(source) if offset < 0 else offset
             if offset < 0:
@@ -89,26 +92,22 @@ def rebuild(number: int, size: int, delta_of: Callable[[int], tuple[Sequence[Ran
 
 def _common(target: bytes, probe: int, floor: int, source: bytes, offset: int) -> tuple[int, int]:
     """How many bytes are equal before the two positions, down to `floor` in the target, and from them on."""
-    view = memoryview(target)
-    before = _extent(
-        min(probe - floor, offset),
-        lambda known, more: source.endswith(view[probe - known - more : probe - known], 0, offset - known),
-    )
-    after = _extent(
-        len(target) - probe,
-        lambda known, more: source.startswith(view[probe + known : probe + known + more], offset + known),
-    )
-    return before, after
+    most = min(probe - floor, offset)
+    before = _shared(target[probe - most : probe][::-1], source[offset - most : offset][::-1])
+    return before, _shared(memoryview(target)[probe:], source, offset)
 
 
-def _extent(limit: int, is_equal: Callable[[int, int], bool]) -> int:
-    """The length of a match, by exponential search. `is_equal` compares more bytes after the known ones."""
+def _shared(target: bytes | memoryview, source: bytes, offset: int = 0) -> int:
+    """The length of the prefix of the target that the source has at this offset, by exponential search."""
+    limit = min(len(target), len(source) - offset)
+    if source.startswith(target[:limit], offset):
+        return limit
     known = 0
     more = SHORTEST_COPY
-    while more <= limit - known and is_equal(known, more):
+    while source.startswith(target[known : known + more], offset + known):
         known += more
         more *= 2
     while more := more // 2:
-        if more <= limit - known and is_equal(known, more):
+        if source.startswith(target[known : known + more], offset + known):
             known += more
     return known
