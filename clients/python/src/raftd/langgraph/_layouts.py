@@ -4,6 +4,8 @@ A thread is on keys or in a log. The write that creates a log also puts the thre
 its checkpoint keys. Older clients fail at the marker, and this one's writes to keys depend on its absence.
 """
 
+from __future__ import annotations
+
 import logging
 import time
 from collections.abc import Callable

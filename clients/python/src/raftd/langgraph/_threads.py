@@ -1,5 +1,7 @@
 """The saver's operations as steps. Each joins its form for keys with its form for logs."""
 
+from __future__ import annotations
+
 import logging
 import time
 from collections.abc import Collection, Hashable, Mapping, Sequence
@@ -93,7 +95,7 @@ class Threads:
 
     def history(
         self, serde: SerializerProtocol, config: RunnableConfig, channels: Sequence[str]
-    ) -> Steps[Mapping[str, "DeltaChannelHistory"]]:
+    ) -> Steps[Mapping[str, DeltaChannelHistory]]:
         address = Address.of_config(config)
         return self.layouts.run(
             address.thread,

@@ -28,7 +28,7 @@ MOST_RECENT = 4096
 """The summaries that a saver keeps."""
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Writer:
     """One write with a config of LangGraph."""
 

@@ -1,5 +1,7 @@
 """Changes a log with one atomic write, on condition that it is still at the revision that was read."""
 
+from __future__ import annotations
+
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
@@ -50,33 +52,35 @@ def append(tail: Tail, appender: Appender, run: str, expiry: Expiry | None) -> S
     write = expiring(tail, expiry)
     state: dict[str, Any] = {**write.set, "writer": [run, randbits(48) + 1]}
     puts = [Put(key, b"") for each in sorted(appender.runs) for key in keys.log_run_keys(thread, each)]
-    if len(puts) > LARGEST_TRANSACTION // 2 or Change(puts).size > appender.limit / 4:
+    if puts and (len(puts) > LARGEST_TRANSACTION // 2 or Change(puts).size > appender.limit / 4):
         yield from apply_all([Change([put]) for put in puts], appender.sizes.part)
         puts = []
     if not (tail.revision and tail.is_marked):
         puts += [Put(keys.marker_key(thread), MARKER), Put(keys.LAYOUT_KEY, LOGS)]
         if len(keys.log_name(thread)) == keys.LONGEST_NAME:
             state["thread"] = keys.encoded(thread)
-    write = replace(write, set=state, keys=[*write.keys, *puts])
-    return replace((yield from commit(tail, write, appender)), is_marked=True)
+    write.set = state
+    write.keys = [*write.keys, *puts]
+    return (yield from commit(tail if tail.is_marked else replace(tail, is_marked=True), write, appender))
 
 
 def expiring(tail: Tail, expiry: Expiry | None) -> Write:
     """The write that sets the expiry of a thread, or removes it."""
     if expiry is None:
-        removal = Write(unset=["expires"], ttl=None, keys=[Delete(keys.deadline_key(tail.thread))])
-        return removal if "expires" in tail.state else Write()
+        if "expires" not in tail.state:
+            return Write()
+        return Write(unset=["expires"], ttl=None, keys=[Delete(keys.deadline_key(tail.thread))])
     ttl = max(1.0, expiry.ttl) if expiry.ttl and expiry.ttl < LONGEST_TTL else None
     return Write(set={"expires": expiry.time}, ttl=ttl, keys=[Put(keys.deadline_key(tail.thread), repr(expiry.time))])
 
 
 def commit(tail: Tail, write: Write, appender: Appender | None = None) -> Steps[Tail]:
-    """Entries that exceed one write are staged first. Raises Overtaken if the log has changed, or if the entries must
-    be made again for a lower limit."""
-    entries = appender.entries if appender else []
+    """Adds the entries to `write`, which must be new. Those that exceed one write are staged first. Raises Overtaken if
+    the log has changed, or if the entries must be made again for a lower limit."""
     name = keys.log_name(tail.thread)
-    unset = [*write.unset, "pause"] if "pause" in tail.state else write.unset
-    write = replace(write, append=[Message(entry) for entry in entries], unset=unset)
+    if "pause" in tail.state:
+        write.unset = [*write.unset, "pause"]
+    write.append = [Message(entry) for entry in appender.entries] if appender else []
     try:
         if appender and (batches := _staged(write, appender)):
             stage = Stage(name, tail.segment.end if write.truncate is None else write.truncate)
@@ -95,7 +99,7 @@ def commit(tail: Tail, write: Write, appender: Appender | None = None) -> Steps[
         ):
             raise Overtaken from None
         raise
-    state = {name: value for name, value in {**tail.state, **write.set}.items() if name not in unset}
+    state = {name: value for name, value in {**tail.state, **write.set}.items() if name not in write.unset}
     return Tail(appender.segment if appender else tail.segment, result.revision, result.epoch, state, tail.is_marked)
 
 

@@ -142,7 +142,7 @@ def encode_directory(directory: Directory, part_size: int, limit: float) -> list
 def decode(entries: Sequence[Entry]) -> Record | Directory:
     """An entry after its parts. Raises LookupError, TypeError or ValueError if it is malformed."""
     entry = entries[-1]
-    body = b"".join([a2b_base64(each["body"]) for each in entries])
+    body = b"".join([a2b_base64(each["body"]) for each in entries]) if len(entries) > 1 else a2b_base64(entry["body"])
     offset = 0
     if entry["kind"] == DIRECTORY and entry["layout"] != LAYOUT:
         raise RaftdError("a newer client has written this thread: upgrade the Python package raftd")
@@ -173,7 +173,9 @@ def decode(entries: Sequence[Entry]) -> Record | Directory:
 
 def _check(entry: Entry, body: bytes) -> int:
     """A version may be a float, which a program that copies the log may write differently."""
-    members = {name: value for name, value in entry.items() if name not in ("at", "body", "check")}
+    members = entry.copy()
+    for name in ("at", "body", "check"):
+        members.pop(name, None)
     if "values" in members:
         members["values"] = {channel: number for channel, (number, _) in dict(members["values"]).items()}
     return crc32(_canonical(members).encode(), crc32(body) if entry["kind"] == DIRECTORY else 0)

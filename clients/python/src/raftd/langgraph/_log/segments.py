@@ -1,7 +1,8 @@
 """A segment: consecutive entries that refer only to each other, so a reader needs nothing before them."""
 
+from __future__ import annotations
+
 from collections.abc import Iterable, Sequence
-from copy import copy
 
 from ... import RaftdError
 from . import deltas
@@ -27,6 +28,7 @@ GROWTH = 4
 RECORD_OVERHEAD = 256
 LARGE_WRITES = 512
 """Writes of this size are a source for the channel value that results from them."""
+_MUTABLE = {dict, list, set}
 
 
 class Segment:
@@ -63,12 +65,12 @@ class Segment:
         repeated = sum(self.largest.values()) + sum(len(each.hashes) for each in self.directory)
         return self.size > max(SMALLEST_SEGMENT, GROWTH * repeated)
 
-    def copy(self) -> "Segment":
-        other = copy(self)
-        vars(other).update({name: each.copy() for name, each in vars(self).items() if type(each) in (dict, list, set)})
+    def copy(self) -> Segment:
+        other = object.__new__(Segment)
+        other.__dict__ = {name: each.copy() if type(each) in _MUTABLE else each for name, each in vars(self).items()}
         return other
 
-    def following(self) -> "Segment":
+    def following(self) -> Segment:
         """The empty segment after this one."""
         hashes = {id_hash(record.id) for record in self.records} | set(map(namespace_hash, self.newest))
         return Segment(self.thread, self.end, (*self.directory, Extent(self.length, b"".join(sorted(hashes)))))
@@ -93,7 +95,7 @@ class Segment:
             if self.blobs[record.state].size >= LARGE_WRITES:
                 self.latest[WRITES] = record.state
 
-    def extended(self, entries: Iterable[Entry]) -> "Segment":
+    def extended(self, entries: Iterable[Entry]) -> Segment:
         """The last segment after these further entries. Raises RaftdError if they do not follow this one."""
         segment = self.copy()
         pending: list[Entry] = []

@@ -1,5 +1,7 @@
 """Stores a checkpoint, or the writes of a task."""
 
+from __future__ import annotations
+
 import time
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass
@@ -29,7 +31,7 @@ from .tails import Tail, Tails
 Errors = Mapping[Submission, Exception]
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Writer:
     """One write with a config of LangGraph."""
 
