@@ -1,19 +1,20 @@
 // A reply as server-sent events for a browser.
 
 import { Forbidden, InvalidRequest, LogReset, NotFound, Stopped, Unavailable } from "./errors.js";
-import { stringify } from "./json.js";
+import { KEEPALIVE } from "./reply-formats.js";
 import { isUnattended, outcomeOf, OVERDUE, timeoutOf } from "./reply-log.js";
 import { Deadline, forwardAbort, sleep } from "./time.js";
 
 /** @typedef {import("./reply-log.js").Outcome} Outcome */
+/** @typedef {import("./reply-formats.js").EventSourceFormat | import("./reply-formats.js").AISDKFormat} Format */
 
-const RETRY = "retry: 500\n\n";
-const KEEPALIVE = ": keepalive\n\n";
-const RESET = "id: -1\nevent: reset\ndata: null\n\n";
+const RESET = Symbol("reset");
 const KEEPALIVE_SECONDS = 5;
 const SHORTEST_PAUSE_SECONDS = 0.1;
 /** @type {Outcome} The end for a reader that may not close the log. */
 const ABANDONED = { status: "failed", reason: OVERDUE };
+/** @type {Outcome} */
+const OPEN = { status: "open", reason: null };
 
 /** One response. */
 export class ReplyEvents {
@@ -31,35 +32,39 @@ export class ReplyEvents {
     this.#signal = signal;
   }
 
-  /**
-   * Ends without the event `end` if the browser should reconnect.
-   * @param {number} duration @returns {AsyncGenerator<string, void>}
-   */
-  async *events(duration) {
-    yield RETRY;
+  /** @param {number} duration @param {Format} format @returns {AsyncGenerator<string, void>} */
+  async *events(duration, format) {
+    yield format.opening;
     const deadline = new Deadline(duration);
     const reading = new AbortController();
     const unsubscribe = forwardAbort(this.#signal, reading);
     try {
       let outcome = await this.#review();
+      const start = outcome.status !== "gone" && format.start();
+      if (start) yield start;
       let entries = this.#follow(reading.signal);
       for (let next = entries.next(); outcome.status !== "gone" && outcome !== ABANDONED;) {
         // The read goes on while this generator is suspended, and is aborted at its end.
         next.catch(() => {});
         const step = await within(next, Math.max(SHORTEST_PAUSE_SECONDS, Math.min(this.#pause, deadline.left)));
-        if (reading.signal.aborted) return;
+        if (reading.signal.aborted) throw reading.signal.reason;
         if (step?.done) {
           outcome = await this.#review();
           break;
         }
         if (step?.value === RESET) entries = this.#follow(reading.signal);
         if (step) (next = entries.next()).catch(() => {});
-        yield step?.value ?? KEEPALIVE;
-        if (deadline.left === 0 && outcome.status === "open") return;
+        const text = !step ? KEEPALIVE : step.value === RESET ? format.reset() : format.entry(step.value);
+        if (text) yield text;
+        if (text && deadline.left === 0 && outcome.status === "open") break;
         if (!step) outcome = await this.#review();
       }
-      if (outcome.status !== "open") yield `event: end\ndata: ${JSON.stringify(outcome)}\n\n`;
+      const end = format.end(outcome);
+      if (end) yield end;
     } catch (error) {
+      // A server or proxy may end the response normally after an exception.
+      const end = format.end(OPEN);
+      if (end) yield end;
       if (!(error instanceof Unavailable || reading.signal.aborted)) throw error;
     } finally {
       unsubscribe();
@@ -68,15 +73,13 @@ export class ReplyEvents {
   }
 
   /**
-   * The events up to the end of the log, or up to a reset.
-   * @param {AbortSignal} signal @returns {AsyncGenerator<string, void>}
+   * The pieces up to the end of the log, or up to a reset.
+   * @param {AbortSignal} signal @returns {AsyncGenerator<import("./follower.js").StreamEntry | typeof RESET, void>}
    */
   async *#follow(signal) {
     try {
-      for await (const { id, data, offset } of this.#reply.log.follow({ after: this.#after, wait: Infinity, signal })) {
-        const type = typeof data === "string" ? "" : "event: activity\n";
-        const json = id === undefined && jsonOf(data);
-        if (json) yield `id: ${offset}\n${type}data: ${json}\n\n`;
+      for await (const entry of this.#reply.log.follow({ after: this.#after, wait: Infinity, signal })) {
+        if (entry.id === undefined) yield entry;
       }
     } catch (error) {
       if (error instanceof Stopped || error instanceof NotFound || signal.aborted) return;
@@ -98,19 +101,6 @@ export class ReplyEvents {
       if (!(error instanceof Forbidden)) throw error;
       return info && isUnattended(info) ? ABANDONED : outcomeOf(info);
     }
-  }
-}
-
-/**
- * NaN and Infinity become null. Undefined for a stored piece whose nesting overflows the stack.
- * @param {unknown} data
- */
-function jsonOf(data) {
-  try {
-    return typeof data === "string" ? JSON.stringify(data) : stringify(data);
-  } catch (error) {
-    if (error instanceof RangeError) return undefined;
-    throw error;
   }
 }
 

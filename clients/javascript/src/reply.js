@@ -4,6 +4,7 @@ import { check, checkChanges, checkOptions, FUNCTION, guardOf, REASON, rejectOpt
 import { LeaseLost, ReplyEnded, ReplyError, Unavailable } from "./errors.js";
 import { Feed } from "./feed.js";
 import { ReplyEvents } from "./reply-events.js";
+import { AISDKFormat, EventSourceFormat } from "./reply-formats.js";
 import { closeReason, MESSAGE_ID, pointerOf, ReplyLog, textOf } from "./reply-log.js";
 import { Pieces } from "./reply-pieces.js";
 import { forwardAbort } from "./time.js";
@@ -20,13 +21,14 @@ import { forwardAbort } from "./time.js";
  * @property {number} [wait] Seconds to wait for another job of this reply, before LeaseHeld. No limit by default.
  * @property {AbortSignal} [signal] Leaves the reply to a successor, for example at a shutdown.
  */
-/** @typedef {{ duration?: number, signal?: AbortSignal }} EventOptions */
+/** @typedef {{ duration?: number, format?: "event-source" | "ai-sdk", signal?: AbortSignal }} EventOptions */
 
 const HEADERS = {
   "Content-Type": "text/event-stream",
   "Cache-Control": "no-store, no-transform",
   "X-Accel-Buffering": "no",
 };
+const AI_SDK_HEADERS = { ...HEADERS, "x-vercel-ai-ui-message-stream": "v1" };
 
 /** A streamed reply in a conversation. Any process may start, stop or read it, and one at a time runs its job. */
 export class Reply {
@@ -96,14 +98,20 @@ export class Reply {
    * Yields the body of a response for `EventSource`: text as `message` events, `activity`, `reset` after a takeover, and
    * last `end` with the status and reason. It also ends after `duration` seconds (20), and the browser reconnects. So a
    * server that waits for its responses can shut down.
+   * The format `ai-sdk` is the UI message stream of Vercel's AI SDK. It always begins at the start of the reply, has no
+   * `duration` by default, and ends with an error if the reply is still open.
    * @param {string | null} [lastEventId] @param {EventOptions} options @returns {AsyncGenerator<string, void>}
    */
   events(lastEventId, options = {}) {
     check("lastEventId", lastEventId, REASON);
     checkOptions(options, "duration");
-    const { duration = 20, signal } = options;
+    const { format = "event-source", duration = format === "ai-sdk" ? Infinity : 20, signal } = options;
+    if (format !== "event-source" && format !== "ai-sdk") {
+      throw new RangeError(`format must be "event-source" or "ai-sdk", not ${format}`);
+    }
     if (!(duration > 0)) throw new RangeError(`duration must be more than 0, not ${duration}`);
-    return new ReplyEvents(this.#log, lastEventId || null, signal).events(duration);
+    if (format === "ai-sdk") return new ReplyEvents(this.#log, null, signal).events(duration, new AISDKFormat(this.id));
+    return new ReplyEvents(this.#log, lastEventId || null, signal).events(duration, new EventSourceFormat());
   }
 
   /**
@@ -133,7 +141,7 @@ export class Reply {
         return end();
       },
     });
-    return new Response(body, { headers: HEADERS });
+    return new Response(body, { headers: options.format === "ai-sdk" ? AI_SDK_HEADERS : HEADERS });
   }
 
   /**

@@ -37,6 +37,8 @@ export class Reply {
      * Yields the body of a response for `EventSource`: text as `message` events, `activity`, `reset` after a takeover, and
      * last `end` with the status and reason. It also ends after `duration` seconds (20), and the browser reconnects. So a
      * server that waits for its responses can shut down.
+     * The format `ai-sdk` is the UI message stream of Vercel's AI SDK. It always begins at the start of the reply, has no
+     * `duration` by default, and ends with an error if the reply is still open.
      * @param {string | null} [lastEventId] @param {EventOptions} options @returns {AsyncGenerator<string, void>}
      */
     events(lastEventId?: string | null | undefined, options?: EventOptions): AsyncGenerator<string, void>;
@@ -117,6 +119,7 @@ export type JobOptions = {
 };
 export type EventOptions = {
     duration?: number;
+    format?: "event-source" | "ai-sdk";
     signal?: AbortSignal;
 };
 import { ReplyLog } from "./reply-log.js";

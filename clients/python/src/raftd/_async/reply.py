@@ -4,6 +4,7 @@ from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Iterab
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from dataclasses import replace
 from functools import partial
+from math import inf
 from types import MappingProxyType, TracebackType
 from typing import Any, ClassVar, Literal, Self
 
@@ -15,6 +16,7 @@ from .._errors import LeaseLost, RaftdError, Unavailable
 from .._lease import Lease
 from .._pending import stored_size
 from .._replies import ReplyInfo
+from .._reply_formats import AISDKFormat, EventSourceFormat
 from .._session_writes import Message, Write, encoded, messages_of
 from .._sessions import UNSET, Unset
 from .._transactions import Delete, Put
@@ -39,6 +41,8 @@ class AsyncReply:
         {"Content-Type": "text/event-stream", "Cache-Control": "no-store, no-transform", "X-Accel-Buffering": "no"}
     )
     """For the response that carries `events`."""
+    AI_SDK_HEADERS: ClassVar[Mapping[str, str]] = MappingProxyType({**HEADERS, "x-vercel-ai-ui-message-stream": "v1"})
+    """For the response that carries `events(format="ai-sdk")`."""
 
     def __init__(self, log: ReplyLog, lease_ttl: float, wait: float):
         check(writer_lease_ttl=lease_ttl, wait=wait)
@@ -115,16 +119,31 @@ class AsyncReply:
         contents = await self._log.log.read()
         return ReplyInfo("gone") if contents is None else replace(outcome, text=replies.text_of(contents.entries))
 
-    def events(self, last_event_id: str | None = None, *, duration: float = 20.0) -> AsyncGenerator[str, None]:
+    def events(
+        self,
+        last_event_id: str | None = None,
+        *,
+        duration: float | None = None,
+        format: Literal["event-source", "ai-sdk"] = "event-source",
+    ) -> AsyncGenerator[str, None]:
         """Yields the body of a response for `EventSource`: text as `message` events, `activity`, `reset` after a
         takeover, and last `end` with the status and reason. Pass the request's `Last-Event-ID` to resume.
 
-        The response also ends after `duration` seconds, and the browser reconnects. So a server that waits for its
-        responses can shut down."""
+        The response also ends after `duration` seconds (20), and the browser reconnects. So a server that waits for its
+        responses can shut down.
+
+        The format `ai-sdk` is the UI message stream of Vercel's AI SDK. It always begins at the start of the reply, has
+        no `duration` by default, and ends with an error if the reply is still open."""
+        if format not in ("event-source", "ai-sdk"):
+            raise ValueError(f'format must be "event-source" or "ai-sdk", not {format!r}')
+        if duration is None:
+            duration = inf if format == "ai-sdk" else 20.0
         check(last_event_id=last_event_id, duration=duration)
         if not duration > 0:
             raise ValueError(f"duration must be more than 0, not {duration}")
-        return ReplyEvents(self._log, last_event_id, duration).events()
+        if format == "ai-sdk":
+            return ReplyEvents(self._log, None, duration, AISDKFormat(self.id)).events()
+        return ReplyEvents(self._log, last_event_id, duration, EventSourceFormat()).events()
 
     async def _ends_soon(self) -> bool:
         """A decision may arrive before the end of the reply that has asked for it."""

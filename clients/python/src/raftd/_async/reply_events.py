@@ -1,23 +1,17 @@
 """A reply as server-sent events for a browser."""
 
-import json
 from collections.abc import AsyncGenerator
-from contextlib import suppress
-from itertools import groupby
 
 from .. import _replies as replies
 from .._errors import Forbidden, InvalidRequest, LogReset, NotFound, Stopped, Unavailable
 from .._following import FollowedEntry
-from .._pieces import readable
 from .._replies import ReplyInfo
+from .._reply_formats import KEEPALIVE, AISDKFormat, EventSourceFormat
 from .._sessions import SessionInfo
 from .follower import AsyncFollower
 from .reply_log import ReplyLog
 from .tasks import time_limit
 
-RETRY = "retry: 500\n\n"
-KEEPALIVE = ": keepalive\n\n"
-RESET = "id: -1\nevent: reset\ndata: null\n\n"
 KEEPALIVE_SECONDS = 5.0
 SHORTEST_PAUSE_SECONDS = 0.1
 ABANDONED = ReplyInfo("failed", replies.OVERDUE)
@@ -27,45 +21,52 @@ ABANDONED = ReplyInfo("failed", replies.OVERDUE)
 class ReplyEvents:
     """One response."""
 
-    def __init__(self, reply: ReplyLog, after: str | None, duration: float):
+    def __init__(self, reply: ReplyLog, after: str | None, duration: float, format: EventSourceFormat | AISDKFormat):
         self._reply = reply
         self._after = after or None
         self._duration = duration
+        self._format = format
         self._clock = reply.chat.transport.cluster.clock
         self._pause = KEEPALIVE_SECONDS
         self._unattended: tuple[int | None, float] = (None, 0.0)
         """The last revision at which the log had no job, and when it was first seen so."""
 
     async def events(self) -> AsyncGenerator[str, None]:
-        """Ends without the event `end` if the browser should reconnect."""
-        yield RETRY
+        yield self._format.opening
         deadline = self._clock() + self._duration
         follower = None
-        with suppress(Unavailable):
-            try:
-                outcome = await self._review()
-                while outcome.status != "gone" and outcome is not ABANDONED:
-                    try:
-                        follower = follower or self._follow()
-                        # The rest of a closed log takes as long as it takes: a retry would be no faster.
-                        entries = await self._receive(follower, deadline if outcome.status == "open" else None)
-                    except LogReset:
-                        follower = self._after = None
-                        yield RESET
-                        continue
-                    if entries is None:
-                        outcome = await self._review()
-                        break
-                    yield "".join(_encoded(entries)) or KEEPALIVE
-                    if self._clock() >= deadline and outcome.status == "open" and follower.closed is None:
-                        return
-                    if not entries:
-                        outcome = await self._review()
-                if outcome.status != "open":
-                    yield f"event: end\ndata: {json.dumps({'status': outcome.status, 'reason': outcome.reason})}\n\n"
-            finally:
-                if follower is not None:
-                    await follower.close()
+        try:
+            outcome = await self._review()
+            if outcome.status != "gone" and (start := self._format.start()):
+                yield start
+            while outcome.status != "gone" and outcome is not ABANDONED:
+                try:
+                    follower = follower or self._follow()
+                    # The rest of a closed log takes as long as it takes: a retry would be no faster.
+                    entries = await self._receive(follower, deadline if outcome.status == "open" else None)
+                except LogReset:
+                    follower = self._after = None
+                    yield self._format.reset()
+                    continue
+                if entries is None:
+                    outcome = await self._review()
+                    break
+                yield self._format.entries([each for each in entries if each.id is None]) or KEEPALIVE
+                if self._clock() >= deadline and outcome.status == "open" and follower.closed is None:
+                    break
+                if not entries:
+                    outcome = await self._review()
+            if end := self._format.end(outcome):
+                yield end
+        except Exception as error:
+            # A server or proxy may end the response normally after an exception.
+            if end := self._format.end(ReplyInfo("open")):
+                yield end
+            if not isinstance(error, Unavailable):
+                raise
+        finally:
+            if follower is not None:
+                await follower.close()
 
     def _follow(self) -> AsyncFollower:
         try:
@@ -110,16 +111,3 @@ class ReplyEvents:
         if self._unattended[0] != info.revision:
             self._unattended = (info.revision, self._clock())
         return self._clock() - self._unattended[1]
-
-
-def _encoded(entries: list[FollowedEntry]) -> list[str]:
-    """Adjacent pieces of text become one event."""
-    events = []
-    for is_text, group in groupby((each for each in entries if each.id is None), lambda e: isinstance(e.data, str)):
-        run = list(group)
-        if is_text:
-            events.append(f"id: {run[-1].offset}\ndata: {json.dumps(replies.text_of(run))}\n\n")
-        else:
-            activities = ((each.offset, readable(each.data)) for each in run)
-            events += [f"id: {offset}\nevent: activity\ndata: {data}\n\n" for offset, data in activities if data]
-    return events
