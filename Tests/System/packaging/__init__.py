@@ -1,1 +1,1 @@
-"""The packages on new Debian systems without Swift, and the installation from a git URL."""
+"""The packages on new Debian systems without Swift, the installation from a git URL, and Compose."""
