@@ -22,7 +22,7 @@ from .._stages import Stage
 from . import _keys as keys
 from ._capacity import INSUFFICIENT_STORAGE, rule
 from ._log.committing import LOGS
-from ._log.ownership import is_thread
+from ._log.ownership import has_log, is_thread
 from ._log.tails import Tail, Tails, read_tail
 from ._steps import Moved, Overtaken, Steps, answer_to, check_marker, read, read_first, repeated
 
@@ -150,6 +150,12 @@ class Layouts:
 
         return repeated(once, _busy(thread))
 
+    def check_on_keys(self, thread: str) -> Steps[None]:
+        """After a read has found nothing in the keys. Raises Moved if the thread is a log, even without a marker."""
+        yield from check_marker(thread)
+        if not (yield from read_first(keys.checkpoints_prefix(thread))) and (yield from has_log(thread)):
+            raise Moved
+
     def resolve(self, thread: str) -> Steps[Tail | None]:
         """The log of the thread, which may not exist yet. None if the thread is on keys, or would begin there, as
         when a foreign log has its name. Raises Overtaken if it has both layouts, as during its migration."""
@@ -160,7 +166,8 @@ class Layouts:
         # The namespace of a subgraph may sort before the marker.
         is_marked = marker in first or (has_keys and first[-1] < marker and bool((yield from read(marker))))
         tail = None
-        if is_marked or ((yield from self.expects_logs()) and not (yield from self.policy.obstacle())):
+        may_be_log = is_marked or ((yield from self.expects_logs()) and not (yield from self.policy.obstacle()))
+        if may_be_log or (not has_keys and (yield from has_log(thread))):
             tail = yield from read_tail(thread, self.tails.get(thread))
         if tail and has_keys and (is_marked or tail.revision):
             raise Overtaken(_both(thread))

@@ -1,7 +1,7 @@
 """Which checkpoints `list` returns, and in which order, across both layouts."""
 
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from heapq import heappop, heappush
 from typing import Any
@@ -17,10 +17,11 @@ from . import _keys as keys
 from ._keyed.search import Search as KeysSearch
 from ._layouts import Layouts, confirmed
 from ._log.codec import Codec
+from ._log.ownership import KEYS_ONLY
 from ._log.reading import Reader
 from ._log.search import Found, Query, Search, find_cursor
 from ._log.tails import Tail
-from ._steps import Moved, Overtaken, Steps, answer_to, check_marker, read, read_first
+from ._steps import Moved, Overtaken, Steps, answer_to, read, read_first
 
 CLOCK_SKEW_SECONDS = 1.0
 
@@ -85,18 +86,10 @@ class Listing:
             heappush(self._heads, (-found[0], listing.thread, found[1], listing))
 
     def _logs(self) -> Steps[list[tuple[int, str]]]:
-        if not (yield from read(keys.LAYOUT_KEY)):
+        logs = yield from threads_in_logs()
+        if logs and self._cursor_thread is not None and not (yield from self._locate_cursor(str(self._cursor_thread))):
             return []
-        if self._cursor_thread is not None and not (yield from self._locate_cursor(str(self._cursor_thread))):
-            return []
-        logs: list[SessionInfo] = []
-        call: Call[Page[SessionInfo]] | None = sessions.details(keys.LOGS_PREFIX, "name", True)
-        while call:
-            page = yield from answer_to(call)
-            logs += page.items
-            call = page.next
-        threads = ((_changed(log), keys.thread_of_log(log.name, log.state or {})) for log in logs)
-        return sorted((changed, thread) for changed, thread in threads if thread is not None)
+        return logs
 
     def _locate_cursor(self, thread: str) -> Steps[bool]:
         """False if it is on keys, and so after all logs."""
@@ -147,12 +140,25 @@ class ThreadListing:
         self._resume = self._next_on_keys
         if self._on_keys and (saved := (yield from self._on_keys.next())):
             return 0, saved
-        yield from check_marker(self.thread)
+        yield from self._layouts.check_on_keys(self.thread)
         return None
 
     def _first_of_log(self, tail: Tail) -> Steps[Found | None]:
         self._resume = Search(Reader(tail, self._codec), self._query).next
         return self._resume()
+
+
+def threads_in_logs() -> Steps[list[tuple[int, str]]]:
+    """With their last change, the oldest first. A cluster that has not switched to logs may have imported some."""
+    logs: list[SessionInfo] = []
+    call: Call[Page[SessionInfo]] | None = sessions.details(keys.LOGS_PREFIX, "name", True)
+    with nullcontext() if (yield from read(keys.LAYOUT_KEY)) else suppress(*KEYS_ONLY):
+        while call:
+            page = yield from answer_to(call)
+            logs += page.items
+            call = page.next
+    threads = ((_changed(log), keys.thread_of_log(log.name, log.state or {})) for log in logs)
+    return sorted((changed, thread) for changed, thread in threads if thread is not None)
 
 
 def _changed(log: SessionInfo) -> int:

@@ -34,13 +34,14 @@ from ._log.appending import Appender
 from ._log.codec import Codec
 from ._log.committing import LOGS, Expiry, append, contending
 from ._log.entries import BLOBS
-from ._log.ownership import thread_info
+from ._log.ownership import has_log, thread_info
 from ._log.queues import Queues
 from ._log.reading import Reader
 from ._log.sizes import Sizes
 from ._log.tails import Tail, read_tail
 from ._log.writing import Writer
 from ._migration import KeysSource, migrate
+from ._repeated import is_older_on_keys
 from ._steps import Change, Steps, answer_to, apply, check_marker, read, read_first, read_pages
 
 if TYPE_CHECKING:
@@ -76,7 +77,7 @@ class Threads:
             if renewal:
                 yield from expiry.renew(address.thread, renewal.time)
             if (saved := (yield from KeysReader(serde, self._values).checkpoint(address))) is None:
-                yield from check_marker(address.thread)
+                yield from self.layouts.check_on_keys(address.thread)
             return saved
 
         def on_log(tail: Tail) -> Steps[CheckpointTuple | None]:
@@ -117,6 +118,9 @@ class Threads:
         keys_writer, writer = self._writers(serde, lease, config)
 
         def on_keys() -> Steps[RunnableConfig]:
+            address = keys_writer.place.at(checkpoint["id"])
+            if not keys_writer.is_graph and (yield from is_older_on_keys(serde, address, checkpoint, metadata)):
+                return address.config
             stored = yield from keys_writer.put(checkpoint, metadata, changed)
             if self.layouts.creates_logs:
                 self.layouts.policy.warn()
@@ -172,7 +176,7 @@ class Threads:
             yield from append(tail, appender, "", until)
 
         def on_keys() -> Steps[None]:
-            yield from check_marker(source)
+            yield from self.layouts.check_on_keys(source)
             # A new copy stays on keys like its source, which needs no serializer and shares the heaps.
             if (yield from read(keys.marker_key(target))):
                 yield from self.layouts.with_tail(target, contending(from_keys))
@@ -197,7 +201,7 @@ class Threads:
         """The keys go first, so that a concurrent migration cannot bring them back."""
         yield from in_deletion_turn(thread, self.sizes.part, deleting.delete_thread)
         may_be_unmarked = (yield from self.layouts.expects_logs()) and not (yield from self.layouts.policy.obstacle())
-        if may_be_unmarked or (yield from read(keys.marker_key(thread))):
+        if may_be_unmarked or (yield from read(keys.marker_key(thread))) or (yield from has_log(thread)):
             yield from rewriting.delete_thread(thread, self.sizes.part)
         self.layouts.tails.drop(thread)
         yield from _delete_replies(thread)

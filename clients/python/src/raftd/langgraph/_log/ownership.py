@@ -4,11 +4,14 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ... import Conflict, SessionInfo
+from ... import Conflict, Forbidden, InvalidRequest, NotFound, SessionInfo, WrongAddress
 from ... import _session_views as views
 from ... import _sessions as sessions
 from .. import _keys as keys
 from .._steps import Steps, answer_to
+
+KEYS_ONLY = (Forbidden, InvalidRequest, NotFound, WrongAddress)
+"""What a read of logs raises if the token, a proxy or an old cluster offers only keys."""
 
 
 class ForeignLog(Conflict):
@@ -30,6 +33,14 @@ def is_thread(state: Mapping[str, Any] | None, last: Sequence[Any] = ()) -> bool
         case _, [{"kind": str(), "at": int(), "check": int(), "body": str()}]:
             return True
     return False
+
+
+def has_log(thread: str) -> Steps[bool]:
+    """For a thread without a marker, as after an import. False if this client cannot read logs."""
+    try:
+        return (yield from thread_info(thread)) is not None
+    except KEYS_ONLY:
+        return False
 
 
 def thread_info(thread: str) -> Steps[SessionInfo | None]:

@@ -17,6 +17,7 @@ from .._keyed.pruning import rebuilt_channels
 from .._keyed.records import SavedCheckpoint
 from .._keyed.writing import SMALLEST_SHARED, parent_deleted, thread_deleted
 from .._keys import HEAD, Address
+from .._repeated import drafts_for
 from .._steps import Overtaken, Steps
 from .._writes import numbered
 from .appending import Appender, Draft, Value
@@ -116,7 +117,8 @@ class Writer:
             except Conflict as error:
                 errors[each] = error
             else:
-                appender.add(each.draft)
+                for draft in [each.draft] if self.is_graph else (yield from drafts_for(reader, each.draft)):
+                    appender.add(draft)
         if appender.entries:
             run = self.run.name if self.run else ""
             self.tails.put((yield from append(tail, appender, run, self.expiry)))
