@@ -10,6 +10,8 @@ from ._async.watch import AsyncWatch
 from ._async.writer import AsyncWriter
 from ._contents import Contents, HeapInfo, ListedHeap
 from ._conversations.user import ConversationInfo, ConversationPage, MatchPage, UserData
+from ._copying.report import CopyIncomplete, CopyReport
+from ._copying.run import copy_conversations
 from ._errors import (
     Compacted,
     Conflict,
@@ -103,6 +105,9 @@ __all__ = [
     "Contents",
     "ConversationInfo",
     "ConversationPage",
+    "copy_conversations",
+    "CopyIncomplete",
+    "CopyReport",
     "Delete",
     "Entry",
     "Event",

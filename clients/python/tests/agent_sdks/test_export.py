@@ -1,18 +1,15 @@
-"""The recipes of docs/operations/export.md: the frameworks read what raftctl has imported."""
+"""The recipes of docs/operations/export.md and moving.md: the frameworks read what raftctl has imported."""
 
 import json
 import os
 import re
-import sqlite3
 import subprocess
 import sys
-from contextlib import closing
 from uuid import uuid4
 
 import claude_agent_sdk as claude
 import duckdb
 import pytest
-from agents import SQLiteSession
 from raftd.claude_agent import RaftdSessionStore
 from raftd.google_adk import RaftdSessionService
 from raftd.openai_agents import RaftdSession
@@ -24,9 +21,9 @@ from .adk import event
 from .harness import with_client
 
 PAGE = REPOSITORY / "docs/operations/export.md"
-CONVERTERS = REPOSITORY / "docs/reference/export-format.md"
+MOVING = REPOSITORY / "docs/operations/moving.md"
 _, RECOVER, _ = manual.blocks(PAGE)
-FROM_OPENAI, FROM_CLAUDE = manual.blocks(CONVERTERS)
+_, FROM_CLAUDE = manual.blocks(MOVING)
 ITEMS = [{"role": "user", "content": "é\u2028"}, {"role": "assistant", "content": "\ud83d", "n": 2**70}]
 
 
@@ -40,9 +37,8 @@ def urls(programs, tmp_path):
 
 @pytest.fixture
 def shell(programs, urls, tmp_path):
-    """Runs commands beside the converters, and returns their errors. Its date is later than all backups."""
-    for name, program in zip(["from_openai.py", "from_claude.py"], manual.blocks(CONVERTERS, "python"), strict=True):
-        (tmp_path / name).write_text(program)
+    """Runs commands beside the converter, and returns their errors. Its date is later than all backups."""
+    (tmp_path / "from_claude.py").write_text(manual.blocks(MOVING, "python")[-1])
     prelude = f"""set -e
         export HOME=$PWD RAFTCTL_ENDPOINTS={urls[0]} RAFTCTL_REPO=repo
         raftctl() {{ "{programs.raftctl}" "$@" --timeout=90; }}
@@ -104,21 +100,10 @@ async def test_deleted_conversations_are_recovered_from_a_backup(client, shell):
 
 
 @with_client
-async def test_sqlite_sessions_are_migrated_and_queried(client, shell, tmp_path, monkeypatch):
+async def test_an_export_is_queried(client, shell, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    days = {"eve/b é": 3, "eve/c": 2, "eve/a": 1}
-    for name, day in days.items():
-        with closing(SQLiteSession(name, "conversations.db")) as session:
-            await session.add_items(ITEMS * day)
-        with closing(sqlite3.connect("conversations.db")) as db, db:
-            db.execute(f"UPDATE agent_sessions SET updated_at = '2026-01-0{day} 23:00:00' WHERE session_id = ?", [name])
-            db.execute("INSERT INTO agent_messages (session_id, message_data) VALUES (?, '{')", [name])
-    assert shell(FROM_OPENAI).count("skipped") == 3
-    for name, day in days.items():
-        assert await RaftdSession(client, name).get_items() == ITEMS * day
-    page = await RaftdSession.user(client, "eve").conversations()
-    assert {each.session_id: each.changed_at.day for each in page.conversations} == days
-
+    for name, turns in {"eve/b é": 3, "eve/c": 2, "eve/a": 1}.items():
+        await RaftdSession(client, name).add_items(ITEMS * turns)
     shell("raftctl export all.jsonl --prefix openai/eve")
     (query,) = manual.blocks(PAGE, "sql")
     assert [row[1:3] for row in duckdb.sql(query).fetchall()] == [(6, 3), (4, 2), (2, 1)]

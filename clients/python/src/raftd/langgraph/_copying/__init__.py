@@ -1,0 +1,1 @@
+"""LangGraph's threads and long-term memory in `copy_conversations`."""

@@ -1,0 +1,35 @@
+"""LangGraph's serializer returns plain data for a class that it cannot or may not load. A copy must not store that."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
+from importlib import import_module
+from typing import Any
+
+_seen: ContextVar[set[tuple[str, str, str]]] = ContextVar("raftd_classes")
+
+
+@contextmanager
+def requiring_classes() -> Iterator[None]:
+    """Raises TypeError after a block that has read such a value."""
+    token = _seen.set(seen := set[tuple[str, str, str]]())
+    try:
+        yield
+    finally:
+        _seen.reset(token)
+    for kind, module, name in seen:
+        if kind.endswith("blocked"):
+            raise TypeError(f"the saver's serializer blocks {module}.{name}: add it to allowed_msgpack_modules")
+        try:
+            getattr(import_module(module), name)
+        except (ImportError, AttributeError):
+            raise TypeError(f"it has a value of {module}.{name}: run the copy where that can be imported") from None
+
+
+def _note(event: Any) -> None:
+    _seen.get(set()).add((event["kind"], event["module"], event["name"]))
+
+
+# Older releases of langgraph-checkpoint have no such events.
+with suppress(ImportError):
+    import_module("langgraph.checkpoint.serde.event_hooks").register_serde_event_listener(_note)
