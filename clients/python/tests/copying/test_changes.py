@@ -9,7 +9,7 @@ from agents import SQLiteSession
 from google.adk.sessions import InMemorySessionService
 from langgraph.checkpoint.memory import InMemorySaver
 from langgraph.store.memory import InMemoryStore
-from langgraph_saver.threads import chain, on
+from langgraph_saver.threads import DeltaLog, chain, on
 from raftd import CopyIncomplete
 from raftd.google_adk import RaftdSessionService
 from raftd.langgraph import RaftdSaver, RaftdStore
@@ -123,6 +123,16 @@ async def test_a_pruned_thread_is_not_rewound_even_without_the_journal(client, c
     assert (await copy(chat.old, chat.new)).ahead == 1
     await copy(chat.old, chat.new, journal=tmp_path / "lost.db")
     assert await chat.read(chat.new) == "ab"
+
+
+@with_client
+async def test_snapshots_are_copied_to_a_saver_that_stores_values_by_version(client, copy):
+    savers = RaftdSaver(client), InMemorySaver()
+    for _ in range(6):
+        await chain(savers[0], "a", state=DeltaLog).ainvoke({"log": ["q"]}, on())
+        assert (await copy(*savers)).copied == 1
+    first, second = (list(chain(saver, "a", state=DeltaLog).get_state_history(on())) for saver in savers)
+    assert first == second
 
 
 @with_client

@@ -1,4 +1,4 @@
-"""Threads in a copy. A part is a checkpoint, the results of a task, or a special write such as an interrupt."""
+"""Threads in a copy. A part is a checkpoint, a DeltaChannel's snapshot, the results of a task, or a special write."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -22,7 +22,7 @@ KEPT_CHECKPOINTS = 32
 
 
 class Threads(Stores):
-    """The value of a part is the address of its checkpoint, and the checkpoint if it was kept."""
+    """The value of a part is the address of its checkpoint, and the checkpoint if it was kept. A snapshot has none."""
 
     async def all_ids(self) -> list[str]:
         try:
@@ -40,7 +40,13 @@ class Threads(Stores):
         def visit(saved: CheckpointTuple) -> None:
             address = Address.of_config(saved.config)
             value = address, saved if len(checkpoints) < KEPT_CHECKPOINTS else None
-            checkpoints.setdefault(address, {each: Part(sequence, value) for each, sequence, _ in _parts(saved)})
+            parts = {each: Part(sequence, value) for each, sequence, _ in _parts(saved)}
+            # Some savers return a snapshot with every checkpoint that has its version, and others with the first.
+            for channel, snapshot in _snapshots(saved).items():
+                version = saved.checkpoint["channel_versions"].get(channel)
+                each = digest(address.namespace, channel, version, snapshot)
+                parts[each] = Part(each, None)
+            checkpoints.setdefault(address, parts)
 
         _uncache(saver, name)
         with requiring_classes():
@@ -54,7 +60,7 @@ class Threads(Stores):
         if replaces:
             await call(saver, "delete_thread", name)
             run = await _begin_run(saver, name, {})
-        for address, saved in dict(part.value for part in parts.values()).items():
+        for address, saved in dict(part.value for part in parts.values() if part.value).items():
             if not (saved := saved or await call(self.source, "get_tuple", address.config)):
                 raise LookupError(f"the source no longer has checkpoint {address.checkpoint}")
             for each, _, writes in _parts(saved):
@@ -63,7 +69,9 @@ class Threads(Stores):
                 elif each in parts:
                     place = {"thread_id": name, "checkpoint_ns": address.namespace, "checkpoint_id": _parent(saved)}
                     config: RunnableConfig = {"configurable": place, "metadata": run}
-                    versions = saved.checkpoint["channel_versions"]
+                    # A version without a value could overwrite an earlier snapshot that has the same version.
+                    values = saved.checkpoint["channel_values"]
+                    versions = {key: of for key, of in saved.checkpoint["channel_versions"].items() if key in values}
                     await call(saver, "put", config, saved.checkpoint, saved.metadata, versions)
         _uncache(self.source, name)
 
@@ -82,7 +90,7 @@ async def _begin_run(saver: Any, thread: str, present: Parts) -> dict[str, Any]:
     metadata: dict[str, Any] = {}
     config = dict.fromkeys(COMPLETED) | {"configurable": {"thread_id": thread}, "metadata": metadata}
     newest = await call(saver, "get_tuple", config)
-    if newest and newest.checkpoint["id"] not in {part.value[0].checkpoint for part in present.values()}:
+    if newest and newest.checkpoint["id"] not in {part.value[0].checkpoint for part in present.values() if part.value}:
         raise conflict(thread)
     return metadata
 
@@ -93,7 +101,9 @@ def _parts(saved: CheckpointTuple) -> Iterator[tuple[bytes, object, tuple[Any, .
     place = address.namespace, address.checkpoint
     # PostgreSQL's saver drops this field of old releases.
     metadata = {name: value for name, value in saved.metadata.items() if name != "writes"}
-    yield digest(place, _parent(saved), saved.checkpoint, metadata), address.namespace, ()
+    snapshots = _snapshots(saved)
+    values = {name: value for name, value in saved.checkpoint["channel_values"].items() if name not in snapshots}
+    yield digest(place, _parent(saved), {**saved.checkpoint, "channel_values": values}, metadata), address.namespace, ()
     groups = defaultdict(list)
     for task, channel, value in saved.pending_writes or ():
         groups[task, channel if channel in WRITES_IDX_MAP else None].append((channel, value))
@@ -102,6 +112,11 @@ def _parts(saved: CheckpointTuple) -> Iterator[tuple[bytes, object, tuple[Any, .
         # sort after LangGraph's own.
         path = f"~~{position:06}"
         yield digest(place, task, writes), (place, special and (task, special)), (writes, task, path)
+
+
+def _snapshots(saved: CheckpointTuple) -> dict[str, Any]:
+    values = saved.checkpoint["channel_values"]
+    return {channel: value for channel, value in values.items() if type(value).__name__ == "_DeltaSnapshot"}
 
 
 def _parent(saved: CheckpointTuple) -> str | None:
