@@ -2,7 +2,8 @@
 
 `copy_conversations` from each framework's PostgreSQL store to one raftd node, for N chats and for ten times as many. A
 chat is one turn with 8 KB of text. CPU time and peak memory are those of the copying process. Exit status 1 if the
-larger copy takes more than twelve times as long, or if its memory grows by a quarter of the added text.
+larger copy takes more than twelve times as long, or if its memory grows by a quarter of the added text. That excludes
+the listing before the first chat, since ADK returns all sessions of an app at once.
 """
 
 import asyncio
@@ -45,6 +46,8 @@ class Figures(NamedTuple):
     cpu_seconds: float
     seconds: float
     peak_bytes: int
+    listing_bytes: int
+    """The peak until the first chat was copied."""
 
 
 def main() -> int:
@@ -60,8 +63,12 @@ def main() -> int:
         for framework in options.frameworks:
             small, large = (measure(server, framework, chats) for chats in (options.chats, 10 * options.chats))
             cpu, elapsed = large.cpu_seconds / small.cpu_seconds, large.seconds / small.seconds
-            growth = (large.peak_bytes - small.peak_bytes) / (9 * options.chats)
-            print(f"| | | {cpu:.1f} times | {elapsed:.1f} times | {growth:.0f} bytes per added chat |", flush=True)
+            added = (large.peak_bytes - large.listing_bytes) - (small.peak_bytes - small.listing_bytes)
+            growth = added / (9 * options.chats)
+            print(
+                f"| | | {cpu:.1f} times | {elapsed:.1f} times | {growth:.0f} bytes per chat after the listing |",
+                flush=True,
+            )
             is_linear &= max(cpu, elapsed) <= MOST_TIME_RATIO and growth < TEXT_BYTES / 4
     return 0 if is_linear else 1
 
@@ -98,7 +105,7 @@ def measure(server: str, framework: str, chats: int) -> Figures:
 @asynccontextmanager
 async def stores(framework: str, database: str, url: str) -> AsyncIterator[tuple[Any, Any]]:
     """The source and the target."""
-    from sqlalchemy.ext.asyncio import create_async_engine
+    from sqlalchemy.ext.asyncio import create_async_engine  # type: ignore[import-not-found, unused-ignore]
 
     engine = create_async_engine(database.replace("postgresql:", "postgresql+asyncpg:"), pool_size=8)
     async with AsyncClient(url, timeout=50) as client:
@@ -146,17 +153,27 @@ async def write_first_chat(framework: str, database: str, url: str) -> None:
 
 
 def timed_copy(framework: str, database: str, url: str, chats: int, journal: Path) -> Figures:
+    listing_bytes = 0
+
+    def note_listing(_: object) -> None:
+        nonlocal listing_bytes
+        listing_bytes = listing_bytes or peak_bytes()
+
     async def copy() -> Figures:
         ids = {"langgraph": None, "adk": ["shop"], "openai": list(map(str, range(chats)))}[framework]
         async with stores(framework, database, url) as (source, target):
             cpu_start, start = time.process_time(), time.perf_counter()
-            report = await copy_conversations(source, target, ids, journal=journal)
+            report = await copy_conversations(source, target, ids, journal=journal, progress=note_listing)
             if report.copied != chats:
                 raise SystemExit(f"{report.copied} of {chats} chats were copied")
-            [peak] = re.findall(r"VmHWM:\s*(\d+) kB", Path("/proc/self/status").read_text())
-            return Figures(time.process_time() - cpu_start, time.perf_counter() - start, 1024 * int(peak))
+            return Figures(time.process_time() - cpu_start, time.perf_counter() - start, peak_bytes(), listing_bytes)
 
     return asyncio.run(copy())
+
+
+def peak_bytes() -> int:
+    [kibibytes] = re.findall(r"VmHWM:\s*(\d+) kB", Path("/proc/self/status").read_text())
+    return 1024 * int(kibibytes)
 
 
 if __name__ == "__main__":
