@@ -67,6 +67,7 @@ def chat_of(kind, client):
 KINDS = pytest.mark.parametrize("kind", ["threads", "memory", "adk", "openai"])
 
 
+@pytest.mark.ci
 @KINDS
 @with_client
 async def test_only_a_change_of_the_source_is_copied(client, copy, kind, tmp_path):
