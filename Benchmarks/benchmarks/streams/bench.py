@@ -37,12 +37,12 @@ class RedisSystem(System):
             (folder := self.folder / str(number)).mkdir()
             role = ["--replicaof", LOOPBACK, str(self.client_ports[0])] if number else []
             flags = ["--maxclients", "100000", "--repl-diskless-sync-delay", "0", *role]
-            self.processes.append(databases.start_redis(port, folder, *flags))
+            self.processes.append(databases.start_redis(port, folder, *flags, binary=self.binary))
 
     def find_leader(self) -> int | None:
-        """Once a write is durable on all servers."""
-        with suppress(OSError), socket.create_connection((LOOPBACK, self.client_ports[0]), timeout=5) as connection:
-            connection.sendall(f"SET ready 1\r\nWAITAOF 1 {self._replicas} 1000\r\nQUIT\r\n".encode())
+        """Once a write is durable on all servers. An idle replica reports that only once a second."""
+        with suppress(OSError), socket.create_connection((LOOPBACK, self.client_ports[0]), timeout=9) as connection:
+            connection.sendall(f"SET ready 1\r\nWAITAOF 1 {self._replicas} 5000\r\nQUIT\r\n".encode())
             with connection.makefile() as lines:
                 return 0 if lines.read().split() == ["+OK", "*2", ":1", f":{self._replicas}", "+OK"] else None
         return None

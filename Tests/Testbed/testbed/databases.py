@@ -57,11 +57,11 @@ def redis() -> Iterator[str]:
             children.stop(server)
 
 
-def start_redis(port: int, folder: Path, *flags: str) -> children.Child:
+def start_redis(port: int, folder: Path, *flags: str, binary: Path = Path("redis-server")) -> children.Child:
     """Does not wait for it. Its output goes to `log` in the folder."""
     place = ["--bind", LOOPBACK, "--port", str(port), "--dir", str(folder)]
     durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
-    return children.start(["redis-server", *place, *durability, *flags], folder / "log")
+    return children.start([str(binary), *place, *durability, *flags], folder / "log")
 
 
 def answers_ping(port: int) -> bool:
