@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from os import PathLike
 from typing import Any
 
+from .._digests import DIGEST_BYTES
 from .._errors import RaftdError
-from .parts import DIGEST_BYTES
 
 SCHEMA = """
     PRAGMA locking_mode = EXCLUSIVE;

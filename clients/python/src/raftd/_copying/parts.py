@@ -1,13 +1,8 @@
 """A conversation as parts with digests, and which side of a copy has changed them. Nothing here does I/O."""
 
-import copyreg
-import json
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Mapping, Set
-from hashlib import blake2b
+from collections.abc import Hashable, Set
 from typing import Any, NamedTuple
-
-DIGEST_BYTES = 16
 
 
 class Part(NamedTuple):
@@ -20,11 +15,6 @@ class Part(NamedTuple):
 
 Parts = dict[bytes, Part]
 """By digest, in the order in which they are written. Empty if the conversation does not exist."""
-
-
-def digest(*values: Any) -> bytes:
-    """The same for equal contents, in any process and from any store."""
-    return blake2b(_text(values).encode(), digest_size=DIGEST_BYTES).digest()
 
 
 def compare(source: Set[bytes], target: Set[bytes], base: Set[bytes]) -> str:
@@ -51,29 +41,3 @@ def _sequences(parts: Parts) -> defaultdict[Hashable, list[bytes]]:
     for each, part in parts.items():
         sequences[part.sequence].append(each)
     return sequences
-
-
-def _text(value: Any) -> str:
-    return json.dumps(_plain(value), sort_keys=True)
-
-
-def _plain(value: Any) -> Any:
-    """JSON, without what stores change: tuples become lists, and PostgreSQL returns 1e22 as an integer."""
-    if value is None or isinstance(value, str | int):
-        return value
-    if isinstance(value, float):
-        return int(value) if value.is_integer() else value
-    if isinstance(value, list | tuple | Iterator):
-        return list(map(_plain, value))
-    if isinstance(value, Mapping):
-        return {key if isinstance(key, str) else _text(key): _plain(each) for key, each in value.items()}
-    if isinstance(value, Set):
-        return sorted(map(_text, value))
-    if isinstance(value, bytes):
-        return ["bytes", blake2b(value).hexdigest()]
-    if hasattr(value, "__qualname__"):
-        return value.__qualname__
-    if hasattr(value, "__pydantic_extra__"):
-        return [type(value).__name__, _plain(vars(value)), _plain(value.__pydantic_extra__)]
-    reduce = copyreg.dispatch_table.get(type(value))
-    return _plain(reduce(value) if reduce else value.__reduce_ex__(4))

@@ -13,8 +13,9 @@ from google.adk.sessions import Session, State
 from google.adk.sessions.base_session_service import GetSessionConfig
 
 from .._copying.journal import Journal
-from .._copying.parts import Part, Parts, digest
+from .._copying.parts import Part, Parts
 from .._copying.stores import Stores
+from .._digests import digest
 
 SHARED = (State.APP_PREFIX, State.USER_PREFIX)
 HELPER = "raftd-copy-helper"

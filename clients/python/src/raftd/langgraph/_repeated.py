@@ -3,7 +3,7 @@
 from langgraph.checkpoint.base import Checkpoint, CheckpointMetadata
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
-from .._copying.parts import digest
+from .._digests import digest
 from ._keyed.reading import Reader as KeysReader
 from ._keys import HEAD, Address, checkpoint_key
 from ._log.appending import Draft

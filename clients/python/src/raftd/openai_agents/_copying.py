@@ -5,8 +5,9 @@ from contextlib import asynccontextmanager
 from typing import Any, NoReturn
 
 from .._conversations import Conversation
-from .._copying.parts import Part, Parts, digest
+from .._copying.parts import Part, Parts
 from .._copying.stores import Stores
+from .._digests import digest
 from ._session import RaftdSession
 
 ALL_ITEMS = 2**31 - 1

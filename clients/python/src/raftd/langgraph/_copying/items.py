@@ -5,8 +5,9 @@ from typing import Any
 
 from langgraph.store.base import GetOp, ListNamespacesOp, PutOp, SearchOp
 
-from ..._copying.parts import Part, Parts, digest
+from ..._copying.parts import Part, Parts
 from ..._copying.stores import Stores, call
+from ..._digests import digest
 from .._steps import read_revisions
 from .._store.items import Namespace, namespace_prefix, place_of
 from .._store.store import RaftdStore

@@ -9,8 +9,9 @@ from typing import Any
 from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.base import WRITES_IDX_MAP, CheckpointTuple
 
-from ..._copying.parts import Part, Parts, digest
+from ..._copying.parts import Part, Parts
 from ..._copying.stores import Stores, call
+from ..._digests import digest
 from .._exclusive import COMPLETED, conflict
 from .._keys import Address
 from .._saver import RaftdSaver
