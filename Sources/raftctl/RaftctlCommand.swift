@@ -106,8 +106,11 @@ extension RaftctlCommand {
             "\(line.hasSuffix(".") ? String(line.dropLast()) : line)\(dashHint(for: line, words: words)): see \(help)"
     }
 
-    /// The advice for an error that a value with a leading dash may have caused; otherwise empty.
+    /// The advice for an error that a value with a leading dash, or an option after `--`, may have caused; otherwise
+    /// empty.
     private static func dashHint(for message: String, words: [String]) -> String {
+        let hasLateOption: Bool = words.drop { $0 != "--" }.contains { $0.prefixMatch(of: /--[a-z]|-o/) != nil }
+        if hasLateOption, message.lowercased().contains("unexpected argument") { return " (options go before --)" }
         // Options other than -o have exactly two dashes, and `-` alone is standard input.
         let hasDashedValue: Bool = words.prefix { $0 != "--" }.contains {
             $0.prefixMatch(of: /-([^-]|--)/) != nil && CommandPath.globalOptionLength($0) == nil

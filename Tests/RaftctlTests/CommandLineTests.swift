@@ -33,6 +33,12 @@ import Tiers
                 "get -k",
                 "Missing expected argument '<key>' (put -- before a key or value that begins with -): see raftctl get --help"
             ),
+            ("put k -- --endpoints h:1", "Unexpected argument 'h:1' (options go before --): see raftctl put --help"),
+            (
+                "put k -- -1 -o json",
+                "2 unexpected arguments: '-o', 'json' (options go before --): see raftctl put --help"
+            ),
+            ("put k -- -1 2", "Unexpected argument '2': see raftctl put --help"),
             ("stauts", "Unknown command 'stauts'. Did you mean 'raftctl status'? See raftctl --help"),
             ("--ca c member", "Unknown command 'member'. Did you mean 'raftctl members'? See raftctl --help"),
             (
