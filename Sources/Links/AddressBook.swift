@@ -45,9 +45,9 @@ public struct AddressBook {
 
     /// The addresses in `--peers` and `--join`.
     private let places: [String]
-    /// Looked up.
+    /// Never iterated.
     private var entries: [InstanceID: Entry] = [:]
-    /// The addresses that other nodes have given for members: only places to ask. Looked up.
+    /// The addresses that other nodes have given for members: only places to ask. Never iterated.
     private var hints: [InstanceID: [String]] = [:]
 
     private var asked: [String] = []

@@ -16,7 +16,7 @@ public struct Confirmation {
     /// The reason why nothing commits. It lasts until the commit index moves, whoever leads meanwhile.
     public private(set) var obstacle: String?
     private var obstructedIndex: LogIndex = 0
-    /// The reasons why this leader cannot connect to send entries. Looked up.
+    /// The reasons why this leader cannot connect to send entries. Never iterated.
     private var logFailures: [Member.Number: String] = [:]
     /// The reason why this follower's requests do not reach the leader, and since when.
     private var requestFailure: (reason: String, since: Instant)?

@@ -14,7 +14,7 @@ public struct LinkMonitor: Sendable {
     /// Shorter round trips count as a LAN, and longer ones lengthen no limit further.
     private static let distantMilliseconds: ClosedRange<UInt64> = 4...500
 
-    /// Looked up.
+    /// Never iterated.
     private var links: [InstanceID: Link] = [:]
     private var lastPing: Instant?
     private var nextRoutineCheck = Instant.zero

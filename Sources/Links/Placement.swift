@@ -65,7 +65,7 @@ public struct Placement: Sendable {
     private var holdEnd: Instant = .zero
     private var nextSpaceAttempt: Instant = .zero
     private var nextReachAttempt = Instant.never
-    /// Since when each voter has been better than this node. Looked up.
+    /// Since when each voter has been better than this node. Never iterated.
     private var betterSince: [Member.Number: Instant] = [:]
 
     public init(_ settings: PlacementSettings) { self.settings = settings }

@@ -2,7 +2,7 @@ import Bytes
 public import Raft
 public import StateMachine
 
-/// Keeps the state of one moment, while the replay continues to the next hash.
+/// Captures the state at a time or revision. The replay continues to the next recorded state hash, which verifies it.
 public final class PointInTime: ReplayTask {
     private let goal: ReplayGoal
     /// `nil` until an entry after the goal has come.

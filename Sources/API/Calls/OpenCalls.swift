@@ -114,7 +114,7 @@ public final class OpenCalls {
         self.connections = connections
     }
 
-    public var count: Int { calls.elements.count }
+    public var count: Int { calls.count }
 
     // MARK: Opening and closing
 

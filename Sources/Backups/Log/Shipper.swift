@@ -263,7 +263,8 @@ public final class Shipper {
         return true
     }
 
-    /// By the leader's timestamp or by this machine's own observation, so that a wrong clock cannot prevent a takeover.
+    /// The age of the active shipper's record, in its intervals. It counts from the leader's timestamp or from when
+    /// this machine first saw the record, whichever is earlier, so that a wrong clock cannot prevent a takeover.
     private func intervalsSinceRenewal(of record: Shipping?, now: UInt64) -> UInt64 {
         if seen == nil, let last = record?.latest,
             [identity.host, identity.host + BackupState.conflictNote].contains(last.host),

@@ -14,7 +14,7 @@ extension Archiver {
         hasSpace ? nil : "\(store.identity.nodeID) uses 90 % of its disk space or --max-contents-size"
     }
 
-    /// True if space is so short that even a few deleted entries are worth a rewrite, on a majority if need be.
+    /// True if space has run out. A pack is then rewritten for even a few deleted entries, and a majority suffices.
     func isFull(now: Instant) -> Bool {
         let rejectedAt: Instant? = store.uploads.rejectedAt
         return freeBytes <= 0

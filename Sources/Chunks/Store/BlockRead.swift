@@ -38,7 +38,7 @@ struct BlockReads {
     fileprivate var arrived: [BlockRead] = []
     fileprivate var waiting: FIFO<(read: BlockRead, since: Instant)> = FIFO()
     fileprivate var running: Int = 0
-    /// The blocks of queries that wait for their turn. Looked up.
+    /// The blocks of queries that wait for their turn. Never iterated.
     fileprivate var ready: [ClientRequest.ID: (blocks: LoadedBlocks, attempts: Int)] = [:]
     /// The blocks that a reader still refers to. Other readers share them.
     fileprivate var inUse: LoadedBlocks = [:]

@@ -54,7 +54,7 @@ public final class ChunkStore {
     var tickets: Tickets = Tickets()
     var inventories: Inventories = Inventories()
 
-    /// The work in flight, by number. Looked up.
+    /// The work in flight, by number. Never iterated.
     private var peerCalls: [UInt64: PeerCall] = [:]
     private var jobs: [UInt64: Job] = [:]
     private var nextNumber: UInt64 = 1

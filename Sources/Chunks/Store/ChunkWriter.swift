@@ -14,7 +14,7 @@ struct ChunkWriter {
     static let maximumFiles: Int = 16
     static let maximumBytes: Int = 4 << 20
 
-    /// The chunks that are queued or being written, and the requests that wait for them. Looked up.
+    /// The chunks that are queued or being written, and the requests that wait for them. Never iterated.
     fileprivate var pending: [Chunk.ID: (bytes: [UInt8], holds: [PendingHold], isRewrite: Bool)] = [:]
     fileprivate var queue: FIFO<Chunk.ID> = FIFO()
     fileprivate(set) var pendingBytes: Int = 0

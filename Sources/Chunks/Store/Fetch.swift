@@ -43,13 +43,13 @@ struct Fetches {
     /// The time without progress after which the next source is tried in addition to a member, in milliseconds.
     static let hedgeMilliseconds: UInt64 = 1_000
 
-    /// Looked up.
+    /// Never iterated.
     fileprivate var running: [Chunk.ID: Fetch] = [:]
     /// The requests to members, in the order of their deadlines.
     fileprivate var requests: FIFO<(fetch: Fetch, member: Member.Number, deadline: Instant)> = FIFO()
     /// The members whose last response was late or missing. They are tried last.
     fileprivate var slow: Set<Member.Number> = []
-    /// The time at which bytes last arrived from each member, which responds in order. Looked up.
+    /// The time at which bytes last arrived from each member, which responds in order. Never iterated.
     fileprivate var lastProgress: [Member.Number: Instant] = [:]
 
     /// In any order.

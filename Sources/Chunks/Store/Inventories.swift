@@ -2,7 +2,7 @@ public import Raft
 
 /// The latest responses of the other members to ``ChunkRequest/inventory``. Membership checks share them.
 struct Inventories {
-    /// Looked up.
+    /// Never iterated.
     fileprivate var latest: [InstanceID: Inventory] = [:]
     fileprivate var inFlight: Set<InstanceID> = []
 }

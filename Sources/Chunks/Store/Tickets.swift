@@ -4,7 +4,7 @@ import StateMachine
 struct Tickets {
     typealias Ticket = UInt64
 
-    /// `nil` while the work runs. Looked up.
+    /// `nil` while the work runs. Never iterated.
     private var results: [Ticket: ArchiveJob.Result?] = [:]
     /// True if a result has arrived, or an upload of packs has advanced, since the collector reset this.
     var hasNews: Bool = false

@@ -166,7 +166,7 @@ struct Uploads {
     var byteCount: Int = 0
     /// The last time that a member had no space for a chunk.
     var rejectedAt: Instant?
-    /// Looked up.
+    /// Never iterated.
     var windows: [InstanceID: Window] = [:]
     /// The bytes of all parts, and how many parts have them; looked up.
     private var inMemory: [Chunk.ID: (bytes: [UInt8], count: Int)] = [:]

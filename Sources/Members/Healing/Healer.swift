@@ -56,12 +56,13 @@ public struct Healer: Sendable {
     public var sightings: Sightings = Sightings()
     /// Removed disks that the log could not record yet, since its format is too old; with Unix times in milliseconds.
     public var unrecorded: [(identity: Identity, timestamp: UInt64)] = []
-    /// The time since which each learner has shown this leader no sign of life. Looked up.
+    /// The time since which each learner has shown this leader no sign of life. Never iterated.
     private var silentSince: [Member.Number: Instant] = [:]
     /// The member that the current change is about, and what to log when that is done.
     private var attempt: (member: Member.Number, success: String)?
     private var failure: (member: Member.Number, reason: String, retryAt: Instant)?
-    /// The advice that was last logged for each member. It changes with the stage, but not with the countdown. Looked up.
+    /// The advice that was last logged for each member. It changes with the stage, but not with the countdown.
+    /// Never iterated.
     private var logged: [Member.Number: String] = [:]
 
     public init() {}

@@ -27,7 +27,7 @@ public struct Sightings: Sendable {
     /// The time for which an applicant is remembered. It asks every five seconds.
     private static let applicantMilliseconds: UInt64 = 15_000
 
-    /// Looked up.
+    /// Never iterated.
     private var all: [Member.Number: Sighting] = [:]
     private var applicants: [Member.Number: (address: String?, last: Instant)] = [:]
 

@@ -2,7 +2,7 @@ import Raft
 import Replica
 import StateMachine
 
-/// The automatic removals that the checks have seen. Looked up.
+/// The automatic removals that the checks have seen. Never iterated.
 struct ObservedHealing {
     /// The instances that were permanent learners in a committed configuration.
     var readReplicas: Set<InstanceID> = []

@@ -11,7 +11,7 @@ struct SessionMoment {
     let keepsHeaders: Bool
     /// True from disk format 8 on, where an imported log has a new revision but an old time of change.
     let ordersByTime: Bool
-    /// ``ChangeOrder/lead(over:)`` of the timestamp.
+    /// The milliseconds by which the latest change is ahead of this entry's timestamp, after a clock went back.
     let lead: UInt64
 }
 

@@ -1,7 +1,7 @@
 import Reactor
 
-/// Makes the timeouts of an ``HTTPClient`` limits of the time without progress: a request's time restarts when the
-/// connection is made, when bytes of the oldest request leave, and when bytes of a response arrive.
+/// Inactivity timeouts for an ``HTTPClient``. A request's timer restarts when the connection is made, when bytes of
+/// the oldest request are sent, and when bytes of a response arrive.
 public final class ProgressTimeouts {
     /// The longest round trip that is believed, in nanoseconds: name resolution adds to the measurement.
     private static let maximumRoundTrip: UInt64 = 250_000_000
