@@ -1,8 +1,9 @@
-"""Usage: scripts/measure/langgraph-chat [--threads N] [--long TURNS]
+"""Usage: scripts/measure/langgraph-chat [--threads N] [--long TURNS] [--record]
 
 A LangGraph chat with MessagesState and 1 KB of text per turn, on three raftd nodes and on one PostgreSQL server. They
 alternate, so other load on the machine affects both. Each step waits for its checkpoint. The nodes archive every entry
 before the loads, each of which is the first call of a new process on an open connection. Times are medians.
+PostgreSQL is installed with micromamba.
 """
 
 import time
@@ -21,51 +22,57 @@ from raftd import Client
 from testbed.archive import wait_archived
 from testbed.cluster import Cluster
 from testbed.databases import postgres
-from testbed.packages import require, require_debian
+from testbed.packages import require
 from testbed.programs import Programs
 from testbed.running import Arguments, run
 from testbed.timings import STEADY_FLAGS
 
+from benchmarks import comparisons, database_peers
+from benchmarks.peers.report import version
+
 TURNS = 100
 WINDOW = 5
-"""The turns at each end of a chat that are timed."""
+"""The turns at each end of a chat that are timed. A turn is a load and three checkpoints."""
 STEPS = 10
 """Of an agent's loop, which adds a reply at each."""
 SYSTEMS = ("raftd", "PostgreSQL")
 RANDOM = Random(0)
 TABLES = "SELECT sum(pg_total_relation_size(relid))::bigint FROM pg_stat_user_tables"
 
+Row = tuple[str, list[float], str]
+"""A workload, its figure on each of SYSTEMS, and their unit."""
+
 
 def main() -> int:
     parser = Arguments(__doc__)
     parser.add_argument("--threads", type=int, default=10, help=f"chats of {TURNS} turns")
     parser.add_argument("--long", type=int, default=1100, metavar="TURNS", help="of one more chat, only on raftd")
+    comparisons.add_record_option(parser, "langgraph-chat")
     options = parser.parse_args()
     require("benchmarks")
-    require_debian("postgresql")
+    programs = database_peers.postgres_programs()
     with (
         TemporaryDirectory() as folder,
         Cluster.on_free_ports(Programs.find(), Path(folder), STEADY_FLAGS) as cluster,
-        postgres() as database,
+        postgres(programs) as database,
     ):
         cluster.start()
         cluster.wait_upgraded()
         urls = {"raftd": cluster.wait_leader().url, "PostgreSQL": database}
-        print(f"| | {' | '.join(SYSTEMS)} | ratio |\n| --- | ---: | ---: | ---: |")
-        compare_chats(urls, options.threads)
-        compare_steps(urls, 3 * options.threads)
+        rows = [*compare_chats(urls, options.threads), *compare_steps(urls, 3 * options.threads)]
         growth = measure_growth(urls["raftd"], options.long)
         cluster.stop()
         for node in cluster.nodes:
             node.arguments.append("--archive-after=0")
         cluster.start()
         wait_archived(leader := cluster.wait_leader())
-        compare_loads(urls | {"raftd": leader.url}, options.threads)
+        rows.append(compare_loads(urls | {"raftd": leader.url}, options.threads))
+    report(rows, f"PostgreSQL {version(str(programs / 'postgres'), '--version')}", options.record)
     print(*growth, sep="\n")
     return 0
 
 
-def compare_chats(urls: dict[str, str], threads: int) -> None:
+def compare_chats(urls: dict[str, str], threads: int) -> Iterator[Row]:
     from psycopg import connect
 
     with saver_of("raftd", urls) as ours, saver_of("PostgreSQL", urls) as theirs:
@@ -78,22 +85,21 @@ def compare_chats(urls: dict[str, str], threads: int) -> None:
                     turns[system][turn].append(say(graphs[system], str(thread)))
     for first in (0, TURNS - WINDOW):
         samples = [[each for turn in turns[system][first : first + WINDOW] for each in turn] for system in SYSTEMS]
-        name = f"A turn (a load and three checkpoints), turns {first + 1} to {first + WINDOW}"
-        report(name, [1000 * median(each) for each in samples], "ms")
+        yield f"Each of turns {first + 1} to {first + WINDOW}", [1000 * median(each) for each in samples], "ms"
     with connect(urls["PostgreSQL"]) as connection:
         [[tables]] = connection.execute(TABLES)
     logs = sum(size_of(urls["raftd"], str(thread)) for thread in range(threads))
-    report(f"Size of a chat of {TURNS} turns", [logs / threads / 1e6, tables / threads / 1e6], "MB")
+    yield f"Size of a chat of {TURNS} turns", [logs / threads / 1e6, tables / threads / 1e6], "MB"
 
 
-def compare_steps(urls: dict[str, str], threads: int) -> None:
+def compare_steps(urls: dict[str, str], threads: int) -> Iterator[Row]:
     with saver_of("raftd", urls) as ours, saver_of("PostgreSQL", urls) as theirs:
         for turn in (1, TURNS):
             times: list[list[float]] = [[], []]
             for thread in range(threads):
                 for saver, samples in zip((ours, theirs), times, strict=True):
                     samples += time_steps(saver, f"steps-{turn}-{thread}", turn)
-            report(f"A step at turn {turn}", [1000 * median(each) for each in times], "ms")
+            yield f"A step at turn {turn}", [1000 * median(each) for each in times], "ms"
 
 
 def time_steps(saver: Any, thread: str, turn: int) -> list[float]:
@@ -130,13 +136,13 @@ def measure_growth(url: str, turns: int) -> list[str]:
     ]
 
 
-def compare_loads(urls: dict[str, str], threads: int) -> None:
+def compare_loads(urls: dict[str, str], threads: int) -> Row:
     times: dict[str, list[float]] = {system: [] for system in SYSTEMS}
     with ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=1) as processes:
         for thread in range(threads):
             for system in SYSTEMS:
                 times[system].append(processes.submit(time_load, system, urls, str(thread)).result())
-    report("Loading its latest state in a new process", [1000 * median(times[each]) for each in SYSTEMS], "ms")
+    return f"Load {TURNS} turns in a new process", [1000 * median(times[each]) for each in SYSTEMS], "ms"
 
 
 def time_load(system: str, urls: dict[str, str], thread: str) -> float:
@@ -191,9 +197,14 @@ def size_of(url: str, thread: str) -> int:
     return info.size
 
 
-def report(name: str, figures: list[float], unit: str) -> None:
-    ours, theirs = figures
-    print(f"| {name} | {ours:.2f} {unit} | {theirs:.2f} {unit} | {ours / theirs:.2f} |", flush=True)
+def report(rows: list[Row], peer: str, record: Path | None) -> None:
+    print(f"| | raftd | {peer} | ratio |\n| --- | ---: | ---: | ---: |")
+    results = []
+    for name, (ours, theirs), unit in rows:
+        print(f"| {name} | {ours:.2f} {unit} | {theirs:.2f} {unit} | {ours / theirs:.2f} |")
+        results.append(comparisons.Comparison(name, unit, round(ours, 2), {peer: round(theirs, 2)}))
+    if record:
+        comparisons.record(record, results)
 
 
 if __name__ == "__main__":

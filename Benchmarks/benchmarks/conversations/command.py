@@ -1,9 +1,11 @@
-"""Usage: scripts/measure/conversations [--rounds N] [--seconds S] | --memory [--conversations N] [--writes N]
+"""Usage: scripts/measure/conversations [--rounds N] [--seconds S] [--record]
+       scripts/measure/conversations --memory [--conversations N] [--writes N]
 
 Three raftd nodes against one PostgreSQL and one Redis with `appendfsync always`, through the session interface of the
 OpenAI Agents SDK: appending a turn and loading 200 items, by one worker and by 64. Workers are tasks of one process,
 each with its own conversation. Exit status 1 if raftd is slower than PostgreSQL in a row. With --memory: the resident
-size of the nodes with 50,000 conversations of 20 KB; exit status 1 if it exceeds 1.5 times their JSON.
+size of the nodes with 50,000 conversations of 20 KB; exit status 1 if it exceeds 1.5 times their JSON. The other
+servers are installed with micromamba.
 """
 
 import argparse
@@ -14,9 +16,11 @@ from tempfile import TemporaryDirectory
 
 from testbed import databases
 from testbed.cluster import Cluster
-from testbed.packages import require, require_debian
+from testbed.packages import require
 from testbed.programs import Programs
 from testbed.running import Arguments, run
+
+from benchmarks import comparisons, database_peers
 
 WORKERS = 64
 
@@ -41,15 +45,21 @@ def parse() -> argparse.Namespace:
     parser.add_argument(
         "--writes", type=int, default=4, choices=range(1, 21), metavar="N", help="for its 20 turns (default: 4)"
     )
+    comparisons.add_record_option(parser, "conversations")
     return parser.parse_args()
 
 
 def measure_speed(cluster: Cluster, options: argparse.Namespace) -> bool:
     from benchmarks.conversations import speed
 
-    require_debian("postgresql", "redis-server")
-    with databases.postgres() as postgres_url, databases.redis() as redis_url:
-        return asyncio.run(speed.compare(cluster, postgres_url, redis_url, WORKERS, options.rounds, options.seconds))
+    with (
+        databases.postgres(database_peers.postgres_programs()) as postgres_url,
+        databases.redis(database_peers.redis_server()) as redis_url,
+    ):
+        rows = asyncio.run(speed.compare(cluster, postgres_url, redis_url, WORKERS, options.rounds, options.seconds))
+    if options.record:
+        comparisons.record(options.record, rows)
+    return all(row.raftd >= rate for row in rows for name, rate in row.peers.items() if name.startswith("PostgreSQL"))
 
 
 def measure_memory(cluster: Cluster, options: argparse.Namespace) -> bool:

@@ -13,6 +13,8 @@ from uuid import uuid4
 
 from testbed.cluster import Cluster
 
+from benchmarks.comparisons import Comparison
+
 from . import items
 from .backends import Backend, on_postgres, on_raftd, on_redis
 
@@ -34,8 +36,8 @@ class Sample:
 
 async def compare(
     cluster: Cluster, postgres_url: str, redis_url: str, workers: int, rounds: int, seconds: float
-) -> bool:
-    """Prints the table. True if raftd, through either kind of node, is at least as fast as PostgreSQL in each row."""
+) -> list[Comparison]:
+    """Prints the table. In the result, raftd's rate is the lower of those through the leader and a follower."""
     leader = cluster.wait_leader()
     follower = next(node for node in cluster.nodes if node is not leader)
     async with (
@@ -48,17 +50,19 @@ async def compare(
         print(f"A turn has {items.json_size(TURNS[0]):,} bytes of JSON, and a history {items.json_size(HISTORY):,}.")
         print(f"Medians of {rounds} rounds: calls a second (latency; the client's CPU time for a call).\n")
         print(f"| | {' | '.join(backend.name for backend in backends)} |\n|{' --- |' * (1 + len(backends))}")
-        is_met = True
+        rows = []
         load = f"Load {len(HISTORY)} items"
         for title, measure in [("Append a turn", _append), (load, _load), (f"{load}, uncached", _load_uncached)]:
             for count in (1, workers):
                 row = await _interleaved(backends, measure, count, rounds, seconds)
-                cells = " | ".join(map(_cell, row))
-                print(f"| {title}, {count} worker{'s' * (count > 1)} | {cells} |", flush=True)
-                is_met &= min(row[0].rate, row[1].rate) >= row[2].rate
+                workload = f"{title}, {count} worker{'s' * (count > 1)}"
+                print(f"| {workload} | {' | '.join(map(_cell, row))} |", flush=True)
+                rates = [round(sample.rate) for sample in row]
+                peers = {postgres.name: rates[2], redis.name: rates[3]}
+                rows.append(Comparison(workload, "/s", min(rates[:2]), peers))
     if cluster.wait_leader() is not leader:
         raise SystemExit("the leader changed during the measurement: run it again on a quiet machine")
-    return is_met
+    return rows
 
 
 async def _interleaved(

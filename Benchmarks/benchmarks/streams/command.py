@@ -15,15 +15,16 @@ from tempfile import TemporaryDirectory
 from testbed.bystanders import Bystanders
 from testbed.figures import markdown_head, markdown_row, median
 from testbed.node import NodeFailure
-from testbed.programs import REPOSITORY, Programs
+from testbed.programs import Programs
 from testbed.running import Arguments, run
-from testbed.support.conda import require_conda
 
+from benchmarks import comparisons, database_peers
 from benchmarks.peers import binaries
 from benchmarks.peers.report import version
 from benchmarks.streams.bench import REDIS_REPLICAS, Bench, Result, build
 
 SYSTEMS = ["raftd", *REDIS_REPLICAS, "nats"]
+TITLES = {"redis": "Redis {}", "redis-replicated": "Redis {}, WAITAOF", "nats": "NATS {}"}
 COLUMNS = ["system", "replies", "delivered/s", "batches/s", "p50 ms", "p99 ms", "server CPU s/s", "generator CPU s/s"]
 DELIVERIES_PER_REPLY = 2 * 50
 BISECTIONS = 2
@@ -39,10 +40,7 @@ def main() -> int:
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     found = {"raftd": Programs.find().raftd} if "raftd" in options.systems else {}
     if names := [name for name in REDIS_REPLICAS if name in options.systems]:
-        # Debian 12 has Redis 7.0, and WAITAOF needs 7.2.
-        redis = REPOSITORY / ".build" / "redis" / "bin" / "redis-server"
-        require_conda("redis", [redis], ["redis-server>=7.2"])
-        found |= dict.fromkeys(names, redis)
+        found |= dict.fromkeys(names, database_peers.redis_server())
     found |= binaries.find(options.systems, options.binaries)
     print(", ".join(f"{name} {version(str(binary), '--version')}" for name, binary in found.items()))
     with TemporaryDirectory() as folder:
@@ -72,8 +70,17 @@ def ramp(benches: dict[str, Bench], options: argparse.Namespace) -> Iterator[str
     for name, replies in most.items():
         label = f"{name} (not saturated)" if replies >= options.max_replies else name
         print(row(label, replies, sustained[name][replies]) if replies else markdown_row(name, "none"))
+    if options.record:
+        comparisons.record(options.record, [comparison(benches, most, options.max_p99)])
     if "raftd" in most and most["raftd"] < (goal := max(options.replies, most.get("nats", 0))):
         yield f"raftd sustains {most['raftd']} replies; the goal is {goal}"
+
+
+def comparison(benches: dict[str, Bench], most: dict[str, int], max_p99: float) -> comparisons.Comparison:
+    peers: dict[str, float] = {
+        title.format(version(str(benches[name].binary), "--version")): most[name] for name, title in TITLES.items()
+    }
+    return comparisons.Comparison(f"Largest load with a p99 of {max_p99:g} ms", "replies", most["raftd"], peers)
 
 
 def saturate(bench: Bench, options: argparse.Namespace) -> dict[int, Result]:
@@ -153,7 +160,10 @@ def parse() -> argparse.Namespace:
     add("--seconds", type=float, default=5, metavar="S", help="of each step, and each row of delay (default: 5)")
     add("--soak-seconds", type=float, default=120, metavar="S", help="(default: 120)")
     add("--binaries", type=Path, metavar="FOLDER", help="that has nats-server (default: as scripts/measure/peers)")
+    comparisons.add_record_option(parser, "streams")
     options = parser.parse_args()
+    if options.record and ("ramp" not in options.parts or set(options.systems) != set(SYSTEMS)):
+        parser.error("--record needs the part ramp, and all systems")
     if min(options.replies, options.seconds, options.soak_seconds) < 1:
         parser.error("--replies, --seconds and --soak-seconds must be at least 1")
     if "soak" in options.parts and "raftd" not in options.systems:

@@ -1,4 +1,4 @@
-"""Debian's database servers on loopback, to compare raftd with."""
+"""Database servers on loopback, to compare raftd with. They are Debian's, unless the caller names other binaries."""
 
 import os
 import shutil
@@ -18,15 +18,15 @@ START_SECONDS = 30.0
 
 
 @contextmanager
-def postgres() -> Iterator[str]:
+def postgres(programs: Path | None = None) -> Iterator[str]:
     """The address of a new server with the default settings. It refuses to run as root."""
-    programs = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
+    binaries = programs or max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
     user = "postgres" if os.geteuid() == 0 else None
     [port] = free_ports(1)
     with TemporaryDirectory() as folder:
 
         def call(program: str, *arguments: str) -> None:
-            command = [str(programs / program), f"--pgdata={folder}", *arguments]
+            command = [str(binaries / program), f"--pgdata={folder}", *arguments]
             subprocess.run(command, user=user, cwd=folder, check=True, stdout=subprocess.DEVNULL)
 
         if user:
@@ -40,12 +40,12 @@ def postgres() -> Iterator[str]:
 
 
 @contextmanager
-def redis() -> Iterator[str]:
+def redis(binary: Path = Path("redis-server")) -> Iterator[str]:
     """The address of a new server that calls fsync before it acknowledges a write."""
     [port] = free_ports(1)
     with TemporaryDirectory() as folder:
         log = Path(folder) / "log"
-        server = start_redis(port, Path(folder))
+        server = start_redis(port, Path(folder), binary=binary)
         try:
             deadline = time.monotonic() + START_SECONDS
             while not answers_ping(port):

@@ -1,0 +1,53 @@
+"""The recorded comparisons with other systems, from which `chart` draws."""
+
+import argparse
+import json
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from testbed.files import replace
+from testbed.programs import REPOSITORY, Programs
+
+from benchmarks.peers.report import environment
+
+FOLDER = REPOSITORY / "docs" / "benchmarks"
+
+
+@dataclass(frozen=True)
+class Comparison:
+    """One figure of raftd and of its peers, from one run."""
+
+    workload: str
+    unit: str
+    """More is better for `/s` and `replies`, and less for any other."""
+    raftd: float
+    peers: dict[str, float]
+    """By name and version."""
+
+    @property
+    def best_peer(self) -> str:
+        return min(self.peers, key=self._advantage_over)
+
+    @property
+    def advantage(self) -> float:
+        """The factor by which raftd is better than the best peer; below 1 if it is worse."""
+        return self._advantage_over(self.best_peer)
+
+    def _advantage_over(self, peer: str) -> float:
+        ratio = self.raftd / self.peers[peer]
+        return ratio if self.unit in ("/s", "replies") else 1 / ratio
+
+
+def add_record_option(parser: argparse.ArgumentParser, name: str) -> None:
+    path = FOLDER / f"{name}.json"
+    parser.add_argument("--record", action="store_const", const=path, help=f"write {path.relative_to(REPOSITORY)}")
+
+
+def record(path: Path, comparisons: list[Comparison]) -> None:
+    rows = [asdict(each) for each in comparisons]
+    document = environment({"raftd": Programs.find().raftd}) | {"comparisons": rows}
+    replace(path, json.dumps(document, indent=1) + "\n")
+
+
+def recorded(name: str) -> list[Comparison]:
+    return [Comparison(**each) for each in json.loads((FOLDER / f"{name}.json").read_text())["comparisons"]]
