@@ -11,7 +11,7 @@ import Testing
             Member(number: 9, nodeID: nil, address: "c:3", instance: nil),
         ], nextNumber: 0x0109)
 
-    /// By `docs/internals/protocol.md`, byte for byte.
+    /// By the layout in `ConfigurationCodec.swift`, byte for byte.
     static let golden: [UInt8] =
         [2, 8, 7, 6, 5, 4, 3, 2, 1, 16, 15, 14, 13, 12, 11, 10, 9, 9, 1, 0, 0, 3]
         + [1, 0, 0, 0, 6, 2, 0x6E, 0x31, 3, 0x61, 0x3A, 0x31, 1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0]

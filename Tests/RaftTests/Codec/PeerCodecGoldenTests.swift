@@ -2,7 +2,7 @@ import Bytes
 import Raft
 import Testing
 
-/// The bytes on the wire, worked out from `docs/internals/protocol.md` by hand and not by the codec: whoever changes
+/// The bytes on the wire, worked out from the layouts in `PeerCodec`'s comments and not by the codec: whoever changes
 /// one of them changes the protocol, and must raise its version.
 @Suite struct PeerCodecGoldenTests {
     /// In the order of `Samples.requests`.

@@ -1,4 +1,4 @@
-"""Messages between nodes as docs/internals/protocol.md describes them, written by somebody who is no node."""
+"""Messages between nodes as Sources/Raft/Codec describes them, written by somebody who is no node."""
 
 import struct
 from typing import NamedTuple
