@@ -4,7 +4,7 @@ import Bytes
 ///
 ///     0x09 Administer  1 join, node id (text), address (text), learner (1); or 2 leave, node id; or 3 transfer, node id;
 ///                      or 4 replace, node id, instance (16); 5 and 6 are 2 and 4 that may lose copies of contents
-///     0x89 its answer  0 done; or the code of a refusal (1...5), message (text)
+///     0x89 its answer  0 done; or an ``AdminRefusal/Code`` (1), message (text)
 extension PeerCodec {
     private enum Tag: UInt8 {
         case join = 1

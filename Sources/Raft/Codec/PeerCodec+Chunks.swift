@@ -2,7 +2,8 @@ import Bytes
 
 /// The bodies about the chunks of heaps:
 ///
-///     0x0D Chunks      1 hold, digest (32), size (4), sweep (8), renewal (1), bytes; or 2 fetch, digest (32); or 3 inventory
+///     0x0D Chunks      1 hold, digest (32), size (4), sweep (8), kind (1), bytes; or 2 fetch, digest (32); or 3 inventory
+///                      kind: 0 new; 1 renewal; 2 a rewritten pack, from disk format 9 on
 ///     0x8D its answer  1 held; or 2 no room, reason (text); or 3 missing; or 4, bytes; or 5, applied index (8), missing bytes (8)
 extension PeerCodec {
     private enum RequestTag: UInt8 {

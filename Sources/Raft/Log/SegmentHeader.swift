@@ -1,5 +1,5 @@
-// The format of `raft_log/`, version 1. `docs/internals/disk-format.md` tells it to a person; a golden-bytes test
-// holds it.
+// The format of `raft_log/`, version 1. `docs/internals/disk-format.md` has an overview, and a golden-bytes test
+// checks it.
 //
 // All integers are little-endian, everything starts at a multiple of 8 bytes.
 //
