@@ -9,12 +9,9 @@ extension Repository {
     private static let maximumAttempts: Int = 4
 
     /// Adds a backup, which is partial if a chunk is neither in the cluster nor in the repository.
-    /// - Parameter isMonitored: see ``BackupManifest/isMonitored``.
     /// - Parameter receive: writes the snapshot through a ``SnapshotReceiver``.
     /// - Returns: also the bytes of contents that were uploaded.
-    public func backUp(
-        isMonitored: Bool? = nil, receive: (any ByteSink) throws -> ReceivedSnapshot, fetch: ChunkFetcher
-    ) throws
+    public func backUp(receive: (any ByteSink) throws -> ReceivedSnapshot, fetch: ChunkFetcher) throws
         -> (manifest: BackupManifest, uploadedBytes: UInt64)
     {
         // First, so that an unreachable store costs the cluster nothing.
@@ -71,7 +68,7 @@ extension Repository {
                 contentsSize: chunks.reduce(0) { $0 + UInt64($1.size) }, snapshotDigest: Hex.encode(snapshot.digest),
                 sessionCount: UInt64(outline.sessionCount), members: outline.members,
                 timeline: own?.timeline(for: id, after: earlier) ?? id.time, missingChunks: missing, chain: chain,
-                isMonitored: isMonitored, origin: origin)
+                origin: origin)
         } catch {
             // discarded: a prune removes what is left
             try? removeBackups(announced)

@@ -9,7 +9,6 @@ extension BackupState {
         document["last"] = last.map(\.document) ?? .null
         document["interval"] = schedule.map { JSONValue($0.interval / 1000) } ?? .null
         document["overdue"] = .bool(schedule?.isOverdue(at: now) ?? false)
-        document["schedule_met"] = .bool(schedule?.hasSucceeded ?? false)
         document["running"] = JSONValue(UInt64(holds.count))
         document["continuous"] = shipping?.document(isLagging: shippingTrouble(now: now) != nil) ?? .null
         return .object(document)

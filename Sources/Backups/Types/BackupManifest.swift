@@ -23,8 +23,7 @@ public struct BackupManifest: Sendable, Equatable {
     public let missingChunks: Set<Chunk.ID>
     /// The chain of continuous backup that continues from it.
     public let chain: UInt64?
-    /// True if the cluster's schedule follows this repository. Both are `nil` before release 0.8.
-    public let isMonitored: Bool?
+    /// `nil` before release 0.8.
     let origin: BackupOrigin?
 
     public var size: UInt64 { snapshotSize + contentsSize }
@@ -43,7 +42,6 @@ public struct BackupManifest: Sendable, Equatable {
         object["timeline"] = JSONValue(timeline)
         object["missing_chunks"] = .array(missingChunks.map(\.description).sorted().map { .string($0) })
         object["chain"] = chain.map { JSONValue($0) }
-        object["monitored"] = isMonitored.map(JSONValue.bool)
         object["origin"] = origin?.document
         return BackupManifest.withDigest(JSONValue.object(object).encoded)
     }
@@ -67,7 +65,7 @@ public struct BackupManifest: Sendable, Equatable {
             timeline: object["timeline"]?.uint64 ?? 0,
             missingChunks: Set(texts("missing_chunks").compactMap { Chunk.ID(hex: $0) }),
             chain: object["chain"]?.uint64,
-            isMonitored: object["monitored"]?.bool, origin: object["origin"]?.object.map(BackupOrigin.init)
+            origin: object["origin"]?.object.map(BackupOrigin.init)
         )
     }
 

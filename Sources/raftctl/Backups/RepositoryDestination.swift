@@ -17,34 +17,12 @@ final class RepositoryDestination: BackupDestination {
 
     private let repository: Repository
     private var written: BackupID?
-    /// See ``BackupManifest/isMonitored``.
-    private var isMonitored: Bool?
 
     init(_ repository: Repository) { self.repository = repository }
 
     /// For the cluster's record.
     var location: String {
         repository.location.contains(":") ? repository.location : describeLocal(repository.location)
-    }
-
-    /// Decides whether a job may use the cluster's only schedule, which must keep following one repository.
-    /// - Parameter interval: of the job, in seconds; `nil` for a manual backup, which leaves that choice as it is.
-    func claimsSchedule(_ client: ClusterClient, interval: UInt64?) -> Bool {
-        // A node caches its health status for less than this, and another job may just have set the schedule.
-        if interval != nil { client.nodes.pause(milliseconds: 600) }
-        // discarded: a cluster that cannot report its health must still be backed up
-        let health = try? client.send(HTTPClientRequest(.get, "/v1/cluster"), effect: .none).document()
-        let state: JSONObject = health?["backups"]?.object ?? JSONObject()
-        // discarded: the backup reports a failing repository
-        let own = (try? repository.finishedBackups())?.filter { "\($0.cluster)" == health?["cluster_id"]?.string }
-        // discarded: a damaged backup must not prevent a new one
-        isMonitored = own?.max { $0.time < $1.time }.map { (try? repository.manifest(of: $0))?.isMonitored } ?? false
-        if own == nil || health == nil { isMonitored = nil }
-        guard let interval else { return false }
-        isMonitored = ScheduledJob(
-            location: location, interval: interval, wasMonitored: isMonitored, backups: own ?? []
-        ).isMonitored(by: state)
-        return isMonitored == true
     }
 
     /// - Parameter interval: of scheduled backups, in seconds.
@@ -85,7 +63,7 @@ final class RepositoryDestination: BackupDestination {
 
     func write(from source: BackupSource) throws -> BackupReport {
         var received: SnapshotOutline?
-        let (manifest, uploaded) = try repository.backUp(isMonitored: isMonitored) { sink in
+        let (manifest, uploaded) = try repository.backUp { sink in
             let snapshot: ReceivedSnapshot = try source.snapshot(into: sink)
             received = snapshot.outline
             return snapshot

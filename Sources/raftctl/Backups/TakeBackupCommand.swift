@@ -42,6 +42,9 @@ struct TakeBackupCommand: ClusterCommand {
             valueName: "time"))
     var every: TimeSpan?
 
+    @Flag(help: "With --every, leave the cluster's schedule and its record of the last backup to another job.")
+    var secondary: Bool = false
+
     @Flag(
         help:
             "Keep running, and ship the log to the repository, so that every moment can be restored. It takes a backup when it needs one, and as --every says. Of several such processes, one is active."
@@ -61,6 +64,9 @@ struct TakeBackupCommand: ClusterCommand {
     func validate() throws {
         let usesRepository: Bool = repository.repo != nil || retention.retention != nil
         let usesFile: Bool = file != nil || contents != nil || withoutContents
+        guard !secondary || every != nil && !usesFile && !follow else {
+            throw ValidationError("--secondary needs --every and a repository, and cannot be combined with --follow")
+        }
         guard follow || interval == nil else { throw ValidationError("--interval needs --follow") }
         guard !follow || !usesFile && !unschedule else {
             throw ValidationError("--follow needs a repository, and cannot be combined with a FILE or --unschedule")
@@ -120,9 +126,8 @@ struct TakeBackupCommand: ClusterCommand {
     }
 
     private func backUp(to destination: RepositoryDestination, _ client: ClusterClient) throws {
-        let isSecondary: Bool = !destination.claimsSchedule(client, interval: every?.seconds) && every != nil
         var start: BackupHold.Start =
-            isSecondary
+            secondary
             ? .skipped("no backup is due yet", isRunning: false)
             : try BackupHold.begin(client, interval: every?.seconds)
         if case .skipped(let reason, isRunning: true) = start { return reportSkipped(reason) }
@@ -134,14 +139,9 @@ struct TakeBackupCommand: ClusterCommand {
             throw error
         }
         if case .skipped(let reason, _) = start, !history.hasLostLast, let recent = history.recent,
-            !isSecondary || !destination.isPartial(recent)
+            !secondary || !destination.isPartial(recent)
         {
             return reportSkipped(reason)
-        }
-        if isSecondary {
-            Console.complain(
-                "the cluster monitors the schedule of another repository, so watch this job's exit status. If it replaces that one, run raftctl backup --unschedule once"
-            )
         }
         if let warning = history.warning { Console.complain(warning) }
         if let recent = history.recent, destination.isPartial(recent) {
@@ -159,7 +159,7 @@ struct TakeBackupCommand: ClusterCommand {
         if case .skipped = start { start = try BackupHold.begin(client, interval: nil) }
         // If the repository keeps losing backups, the schedule becomes overdue and the cluster reports it.
         var report = try take(
-            destination, after: start, client, meetsSchedule: !history.hasLostLast, isRecorded: !isSecondary)
+            destination, after: start, client, meetsSchedule: !history.hasLostLast, isRecorded: !secondary)
         report.fields["last_backup_missing"] = .bool(history.hasLostLast)
         let pruning = Result { if let retention = retention.retention { try destination.prune(retention, &report) } }
         report.print(as: cluster.output)

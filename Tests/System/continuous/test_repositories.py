@@ -35,7 +35,7 @@ def remove(request, raftctl, cleanup, tmp_path):
 
 
 def test_each_scheduled_job_is_due_by_its_own_repository(raftctl, data, node, remove):
-    jobs = [["--every=1h"], ["--every=24h", f"--repo={raftctl.repository}-offsite"]]
+    jobs = [["--every=1h"], ["--every=24h", "--secondary", f"--repo={raftctl.repository}-offsite"]]
     assert [raftctl.json("backup", *job)["complete"] for job in jobs] == [True, True]
     assert [raftctl.json("backup", *job)["skipped"] for job in jobs] == [True, True]
     assert "offsite" not in wait_backups(node, interval=3600, running=0)["last"]["location"]
@@ -46,8 +46,20 @@ def test_a_second_job_does_not_hide_that_the_first_has_stopped(raftctl, data, no
     raftctl("backup", "--every=2s")
     raftctl("backup", "--repo=offsite")
     wait_backups(node, overdue=True)
-    eventually("a backup", lambda: "another repository" in raftctl("backup", "--every=2s", "--repo=offsite").errors)
+    job = "backup", "--every=2s", "--secondary", "--repo=offsite"
+    eventually("a backup", lambda: raftctl.json(*job).get("complete"))
     assert "no scheduled backup" in raftctl("health", "--wait=1s", status=1).text
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("change", [[], ["--repo=moved"]])
+def test_the_schedule_follows_a_changed_job(raftctl, data, node, change):
+    raftctl("backup", "--every=1s")
+    data.put("key")
+    raftctl("backup", "manual.backup")
+    wait_backups(node, overdue=True)
+    raftctl("backup", "--every=1h", *change)
+    wait_backups(node, overdue=False, interval=3600)
 
 
 def test_a_missing_log_is_damage_only_where_it_was_shipped(raftctl, data, node, remove):
