@@ -17,7 +17,7 @@ struct PrunePlan {
         _ retention: Retention, _ backups: [StoredBackup], _ inventories: [Inventory], own: BackupID?, now: UInt64,
         fallbacks: (_ expired: Set<BackupID>, _ protected: Set<BackupID>) throws -> [BackupID]
     ) throws {
-        let foreign: [Set<History.ID>] = inventories.map { $0.protectedHistories(own: own, now: now) }
+        let foreign: [Set<History.ID>] = inventories.map { $0.protectedHistories(retention, own: own, now: now) }
         var protected: Set<BackupID> = []
         for (inventory, histories) in zip(inventories, foreign) where !histories.isEmpty {
             let ids: [BackupID] = backups.map(\.id).filter { $0.cluster == inventory.cluster }
@@ -65,7 +65,7 @@ struct PrunePlan {
 
 extension Inventory {
     /// The histories that a prune must leave alone, since they may be another writer's.
-    fileprivate func protectedHistories(own: BackupID?, now: UInt64) -> Set<History.ID> {
+    fileprivate func protectedHistories(_ retention: Retention, own: BackupID?, now: UInt64) -> Set<History.ID> {
         let ownID: History.ID? = own.flatMap { historyIDs[$0] }
         // Both writers' backups may name one chain, and only its log then tells them apart.
         let isShared: Bool =
@@ -73,6 +73,7 @@ extension Inventory {
             || backups.contains { historyIDs[$0.id]?.branch ?? 0 != $0.manifest?.origin?.branch ?? 0 }
         if isShared { return Set(histories.map(\.id)) }
         guard conflict == nil else { return Set(histories.map(\.id).filter { $0 != ownID }) }
+        guard retention.waitsForCopies else { return [] }
         guard let newest = backups.last(where: { ownID == nil ? $0.manifest != nil : $0.id == own }), newest.knowsChain
         else { return [] }
         let others: [History] = histories.filter { $0.id != historyIDs[newest.id] }

@@ -4,9 +4,12 @@ import Raft
 public struct Retention: Sendable {
     private let count: Int
     private let days: UInt64
+    /// True to keep a history that looks rolled back, as long as another copy of the cluster may still write to it.
+    public var waitsForCopies: Bool
 
     /// The newest complete backup is always kept, and the newest partial one after it.
-    public init(count: Int?, days: Int?) {
+    public init(count: Int?, days: Int?, waitsForCopies: Bool = true) {
+        self.waitsForCopies = waitsForCopies
         self.count = max(1, count ?? 1)
         self.days = UInt64(clamping: days ?? 0)
     }

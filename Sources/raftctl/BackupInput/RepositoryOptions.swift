@@ -88,8 +88,17 @@ struct RetentionOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Also keep all backups younger than this many days.", valueName: "n"))
     var keepDays: Int?
 
-    /// `nil` if neither flag is given.
-    var retention: Retention? { keepLast == nil && keepDays == nil ? nil : Retention(count: keepLast, days: keepDays) }
+    @Flag(
+        help:
+            "Keep the backups that look rolled back, as long as a copy of the cluster may still be writing. Implied by --every and --follow."
+    )
+    var waitForCopies: Bool = false
+
+    /// `nil` without `--keep-last` and `--keep-days`.
+    var retention: Retention? {
+        guard keepLast != nil || keepDays != nil else { return nil }
+        return Retention(count: keepLast, days: keepDays, waitsForCopies: waitForCopies)
+    }
 
     func validate() throws {
         guard keepLast ?? 0 >= 0, keepDays ?? 0 >= 0 else {

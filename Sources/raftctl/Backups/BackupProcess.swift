@@ -66,6 +66,7 @@ extension TakeBackupCommand {
         ]
         let flags: KeyValuePairs<String, Bool> = [
             "insecure": cluster.security.insecure, "allow-missing-contents": allowMissingContents,
+            "wait-for-copies": true,
         ]
         return values.compactMap { name, value in value.map { "--\(name)=\($0)" } }
             + flags.filter(\.value).map { "--\($0.key)" }

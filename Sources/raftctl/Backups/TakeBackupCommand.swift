@@ -161,7 +161,10 @@ struct TakeBackupCommand: ClusterCommand {
         var report = try take(
             destination, after: start, client, meetsSchedule: !history.hasLostLast, isRecorded: !secondary)
         report.fields["last_backup_missing"] = .bool(history.hasLostLast)
-        let pruning = Result { if let retention = retention.retention { try destination.prune(retention, &report) } }
+        var rules: Retention? = retention.retention
+        // A copied machine runs this job unattended, and a later run prunes what this one keeps.
+        if every != nil { rules?.waitsForCopies = true }
+        let pruning = Result { if let rules { try destination.prune(rules, &report) } }
         report.print(as: cluster.output)
         guard case .failure(let error) = pruning else { return try judge(report) }
         Console.complain("the backup is \(report.isComplete ? "complete" : "stored"), but pruning failed: \(error)")

@@ -97,7 +97,7 @@ def test_a_copied_machine_is_noticed_and_prunes_nothing(raftctl, data, node, pro
     copy = raftctl.follow("--keep-last=1")
     wait_restorable(staging, Data(staging).put("owner", "staging"))
     copy.wait_logged("This shipper writes history")
-    raftctl("backup", "--keep-last=1")
+    raftctl("backup", "--keep-last=1", "--wait-for-copies")
     copy.close()
 
     raftctl.connect(node)
@@ -109,6 +109,26 @@ def test_a_copied_machine_is_noticed_and_prunes_nothing(raftctl, data, node, pro
     assert raftctl.replayed("--latest") == {"kv/owner": "production"}
     raftctl("verify")
     raftctl("health", "--wait=120s")
+
+
+@pytest.mark.extended
+def test_after_a_rollback_only_a_single_command_prunes_at_once(raftctl, data, node, tmp_path):
+    node.stop()
+    shutil.copytree(node.directory, tmp_path / "image")
+    start(node)
+    eventually("the node", lambda: node.is_ready)
+    for _ in range(10):
+        data.put("key", "PRIVATE")
+    raftctl("backup")
+    node.stop()
+    shutil.rmtree(node.directory)
+    (tmp_path / "image").rename(node.directory)
+    start(node)
+    eventually("the node", lambda: node.is_ready)
+    for options, count in (["--every=1h"], 2), (["--wait-for-copies"], 2), ([], 1):
+        raftctl("backup", "--keep-last=1", *options)
+        assert len(raftctl.listed(raftctl.repository)) == count
+    assert not any(b"PRIVATE" in stored for stored in files(raftctl.repository).values())
 
 
 @pytest.mark.extended
