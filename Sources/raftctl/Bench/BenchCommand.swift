@@ -131,8 +131,10 @@ struct BenchCommand: ClusterCommand {
 
     /// The addresses that receive the load. Warns of each member that is unreachable.
     private func targets(among members: BenchNodes, _ access: Access) throws(ToolFailure) -> [AdvertisedAddress] {
-        for member in members.unreachable { Console.complain("warning: cannot load or check \(member)") }
-        let selected = members.reachable.filter { to.includes(role: $0.role) }.map(\.address)
+        let balanced: [AdvertisedAddress] = to == .all ? members.balanced : []
+        let action: String = balanced.isEmpty ? "load or check" : "check"
+        for member in members.unreachable { Console.complain("warning: cannot \(action) \(member)") }
+        let selected = members.reachable.filter { to.includes(role: $0.role) }.map(\.address) + balanced
         let permitted = try access.permitted(selected.map(\.endpoint))
         guard !permitted.isEmpty else {
             throw ToolFailure(

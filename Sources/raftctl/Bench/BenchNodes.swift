@@ -10,6 +10,8 @@ struct BenchNodes {
     private(set) var reachable: [Node] = []
     /// The reason for each other member.
     private(set) var unreachable: [String] = []
+    /// Those of the others that share their address, as that of a load balancer. They get load, but cannot be checked.
+    private(set) var balanced: [AdvertisedAddress] = []
 
     /// - Throws: if an address leads to another cluster.
     init(_ members: [FoundMember], _ nodes: NodeClients) throws(ToolFailure) {
@@ -25,6 +27,9 @@ struct BenchNodes {
             case .success(let node): reachable.append(node)
             case .failure(let failure):
                 unreachable.append("\(id) (\(failure.message))")
+                guard let address = member.status?.clientAddress, !address.isHostOnly else { continue }
+                let sharers: Int = members.count { $0.status?.clientAddress?.endpoint == address.endpoint }
+                if sharers > 1 { balanced.append(address) }
             }
         }
     }

@@ -77,6 +77,17 @@ def test_a_dead_endpoint_is_not_a_member_to_check(bench, node):
     )
 
 
+@pytest.mark.extended
+def test_members_that_share_an_address_get_load_there(bench, new_cluster):
+    cluster = new_cluster()
+    first = cluster.nodes[0]
+    for node in cluster.nodes:
+        node.arguments += ["--advertise-client-urls", first.url]
+    cluster.start(timeout=60)
+    command = bench(first, "--count=30", "--connections=6", "--skip-check", "--output=json")
+    assert sorted(json.loads(subprocess.check_output(command))["loaded"]) == ["node1", "node2", "node3"]
+
+
 def requests_served(node):
     (line,) = (line for line in node.get("/metrics").text.splitlines() if line.startswith("raftd_http_requests_total"))
     return int(line.split()[1])
