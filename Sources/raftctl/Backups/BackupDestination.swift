@@ -45,7 +45,7 @@ struct BackupReport {
         document.add(loss)
         guard format == .table else { return Console.say(JSONValue.object(document).text) }
         Console.say(lines.joined(separator: "\n"))
-        if fields["file"] == nil, isatty(STDOUT_FILENO) != 1 {
+        if fields["file"] == nil {
             Console.say("the backup has \(ShownText.count(outline.sessionCount, "conversation"))")
         }
     }
@@ -54,11 +54,6 @@ struct BackupReport {
 protocol BackupDestination {
     /// Writes a backup, which does not become visible if this throws.
     func write(from source: BackupSource) throws -> BackupReport
-}
-
-/// The start of a summary on a terminal. Scripts parse the summary, so they get the count in a line of its own.
-func leadingConversations(_ count: Int) -> String {
-    isatty(STDOUT_FILENO) == 1 ? "\(ShownText.count(count, "conversation")), " : ""
 }
 
 /// A path in a form that is meaningful on other machines.

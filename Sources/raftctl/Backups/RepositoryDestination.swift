@@ -76,7 +76,7 @@ final class RepositoryDestination: BackupDestination {
         fields["repository"] = .string(repository.location)
         fields["new_contents_bytes"] = JSONValue(uploaded)
         let line: String = """
-            backup \(manifest.id.short) is in \(repository.location): \(leadingConversations(outline.sessionCount))\(manifest.summary); \(Printable.size(uploaded)) of contents were new
+            backup \(manifest.id.short) is in \(repository.location): \(manifest.summary); \(Printable.size(uploaded)) of contents were new
             """
         // discarded: the backup is stored, and verify reports a conflict too
         let inventory: Inventory? = try? repository.inventory(of: outline.clusterID, after: .max)

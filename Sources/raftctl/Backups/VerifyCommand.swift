@@ -72,11 +72,11 @@ struct VerifyCommand: ParsableCommand {
         fields.add(lost)
         fields["damaged"] = .array(damaged.map { .string($0.damage) })
         let intact: String =
-            "\(file.name) is intact: \(leadingConversations(outline.sessionCount))\(ShownText.count(outline.keyCount, "key"))\(lacksContents ? "" : " and \(heaps)") at revision \(outline.revision)"
+            "\(file.name) is intact: \(ShownText.count(outline.keyCount, "key"))\(lacksContents ? "" : " and \(heaps)") at revision \(outline.revision)"
         let lines: [String] =
-            (damaged.isEmpty ? [intact] : damaged.map(\.damage))
-            + (damaged.isEmpty && isatty(STDOUT_FILENO) == 1
-                ? [] : ["the backup has \(ShownText.count(outline.sessionCount, "conversation"))"])
+            (damaged.isEmpty ? [intact] : damaged.map(\.damage)) + [
+                "the backup has \(ShownText.count(outline.sessionCount, "conversation"))"
+            ]
         Console.say(output == .json ? JSONValue.object(fields).text : lines.joined(separator: "\n"))
         if lacksContents {
             Console.complain(

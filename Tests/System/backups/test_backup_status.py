@@ -1,6 +1,7 @@
 """Schedules, the cluster's record of its last backup, access rights, and progress."""
 
 import pty
+import subprocess
 from contextlib import closing, suppress
 
 import pytest
@@ -90,6 +91,24 @@ def on_terminal(raftctl, *words):
             assert command.wait() == 0, shown
     assert "\r" not in command.output
     return shown.decode()
+
+
+def test_a_summary_is_the_same_on_a_terminal(raftctl, source):
+    """A script gets a terminal from `ssh -t` or `docker run -t`."""
+    raftctl("backup", "file")
+    for words in ["verify", "file"], ["backup", "--repo=repo"]:
+        master, slave = pty.openpty()
+        with open(master, "rb", buffering=0) as screen, open(slave, "wb") as terminal:
+            subprocess.run(
+                raftctl.command(words), stdout=terminal, cwd=raftctl.folder, env=raftctl.environment, check=True
+            )
+            terminal.close()
+            shown = b""
+            with suppress(OSError):
+                while piece := read_some(screen, 60):
+                    shown += piece
+        summary, count = shown.decode().splitlines()
+        assert "conversation" not in summary.partition(": ")[2] and count.startswith("the backup has ")
 
 
 def test_progress_appears_only_on_a_terminal(raftctl, source):
