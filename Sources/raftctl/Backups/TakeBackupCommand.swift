@@ -56,6 +56,9 @@ struct TakeBackupCommand: ClusterCommand {
             "With --follow, the time between two uploads, in whole seconds. (default: 5s)", valueName: "time"))
     var interval: TimeSpan?
 
+    @Flag(help: "With --follow, do not take over from a shipper that was seen to use another repository.")
+    var sameRepository: Bool = false
+
     @Flag(help: "Make the cluster stop expecting scheduled and continuous backups, instead of taking a backup.")
     var unschedule: Bool = false
 
@@ -68,6 +71,7 @@ struct TakeBackupCommand: ClusterCommand {
             throw ValidationError("--secondary needs --every and a repository, and cannot be combined with --follow")
         }
         guard follow || interval == nil else { throw ValidationError("--interval needs --follow") }
+        guard follow || !sameRepository else { throw ValidationError("--same-repository needs --follow") }
         guard !follow || !usesFile && !unschedule else {
             throw ValidationError("--follow needs a repository, and cannot be combined with a FILE or --unschedule")
         }
