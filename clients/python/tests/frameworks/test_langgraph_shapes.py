@@ -224,6 +224,16 @@ async def check_start_rejects_what_no_job_could_pass_on(thread):
     assert await thread.replies.current_reply() is None
 
 
+async def check_the_stored_text_of_a_private_model_stays_private(thread):
+    async def plan(_):
+        models = [says(text).with_config(tags=["nostream"]) for text in ("sell the company", "on")]
+        long, short = [(await model.ainvoke("")).text for model in models]
+        return {"messages": [("assistant", f"Plan: {long}"), ("assistant", short), ("assistant", "Done")]}
+
+    thread.compile(plan)
+    assert await thread.ask("Go") == "Done"
+
+
 @pytest.mark.parametrize("check", [value for name, value in globals().items() if name.startswith("check_")])
 def test_a_graph(node, check):
     async def main():

@@ -70,4 +70,5 @@ async def stream_reply(
                         await answer.add(event)
                         if is_durable:
                             await run.confirm_delivery()
-        await answer.end(await graph.aget_state(address(thread), subgraphs=True), events.has_failed)
+        state = await graph.aget_state(address(thread), subgraphs=True)
+        await answer.end(state, events.has_failed, events.private_texts)

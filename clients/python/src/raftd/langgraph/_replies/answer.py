@@ -1,6 +1,6 @@
 """Decides what readers get while a graph runs, and from its state afterwards."""
 
-from collections.abc import Callable, Hashable, Iterator, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from ..._conversations.output import Item
@@ -11,6 +11,8 @@ from .events import Event
 
 MAX_REMEMBERED = 1000
 """A run notes digests of its texts, by which a rerun finds those that the state has outside `messages`."""
+MIN_QUOTED = 12
+"""A shorter text, such as a classifier's "no", may be part of an answer by chance."""
 
 
 class Shown(NamedTuple):
@@ -67,9 +69,9 @@ class Answer:
                 self._shown.append(shown)
                 await self._run.add(item)
 
-    async def end(self, state: Any, has_failed: Callable[[Hashable], bool]) -> None:
+    async def end(self, state: Any, has_failed: Callable[[Hashable], bool], private: Collection[str]) -> None:
         added = self._added(state)
-        final = _public(added)
+        final = [each for each in _public(added) if not self._reveals(each.item, private)]
         if not state.tasks:
             final += map(Shown, messages.direct_answers(added, _direct_tools(self._graph)))
         if not self._only_stored:
@@ -78,6 +80,12 @@ class Answer:
         # A breakpoint has no id.
         ids = [each.id for each in state.interrupts] or ([None] if state.tasks else [])
         await self._run.reconcile([*items, *({"type": "interrupt", "id": id} for id in ids)])
+
+    def _reveals(self, item: Item, private: Collection[str]) -> bool:
+        """Whether it quotes a private model, and readers have not received it."""
+        if self._only_stored or not isinstance(item, str) or item in self._items():
+            return False
+        return any(text in item if len(text) >= MIN_QUOTED else text == item.strip() for text in private)
 
     def _items(self) -> list[Item]:
         return [each.item for each in self._shown]

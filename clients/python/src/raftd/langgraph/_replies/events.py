@@ -40,6 +40,8 @@ class Events(BaseCallbackHandler):
         self._handled: set[str | None] = set()
         self._parents: dict[Hashable, UUID | None] = {}
         self._failed: set[UUID] = set()
+        self.private_texts: set[str] = set()
+        """The texts of the models that have the tag `nostream`."""
 
     async def of(self, graph: Any, input: Any, config: RunnableConfig, **options: Any) -> AsyncGenerator[Event, None]:
         config = merge_configs(config, {"callbacks": [self]})
@@ -106,6 +108,8 @@ class Events(BaseCallbackHandler):
             self._handled.add(message and message.id)
             if is_public:
                 self._put(Event(run["run_id"], message))
+        elif "nostream" in (run.get("tags") or []):
+            self.private_texts.update(each.text.strip() for batch in response.generations for each in batch)
 
     def on_llm_error(self, error: BaseException, **run: Any) -> None:
         if self._is_public.pop(run["run_id"], None):
