@@ -12,10 +12,11 @@ import pytest
 from guide import REPOSITORY, framework_example
 from langchain.agents import create_agent
 from langchain_core.language_models import GenericFakeChatModel
-from langchain_core.messages import AIMessage, ToolMessage
+from langchain_core.messages import AIMessage, AIMessageChunk, ToolMessage
 from langchain_core.tools import tool
 from langgraph.func import entrypoint, task
 from langgraph.graph import START, MessagesState, StateGraph
+from langgraph.graph.message import push_message
 from langgraph.types import Command, RetryPolicy, interrupt
 from raftd import AsyncClient, LeaseLost
 from raftd._leases import release
@@ -232,6 +233,18 @@ async def check_the_stored_text_of_a_private_model_stays_private(thread):
 
     thread.compile(plan)
     assert await thread.ask("Go") == "Done"
+
+
+async def check_the_chunks_that_a_node_pushes_are_streamed(thread):
+    async def search(_):
+        for token in ["Search", "ing"]:
+            push_message(AIMessageChunk(token, id="status"), state_key=None)
+
+    async def answer(_):
+        return {"messages": [await says("Found it").ainvoke("")]}
+
+    thread.compile(search, answer)
+    assert await thread.ask("Go") == "Searching\n\nFound it"
 
 
 @pytest.mark.parametrize("check", [value for name, value in globals().items() if name.startswith("check_")])

@@ -49,8 +49,17 @@ class Events(BaseCallbackHandler):
         task = asyncio.create_task(self._follow(graph.astream(input, config, **options)))
         task.add_done_callback(lambda _: self._put(None))
         try:
+            # A node's own chunks form a message, which ends at any other event.
+            chunks: Any = None
             while (event := await self._queue.get()) is not None:
+                if chunks and event.id != chunks.id:
+                    yield Event(chunks.id, chunks)
+                    chunks = None
+                if not event.is_complete and event.id == event.message.id:
+                    chunks = chunks + event.message if chunks else event.message
                 yield event
+            if chunks:
+                yield Event(chunks.id, chunks)
             await task
         finally:
             task.cancel()
@@ -65,10 +74,11 @@ class Events(BaseCallbackHandler):
     async def _follow(self, stream: AsyncGenerator[Any, None]) -> None:
         async with aclosing(stream):
             async for _, (message, metadata) in stream:
-                if isinstance(message, AIMessageChunk) or message.id in self._handled:
+                is_chunk = isinstance(message, AIMessageChunk)
+                if (is_chunk and "ls_model_type" in metadata) or message.id in self._handled:
                     continue
                 if not metadata.get(NAMESPACE, "").startswith(tuple(self._tool_namespaces)):
-                    self._put(Event(message.id, message))
+                    self._put(Event(message.id, message, is_complete=not is_chunk))
 
     def _put(self, event: Event | None) -> None:
         # A synchronous node may outlive the loop.
@@ -99,7 +109,9 @@ class Events(BaseCallbackHandler):
             self._is_public[run["run_id"]] = run.get("parent_run_id") not in self._in_tools
 
     def on_llm_new_token(self, *_: Any, **run: Any) -> None:
-        if self._is_public.get(run["run_id"]) and (chunk := getattr(run.get("chunk"), "message", None)):
+        if (chunk := getattr(run.get("chunk"), "message", None)) and run["run_id"] in self._is_public:
+            self._handled.add(chunk.id)
+        if chunk and self._is_public.get(run["run_id"]):
             self._put(Event(run["run_id"], chunk, is_complete=False))
 
     def on_llm_end(self, response: LLMResult, **run: Any) -> None:
