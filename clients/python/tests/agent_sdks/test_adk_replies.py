@@ -317,3 +317,39 @@ async def test_the_manual_with_its_token_rules(closed):
         click = (sessions, partial(example["job"], sessions, root), "ada", "chat", approval["call_id"], True)
         assert (await (await example["on_click"](*click)).read()).text == "Paid"
         assert await example["on_click"](*click) is None and paid == [5]
+
+
+@in_loop
+async def test_a_subclass_gets_the_session_and_may_change_what_the_model_sees(node):
+    class Redacting(RaftdSessionService):
+        async def append_event(self, session, new):
+            seen.append((session.state["tenant"], len(session.events)))
+            content = event(self.mask()).content if new.content.parts[0].text == "secret" else new.content
+            return await super().append_event(session, new.model_copy(update={"content": content}))
+
+        def mask(self):
+            return "redacted"
+
+    def spy(callback_context, llm_request):
+        prompts.extend(each.parts[0].text for each in llm_request.contents)
+        assert callback_context._invocation_context.session_service.mask()
+
+    seen, prompts = [], []
+    async with AsyncClient(node.url, timeout=50) as client:
+        chat = Chat(Redacting(client, prefix=f"{uuid4()}/"), agent("Yes", before_model_callback=spy), [])
+        await chat.service.create_session(**CHAT, state={"tenant": "acme"})
+        await chat.job(await chat.start("secret"), "Go")
+        assert prompts == ["redacted", "Go"] and texts(await chat.session()) == [*prompts, "Yes"]
+        assert seen == [("acme", count) for count in range(3)]
+
+
+@in_loop
+async def test_a_tool_may_append_through_the_held_service(node):
+    async def note(tool_context):
+        await held.append_event(tool_context.session, Event(author="system", state={"step": 1}))
+
+    async with chat_with(node, agent(call("note"), "Done", tools=[note])) as chat:
+        async with await chat.start() as reply, chat.service.exclusive(**CHAT) as held:
+            runner = Runner(app=chat.app, session_service=held, auto_create_session=True)
+            await stream_reply(reply, runner, "Go", user_id="user", session_id="chat")
+        assert (await reply.read()).text == "Done" and (await chat.session()).state == {"step": 1}

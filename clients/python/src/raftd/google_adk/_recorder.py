@@ -1,6 +1,8 @@
 """The session service of a run in a reply."""
 
+import asyncio
 from collections.abc import Awaitable, Callable, Sequence
+from typing import Any
 
 from google.adk.events import Event, EventActions
 from google.adk.sessions import BaseSessionService, Session
@@ -22,14 +24,17 @@ class Recorder(RaftdSessionService):
         """The ids of the run's events for which the session got a stored one."""
         self._held = held
         self._session = session
-        self._stored = session.model_copy(update={"events": [], "state": {}})
-        """Tracks the end of the log, which the run's session may be ahead of or behind."""
+        self._storing = asyncio.Lock()
         self._replay = replay
         self._is_loaded = False
         self._input: tuple[str, Callable[[], Awaitable[None]]] | None = None
         self._model_calls: dict[Source, EventActions] = {}
         self._deferred: list[Event] = []
         """The texts of unfinished model calls. A rerun would take a stored one for the agent's final answer."""
+
+    def __getattr__(self, name: str) -> Any:
+        """The methods of a subclass."""
+        return getattr(object.__getattribute__(self, "_held"), name)
 
     def expect_input(self, preamble: list[Event], id: str, on_stored: Callable[[], Awaitable[None]]) -> None:
         self.preamble = preamble
@@ -77,33 +82,57 @@ class Recorder(RaftdSessionService):
             if each.actions is event.actions or event.error_code:
                 each.custom_metadata = (each.custom_metadata or {}) | {CONTINUED: True}
         if self._input:
-            await self._store_input(event, *self._input)
+            event = await self._store_input(event, *self._input)
         elif event.actions is self._model_calls.get(source) and _is_plain_text(event):
             self._deferred.append(event)
         else:
-            await self._store([*earlier, event])
+            event = (await self._store([*earlier, event]))[-1]
         await BaseSessionService.append_event(self, self._session, event)
 
-    async def _store_input(self, event: Event, id: str, on_stored: Callable[[], Awaitable[None]]) -> None:
+    async def _store_input(self, event: Event, id: str, on_stored: Callable[[], Awaitable[None]]) -> Event:
         event.id = id
         for each in self.preamble:
             if event.isolation_scope and not each.get_function_responses():
                 each.isolation_scope = event.isolation_scope
                 each.invocation_id = event.invocation_id
-        await self._store([*self.preamble, event])
+        stored = await self._store([*self.preamble, event])
         self._input = None
         await on_stored()
+        return stored[-1]
 
-    async def _store(self, events: Sequence[Event]) -> None:
-        # The copies keep `temp:` state in the originals. A subclass may override either method.
+    async def _store(self, events: Sequence[Event]) -> list[Event]:
+        """Returns the events with the contents that were stored, which a subclass may have changed."""
+        if not events:
+            return []
+        session = self._session
+        ids = {event.id for event in events}
+        # The copies keep `temp:` state in the originals.
         copies = [event.model_copy(update={"actions": event.actions.model_copy()}) for event in events]
-        if len(copies) == 1:
-            await self._held.append_event(self._stored, copies[0])
-        elif copies:
-            await self._held.append_events(self._stored, copies)
-        self._session._storage_update_marker = self._stored._storage_update_marker
-        self._session.last_update_time = self._stored.last_update_time
-        self._deferred = [each for each in self._deferred if each not in events]
+        async with self._storing:
+            # The run's session may have these events already, and the job may have appended to it.
+            earlier = [event for event in session.events if event.id not in ids]
+            before = session.model_copy(update={"events": list(earlier), "state": dict(session.state)})
+            await self._write(before, copies)
+            session._storage_update_marker = before._storage_update_marker
+            session.last_update_time = before.last_update_time
+        self._deferred = [each for each in self._deferred if each.id not in ids]
+        contents = {event.id: event.content for event in before.events[len(earlier) :]}
+
+        def as_stored(event: Event) -> Event:
+            content = contents.get(event.id, event.content)
+            return event if content is event.content else event.model_copy(update={"content": content})
+
+        session.events[:] = map(as_stored, session.events)
+        return list(map(as_stored, events))
+
+    async def _write(self, session: Session, events: list[Event]) -> None:
+        """One write, unless that would bypass a subclass's `append_event`."""
+        kind, base = type(self._held), RaftdSessionService
+        if len(events) > 1 and (kind.append_event is base.append_event or kind.append_events is not base.append_events):
+            await self._held.append_events(session, events)
+        else:
+            for event in events:
+                await self._held.append_event(session, event)
 
     def _deferred_at(self, source: Source | None) -> list[Event]:
         """Of any author in the source's node and branch."""
