@@ -25,6 +25,7 @@ from guide import REPOSITORY, framework_example
 from raftd import AsyncClient, InvalidRequest, ReplyError
 from raftd.openai_agents import RaftdSession, pending_approvals, stream_reply
 from replies import crash, shown
+from testbed.cluster import Cluster
 
 from .test_replies import with_node
 from .test_users import token_for
@@ -238,3 +239,15 @@ def test_bad_questions_leave_the_conversation_usable(node):
         assert await desk.ask("one") == "Re: one"
 
     with_node(node, test)
+
+
+def test_the_records_of_a_run_fit_a_low_append_size(programs, tmp_path):
+    async def test(client):
+        desk = Desk(client)
+        desk.agent.tools = [function_tool(lambda input: "語" * 14_000, name_override="mail", strict_mode=False)]
+        assert await desk.ask("mail") == "Re: tool"
+
+    with Cluster.on_free_ports(programs, tmp_path, ["--max-append-size=64KiB"], count=1) as cluster:
+        cluster.start()
+        cluster.wait_upgraded()
+        with_node(cluster.nodes[0], test)

@@ -20,7 +20,8 @@ from .._session_writes import Write, changed
 from ._session import RaftdSession
 
 SUFFIX = sessions.PAUSED
-PIECE_CHARACTERS = 100_000
+PIECE_CHARACTERS = 15_000
+"""Of ASCII JSON. Escaping may double it, and it must fit a low --max-append-size."""
 
 
 class Cipher(Protocol):
