@@ -105,6 +105,9 @@ export class Feed {
       if (!read) continue;
       const members = parse(data);
       const change = /** @type {Change} */ (Object.assign(read(members), { type, id, revision: members.revision }));
+      const hasEntries = change.type === "session_append" || change.type === "session_extend";
+      // The logs in which a job notes its progress.
+      if (hasEntries && /\/@raftd\/replies\/@(progress|calls)$/.test(change.session)) continue;
       if (change.type !== "session_extend") {
         yield /** @type {T} */ (change);
         continue;

@@ -23,6 +23,8 @@ Order = Literal["name", "changed"]
 ATTACHED = "/@raftd/"
 """Follows a conversation's name in the names of its replies and its paused run. An escaped id never contains it."""
 PAUSED = ATTACHED + "paused"
+RECORDS = (ATTACHED + "replies/@progress", ATTACHED + "replies/@calls")
+"""End the names of the logs in which a job notes its progress. Feeds omit their entries."""
 PAGE_LOGS = 1000
 
 

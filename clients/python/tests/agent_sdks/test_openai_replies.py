@@ -22,7 +22,7 @@ from agents.extensions.memory import EncryptedSession
 from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
 from framework_replies import Framework
 from guide import REPOSITORY, framework_example
-from raftd import AsyncClient, InvalidRequest, ReplyError
+from raftd import AsyncClient, InvalidRequest, ReplyError, SessionAppend
 from raftd.openai_agents import RaftdSession, pending_approvals, stream_reply
 from replies import crash, shown
 from testbed.cluster import Cluster
@@ -251,3 +251,18 @@ def test_the_records_of_a_run_fit_a_low_append_size(programs, tmp_path):
         cluster.start()
         cluster.wait_upgraded()
         with_node(cluster.nodes[0], test)
+
+
+def test_a_feed_omits_the_records_of_a_run(node):
+    async def test(client):
+        desk = Desk(client, input="mail")
+        async with client.feed(sessions=desk.session.name) as feed:
+            await desk.ask()
+            await desk.session.add_items([last := {"role": "user", "content": "Bye"}])
+            async for change in feed:
+                if isinstance(change, SessionAppend):
+                    assert change.session == desk.session.name
+                    if change.entry.data == last:
+                        break
+
+    with_node(node, test)
