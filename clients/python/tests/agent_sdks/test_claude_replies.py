@@ -286,3 +286,17 @@ def test_the_manual_with_its_token_rules_and_deletion(closed):
                 assert await client.delete_sessions(user._layout.logs) == 0
 
     asyncio.run(main())
+
+
+@pytest.mark.parametrize("is_stream", [False, True])
+@with_client
+async def test_a_prompt_may_be_empty_or_a_stream(client, is_stream):
+    async def stream():
+        yield {"type": "user", "message": {"role": "user", "content": [{"type": "text", "text": "Hi"}]}}
+
+    store = RaftdSessionStore(client)
+    key = {"project_key": claude.project_key_for_directory(None), "session_id": str(uuid4())}
+    await (reply := store.replies(key).reply("r1", lease_ttl=LONG)).start()
+    async with mock_api(count_answers) as env, reply, store.exclusive(key, lease_ttl=LONG) as held:
+        await stream_reply(reply, held, key, stream() if is_stream else "", claude.ClaudeAgentOptions(env=env))
+    assert (await reply.read()).text == "I remember 0 answers."

@@ -1,5 +1,6 @@
 """Streams a turn into a reply. The stored transcript decides what the CLI does next."""
 
+from collections.abc import AsyncIterable
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -26,7 +27,7 @@ async def stream_reply(
     reply: AsyncReply,
     held: RaftdSessionStore,
     key: claude.SessionKey,
-    prompt: str | None = None,
+    prompt: str | AsyncIterable[dict[str, Any]] | None = None,
     options: "claude.ClaudeAgentOptions | None" = None,
     *,
     inner: bool = False,
@@ -41,9 +42,19 @@ async def stream_reply(
     options = options or claude.ClaudeAgentOptions()
     if key["project_key"] != claude.project_key_for_directory(options.cwd):
         raise ValueError(f"session {key['session_id']}: its project_key must be project_key_for_directory(options.cwd)")
+    given = await _messages(prompt)
     entries: list[Any] = await held.load(key) or []
     async with framework_run(reply, held.lease, len(entries)) as run:
-        return await _Turn(run, held, key, options, inner, entries).stream(prompt)
+        return await _Turn(run, held, key, options, inner, entries).stream(given)
+
+
+async def _messages(prompt: str | AsyncIterable[dict[str, Any]] | None) -> list[dict[str, Any]]:
+    """The CLI judges a text. Unlike a question of `start`, it cannot fail a later job."""
+    if isinstance(prompt, AsyncIterable):
+        return [question(each) async for each in prompt]
+    if isinstance(prompt, str):
+        return [{"role": "user", "content": prompt}]
+    return [] if prompt is None else [question(prompt)]
 
 
 @dataclass
@@ -61,7 +72,7 @@ class _Turn:
         """By all attempts of this reply."""
         return self.entries[self.run.start :]
 
-    async def stream(self, prompt: str | None) -> claude.ResultMessage | None:
+    async def stream(self, prompt: list[dict[str, Any]]) -> claude.ResultMessage | None:
         if (length := self.run.start + transcript.continuable_length(self.added)) < len(self.entries):
             await self.store._truncate(self.key, length)
             del self.entries[length:]
@@ -98,15 +109,16 @@ class _Turn:
         items = transcript.public_items(transcript.last_turn(self.entries), await self._shown_subagents())
         return [each for each in items if isinstance(each, str)]
 
-    def _with_prompt(self, pending: list[Pending], prompt: str | None) -> list[Pending]:
+    def _with_prompt(self, pending: list[Pending], prompt: list[dict[str, Any]]) -> list[Pending]:
         if self.run.notes.get("is_finished"):
             return []
-        if not prompt or self._is_asked():
+        is_empty = not any(each["content"] for each in prompt)
+        if self._is_asked() or (is_empty and (pending or self._can_continue())):
             return list(pending)
-        given = Pending(f"prompt after {self.run.start}", self.run.id, question(prompt))
+        given = [Pending(f"prompt after {self.run.start + n}", self.run.id, each) for n, each in enumerate(prompt)]
         own = [each for each in pending if each.reply == self.run.id]
         earlier = [each for each in pending if each not in own]
-        return earlier + merged(own, [given], lambda each: transcript.text_of(each.message["content"]))
+        return earlier + merged(own, given, lambda each: transcript.text_of(each.message["content"]))
 
     def _is_asked(self) -> bool:
         return any(map(transcript.is_question, self.added))
