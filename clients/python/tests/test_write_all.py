@@ -49,3 +49,14 @@ def test_a_cancellation_closes_the_source_only_if_it_ends_the_writer(node: Node)
         assert await anext(source, None) is None
 
     asyncio.run(main())
+
+
+def test_the_end_of_the_block_closes_a_failed_source(node: Node) -> None:
+    source = (item for item in ["a", object(), "b"])
+    with (
+        Client(node.url) as client,
+        client.session("ended").writer(lease_ttl=LONG) as writer,
+        pytest.raises(TypeError),
+    ):
+        writer.write_all(source)
+    assert list(source) == []

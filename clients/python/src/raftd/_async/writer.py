@@ -205,6 +205,7 @@ async def writing(
         async with running(writer._send_all, binding.subject):
             try:
                 yield writer
+                await writer._close_source()
                 await writer.close()
             except BaseException as error:
                 if lease._is_elsewhere:

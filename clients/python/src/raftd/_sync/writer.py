@@ -207,6 +207,7 @@ def writing(
         with running(writer._send_all, binding.subject):
             try:
                 yield writer
+                writer._close_source()
                 writer.close()
             except BaseException as error:
                 if lease._is_elsewhere:
