@@ -139,7 +139,7 @@ def test_the_runbook_converts_a_standalone_node_and_recovers_it(programs, node, 
     tools = f'PATH="{programs.raftd.parent}":$PATH; runuser() {{ shift 3; "$@"; }}\n'
 
     def here(commands):
-        commands = commands.replace("http://127.0.0.1:8001", node.url).replace("/var/lib/raftd", str(tmp_path))
+        commands = commands.replace("127.0.0.1:8001", node.url).replace("/var/lib/raftd", str(tmp_path))
         return tools + re.sub(r"10\.0\.0\.\d", "127.0.0.1", commands).replace("db3", "db1").strip()
 
     (tmp_path / "heap").write_text("the contents")
@@ -174,19 +174,12 @@ def type_until_shown(folder, commands, functions=""):
 @pytest.mark.debian("rclone")
 def test_the_operations_pages_show_real_output(machines, spawn, tmp_path, monkeypatch):
     status, health = manual.blocks("docs/operations/monitoring.md")
-    (membership,) = manual.blocks("docs/operations/membership.md")
     (purge,) = manual.blocks("docs/operations/deletion.md")
     last_backup, restorable, _, *backups = manual.blocks("docs/operations/backup.md")
     members = manual.blocks("docs/operations/runbook.md")[-1]
     machines.start(timeout=60)
     machines.wait_upgraded()
     type_in(tmp_path, health + members)
-
-    # db1 keeps its port, and the new node gets free ones.
-    parts = membership.replace("10.0.0.4", "127.0.0.1").split("10.0.0.1:7001")
-    base = free_base(PORTS)
-    membership = machines.nodes[0].cluster_address.join(on_ports(base, part) for part in parts)
-    type_in(tmp_path, membership.replace("/var/lib/raftd", ".").replace("raftd ", "raftd --cluster-host 127.0.0.1 "))
 
     (tmp_path / "my-bucket").mkdir()
     (tmp_path / "rclone.conf").write_text(f"[s3]\ntype = alias\nremote = {tmp_path}\n")

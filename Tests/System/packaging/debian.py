@@ -10,10 +10,8 @@ from functools import partial
 from pathlib import Path
 
 from . import backup_timer, pages
-from .machine import Machine
+from .machine import BRIDGE, Machine
 from .systems import run_without_systemd
-
-BRIDGE = "machines"
 
 # What an operator does, one after the other. The first command that fails ends it.
 WITHOUT_SYSTEMD = """

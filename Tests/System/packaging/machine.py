@@ -11,6 +11,7 @@ from testbed.node import NodeFailure
 
 NSPAWN = ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--console=pipe"]
 BOOT_SECONDS = 60.0
+BRIDGE = "machines"
 
 
 class Machine:
@@ -32,6 +33,8 @@ class Machine:
         variables = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
         self._shell = children.start(shell, self._log, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=variables)
         self.type(f"{manual.PRELUDE}\ncd\nip address add {self._address}/24 dev host0\nip link set host0 up")
+        # The shell exits before it shows the output of a checked command that fails.
+        self.type("""trap 'sed "s/^/last output: /" "$printed" >&2 2>/dev/null' EXIT""")
         self.type("systemctl start multi-user.target")
         return self
 

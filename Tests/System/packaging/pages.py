@@ -19,6 +19,7 @@ MOST_RESTARTS = 1
 SECURING = "Secure a running cluster"
 LATER_BACKUPS = "Enable backups later"
 GROWING = "From one node to a cluster"
+ALL_LOST = "All machines are lost"
 
 # WebDAV stands in for the page's S3 server.
 DEFINE_REMOTE = """
@@ -122,7 +123,7 @@ def install_and_operate(machines: Machines) -> None:
     # The page's prune also removes a part of the log, which needs two backups that are newer than that part.
     machines["db1"].type("raftctl backup")
     follow_page(machines, "backup.md", LATER_BACKUPS)
-    follow_page(machines, "runbook.md", GROWING)
+    follow(machines, blocks(sections("runbook.md")[ALL_LOST]))
     type_on_all(machines, "systemctl enable --now raftd-backup-follow")
     follow(machines, step("Readiness"))
     type_on_all(machines, f"{HAS_DATA}\n{NEEDS_TOKEN}")
