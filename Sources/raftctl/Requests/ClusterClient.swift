@@ -27,7 +27,7 @@ final class ClusterClient {
     /// Sent with each `GET /v1/log`.
     var logHeaders: [HTTPHeader] = []
     /// The time after which the next node is asked, too.
-    private let patienceMilliseconds: UInt64
+    var patienceMilliseconds: UInt64
 
     private static let pauseMilliseconds: UInt64 = 100
     /// The time after which the user is told what the command waits for.

@@ -41,7 +41,9 @@ final class HeldLease {
             let begin = Moment.now
             let failure: ToolFailure
             do throws(ToolFailure) {
-                return try take(try client.send(request(owner, waits: begin < deadline, key), effect: .once), begin)
+                let response = try client.send(request(owner, waits: begin < deadline, key), effect: .once)
+                try client.learnEndpoints()
+                return try take(response, begin)
             } catch {
                 failure = error
             }
@@ -50,6 +52,8 @@ final class HeldLease {
             guard mayPass, Moment.now < deadline else { throw failure }
             if !hasTold { Console.complain("waiting for \(name): \(failure.message)") }
             hasTold = true
+            // A node that hangs may have used up the whole attempt.
+            if failure.status != ToolExit.compareFailed { client.forgetClientAddresses() }
         }
     }
 
@@ -61,6 +65,8 @@ final class HeldLease {
             throw ToolFailure("the response has no fencing token: check that the endpoint is a raftd port")
         }
         self.token = token
+        // A renewal must get past nodes that hang. Unlike a request for the lease, it never waits on purpose.
+        client.patienceMilliseconds = min(client.patienceMilliseconds, UInt64(ttl) * 100)
         last(from: begin)
     }
 

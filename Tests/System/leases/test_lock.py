@@ -7,6 +7,7 @@ from signal import SIGKILL, SIGTERM
 
 import pytest
 from testbed.support.callers import api
+from testbed.support.nodes import pause
 
 SHORT_TTL = 7
 """For tests that wait for a renewal or the expiry. The lease survives a stall of 3 s."""
@@ -87,3 +88,22 @@ def test_what_a_command_leaves_behind_is_named(lock, member):
     assert runs(left)
     os.kill(left, SIGKILL)
     assert api(member).ask("GET", "/v1/leases/job").status == 404
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("hangs", [True, False])
+def test_holder_and_waiter_outlast_their_node(programs, cluster, spawn, random, hangs):
+    leader = cluster.wait_leader()
+    endpoints = random.choice([leader.cluster_address, leader.url, cluster.endpoints])
+    ttl = random.choice([SHORT_TTL, SHORT_TTL + 1])
+    command = [programs.raftctl, "lock", "job", "--endpoints", endpoints, "--ttl", ttl, "--", "sh", "-c"]
+    holder = spawn(*command, f"echo held; sleep {2 * ttl}")
+    holder.wait_for("held")
+    waiter = spawn(*command, "exit 7")
+    waiter.wait_for("waiting for job")
+    if hangs:
+        pause(leader)
+    else:
+        leader.kill()
+    assert holder.wait() == 0, holder.output
+    assert waiter.wait() == 7, waiter.output
