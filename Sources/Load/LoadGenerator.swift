@@ -19,6 +19,8 @@ public struct LoadResult {
     public var timeline: [Int] = []
     /// The server's message if it has rejected a put for lack of space, which ends the run.
     public var spaceError: String?
+    /// True if the run has ended early because no request has succeeded for ``LoadPlan/outageSeconds``.
+    public var isAbandoned: Bool = false
 }
 
 /// Sends puts and reads over kept-alive connections, one at a time on each, distributed evenly over the nodes.
@@ -37,6 +39,8 @@ public final class LoadGenerator {
     /// A queue, so that a low rate reaches every node too.
     private var idle: ArraySlice<Int>
     private var lastPutAt: UInt64 = 0
+    /// The seconds in a row in which no request has succeeded.
+    private var failedSeconds: Int = 0
     private var nextSequence = 0
     private var putCount = 0
     private var outstanding = 0
@@ -70,7 +74,7 @@ public final class LoadGenerator {
         let pacer = Timer(on: loop) { [unowned self] in sendDue() }
         pacer.start(afterMilliseconds: 0, repeatingMilliseconds: 1)
         self.pacer = pacer
-        let progress = Timer(on: loop) { [unowned self] in showProgress() }
+        let progress = Timer(on: loop) { [unowned self] in endSecond() }
         progress.start(afterMilliseconds: 1_000, repeatingMilliseconds: 1_000)
         self.progress = progress
         // A late response to an earlier request of the caller stops the loop too.
@@ -170,14 +174,20 @@ public final class LoadGenerator {
         }
     }
 
-    private func showProgress() {
+    private func endSecond() {
         let elapsed = (loop.nowNanoseconds - startedAt) / 1_000_000_000
         let errors = result.errors.values.reduce(0, +)
         let answered = Int(result.puts.count + result.reads.count)
         onProgress(
             "\(elapsed) s  \(answered - lastCount) requests/s  \(answered) completed  \(errors) error\(errors == 1 ? "" : "s")"
         )
+        failedSeconds = answered == lastCount ? failedSeconds + 1 : 0
         lastCount = answered
+        // A run of a given duration ends by itself, and may be measuring the outage.
+        if plan.count < Int.max, failedSeconds >= LoadPlan.outageSeconds, !isOver {
+            result.isAbandoned = true
+            stop()
+        }
     }
 
     private func finish() {

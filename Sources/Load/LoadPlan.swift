@@ -11,6 +11,8 @@ public struct LoadPlan {
     public let valueSize: Int
 
     public static let prefix = "bench/"
+    /// A run of a given count ends after this long without a successful request.
+    public static let outageSeconds: Int = 30
 
     public init(
         connections: Int, rate: Int, readPercent: Int, count: Int, durationSeconds: Int, keys: Int, valueSize: Int

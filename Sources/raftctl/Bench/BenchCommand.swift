@@ -19,8 +19,8 @@ struct BenchCommand: ClusterCommand {
             The keys are bench/00000000 and up, and stay unless you give --cleanup. One that holds other data is \
             skipped. A run that fills the cluster stops, and deletes the keys that it has written.
 
-            Exit status 1 if a node is missing an acknowledged write or cannot be checked, the cluster is full, or no \
-            put succeeds.
+            Exit status 1 if a node is missing an acknowledged write or cannot be checked, the cluster is full, no \
+            put succeeds, or a run with --count stops after 30 s without a successful request.
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -147,6 +147,9 @@ struct BenchCommand: ClusterCommand {
     private func problems(of result: LoadResult) -> [String] {
         if let reason = result.spaceError {
             return ["the run stopped because the cluster is full (\(reason)). Lower --keys or --value-size"]
+        }
+        if result.isAbandoned {
+            return ["the run stopped because no request succeeded for \(LoadPlan.outageSeconds) s: see the errors"]
         }
         let (kind, latency) = reads == 100 ? ("read", result.reads) : ("put", result.puts)
         return latency.count == 0 && !result.errors.isEmpty ? ["no \(kind) succeeded: see the errors"] : []

@@ -77,6 +77,13 @@ struct BenchReport {
         return lines
     }
 
+    /// Why the run has ended early; null if it has not.
+    private var stopReason: JSONValue {
+        if result.spaceError != nil { return .string("full") }
+        if result.isAbandoned { return .string("failing") }
+        return isInterrupted ? .string("interrupted") : .null
+    }
+
     var json: String {
         var writer = JSONWriter()
         writer.beginObject()
@@ -111,9 +118,7 @@ struct BenchReport {
         pair("loaded", .array(loaded.map(JSONValue.string)), &writer)
         pair("keys_left", keys.left.count, &writer)
         pair("keys_deleted", keys.deleted, &writer)
-        pair(
-            "stopped", result.spaceError != nil ? .string("full") : isInterrupted ? .string("interrupted") : .null,
-            &writer)
+        pair("stopped", stopReason, &writer)
         pair("longest_gap_ms", Double(result.longestGap.count) / 1_000_000, &writer)
         pair("longest_gap_at_ms", Double(result.longestGap.lowerBound) / 1_000_000, &writer)
         if showsTimeline { pair("timeline", .array(result.timeline.map { JSONValue(UInt64($0)) }), &writer) }

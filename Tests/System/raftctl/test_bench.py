@@ -8,6 +8,7 @@ import pytest
 from testbed.ports import free_ports
 from testbed.support.callers import api
 from testbed.support.commands import output_of, run
+from testbed.support.nodes import pause
 from testbed.support.waiting import eventually
 
 
@@ -68,6 +69,15 @@ def test_a_run_that_fills_the_cluster_fails_and_frees_it(bench, started_node, ea
 def test_a_run_without_a_successful_put_fails(bench, started_node):
     status, output = run(*bench(started_node("--max-value-size=1KiB"), "--count=6", "--reads=50", "--value-size=2000"))
     assert status == 1 and "no put succeeded" in output
+
+
+@pytest.mark.extended
+def test_a_run_of_a_given_count_ends_when_the_cluster_hangs(bench, node, spawn):
+    command = spawn(*bench(node, "--count=1000000", "--rate=100", "--skip-check", "--output=json"))
+    eventually("the first keys", lambda: stored(node))
+    pause(node)
+    assert command.wait(90) == 1
+    assert "no request succeeded for 30 s" in command.output and '"stopped":"failing"' in command.output
 
 
 def test_a_dead_endpoint_is_not_a_member_to_check(bench, node):
