@@ -42,7 +42,9 @@ public struct TLSError: Error, Sendable, Hashable, CustomStringConvertible {
             case SSL_AD_CERTIFICATE_EXPIRED:
                 "the peer reports that the local certificate has expired or is not valid yet"
             case SSL_AD_CERTIFICATE_REVOKED: "the peer reports that the local certificate has been revoked"
-            case SSL_AD_UNSUPPORTED_CERTIFICATE: "the peer reports that the local certificate is for another purpose"
+            case SSL_AD_UNSUPPORTED_CERTIFICATE:
+                "the peer reports that the local certificate is for another purpose: its extended key usage needs "
+                    + "clientAuth, and between nodes also serverAuth"
             case SSL_AD_BAD_CERTIFICATE: "the peer rejected the local certificate; it may be for another name"
             case SSL_AD_PROTOCOL_VERSION: "the peer supports none of the local TLS versions"
             case SSL_AD_NO_APPLICATION_PROTOCOL: "the peer does not support HTTP/1.1 over TLS"

@@ -155,7 +155,9 @@ import Testing
     }
 
     @Test func aServersCertificateIsNoClients() throws {
-        let error = try show(FixedCertificates.serverOnly).serverError
+        let conversation = try show(FixedCertificates.serverOnly)
+        #expect(conversation.clientError?.description.contains("needs clientAuth") == true)
+        let error = conversation.serverError
         #expect(error?.description.hasPrefix("the certificate of CN=server-only is for another purpose") == true)
     }
 }
