@@ -2,7 +2,10 @@ extension Trouble {
     static func broken(_ link: BrokenLink) -> Trouble {
         Trouble(
             .degraded, "\(link.sender) cannot reach \(link.recipient), which is running: \(link.reason).",
-            cure: "Check the firewalls and the MTU between the two, their certificates, and their limits of open files")
+            cure: """
+                Check the --advertise-addr of \(link.recipient), the firewalls and the MTU between the two, their \
+                certificates, and their limits of open files
+                """)
     }
 
     public static func oneWay(_ name: String) -> Trouble {

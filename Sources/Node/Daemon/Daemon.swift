@@ -85,7 +85,7 @@ public enum Daemon {
                 clientAddress: runtime.clientAddress, version: Version.current,
                 maxValueSize: UInt64(options.maxValueSize))
         }
-        warnIfUnresolvable(options, resolver, logger)
+        warnIfUnreachable(options, resolver, logger)
         // Logs that the node is ready, with its actual ports.
         logger.info("ready", metadata: runtime.metadata.merging(["data": "\(directory.path)"]) { $1 })
         try run(runtime, options, notifier)
@@ -114,8 +114,12 @@ public enum Daemon {
         if let failure = runtime.stdio?.failure { throw StartFailure("\(failure)") }
     }
 
-    private static func warnIfUnresolvable(_ options: Options, _ resolver: NameResolver, _ logger: Logger) {
+    private static func warnIfUnreachable(_ options: Options, _ resolver: NameResolver, _ logger: Logger) {
         guard let advertised = options.cluster?.advertiseAddress else { return }
+        if advertised.host == "0.0.0.0" || advertised.host == "::" {
+            logger.warning(
+                "other machines cannot reach this node as \(advertised): give its own address with --advertise-addr")
+        }
         resolver.resolve(host: advertised.host, port: advertised.port) { result in
             guard case .failure(let error) = result else { return }
             logger.warning(

@@ -1,4 +1,4 @@
-"""raftctl among hosts whose nodes all advertise the same loopback address to clients."""
+"""Nodes that advertise an address at which other hosts cannot reach them."""
 
 import pytest
 from testbed.support.callers import peer
@@ -36,3 +36,21 @@ def test_no_node_is_taken_for_another_and_the_remedy_is_named(programs, linked_c
     for command in ["bench", "get key", "put key value", "list", "sessions", "watch key", "heap get heap", "export"]:
         code, output = run(programs.raftctl, *command.split(), "--timeout=2", *at)
         assert code == 69 and "--http-host" in output, command
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("host", ["0.0.0.0", "127.0.0.1"])
+def test_the_health_status_names_a_wrong_cluster_address(programs, linked_cluster, host):
+    first, second, _ = linked_cluster(*STEADY, founders=1).nodes
+    first.arguments.remove(f"--advertise-addr={first.cluster_address}")
+    first.arguments.remove(f"--cluster-host={first.site.host}")
+    first.arguments.append(f"--advertise-addr={host}:{first.cluster_port}")
+    second.arguments.append(f"--join={first.cluster_address}")
+    start(first, second)
+
+    def health():
+        output = run(programs.raftctl, "health", "--endpoints", first.url)[1]
+        return "node2 cannot reach node1" in output and output
+
+    assert "--advertise-addr of node1" in eventually("the broken link", health)
+    assert ("other machines cannot reach this node" in first.logged) == (host == "0.0.0.0")
