@@ -74,6 +74,9 @@ extension Repository {
         let examined: Set<BackupID> = try readIndexes(indexes, except: expired, into: &needed)
         try checkIndexes(of: kept.subtracting(examined))
         for object in needed { garbage[object.name] = nil }
+        // Another copy replaces a missing object.
+        let lost: Set<Chunk> = Set(needed.subtracting(stored).map(\.chunk))
+        for object in stored where lost.contains(object.chunk) { garbage[object.name] = nil }
 
         if !isDryRun {
             let present: Set<BackupID> = BackupID.all(in: snapshots).union(BackupID.all(in: manifests))

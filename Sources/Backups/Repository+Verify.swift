@@ -68,7 +68,9 @@ extension Repository {
             objects.formUnion((index ?? []).filter { !backup.missingChunks.contains($0.chunk.id) })
             backups.append(backup)
         }
-        let damaged: [ChunkObject: DamagedObject] = try readChunks(objects) { verifiedBytes += UInt64($1.count) }
+        let damaged: [ChunkObject: DamagedObject] = try readChunksOrCopies(objects) {
+            verifiedBytes += UInt64($1.count)
+        }
         // The indexes are read again only now, so that they need not all be in memory.
         for (place, backup) in backups.enumerated() where !damaged.isEmpty {
             var found: [DamagedObject] = []

@@ -96,6 +96,23 @@ public struct Repository {
         return damaged.filter { $0.value.reason != .corrupt }.merging(try readChunksOnce(suspects, body)) { $1 }
     }
 
+    /// Like ``readChunks(_:_:)``, but another copy of its chunk replaces a missing object. A later backup stores such a
+    /// copy after a corrupt object was deleted.
+    public func readChunksOrCopies(_ objects: some Sequence<ChunkObject>, _ body: (Chunk, [UInt8]) throws -> Void)
+        throws -> [ChunkObject: DamagedObject]
+    {
+        let damaged: [ChunkObject: DamagedObject] = try readChunks(objects, body)
+        var missing: Set<Chunk> = []
+        for (object, damage) in damaged where damage.reason == .missing { missing.insert(object.chunk) }
+        guard !missing.isEmpty else { return damaged }
+        let others: Set<ChunkObject> = try copies { missing.contains($0) }
+        // discarded: a chunk without an intact copy stays missing
+        _ = try readChunks(others) { (chunk: Chunk, bytes: [UInt8]) throws -> Void in
+            if missing.remove(chunk) != nil { try body(chunk, bytes) }
+        }
+        return damaged.filter { $0.value.reason != .missing || missing.contains($0.key.chunk) }
+    }
+
     private func readChunksOnce(_ objects: some Sequence<ChunkObject>, _ body: (Chunk, [UInt8]) throws -> Void) throws
         -> [ChunkObject: DamagedObject]
     {

@@ -46,6 +46,27 @@ import Tiers
         #expect(try repository.prune(keeping: 1).removed == [ids[0]])
     }
 
+    @Test(arguments: 0..<10 as Range<UInt64>) func theAdviceOfVerifyRepairsOlderBackupsToo(seed: UInt64) throws {
+        var random = SeededRandom(seed: seed)
+        let all: [UInt8] = [1, 2, 3, 4]
+        for _ in 0..<3 { try source.backUp(all.filter { _ in Bool.random(using: &random) }, to: repository) }
+        for name in bucket[.chunks].keys.sorted() {
+            switch Int.random(in: 0..<4, using: &random) {
+            case 0: bucket[.chunks][name]?[0] ^= 1
+            case 1: bucket[.chunks][name] = [0]
+            case 2: bucket[.chunks][name] = nil
+            default: break
+            }
+        }
+        let findings: [String] = try repository.damage
+        bucket[.chunks] = bucket[.chunks].filter { !findings.contains("chunks/\($0.key) is corrupt") }
+        // The new copies belong to another cluster's backup, and outlive it.
+        try Source(cluster: 2).backUp(all, to: repository)
+        #expect(try repository.damage == [], "seed \(seed)")
+        _ = try repository.prune(nil, of: BackupSelection(cluster: "2"), now: 0)
+        #expect(try repository.damage == [], "seed \(seed)")
+    }
+
     @Test func anEmptyListingOfExistingBackupsIsAnError() throws {
         try source.backUp([1], to: repository)
         let manifests = bucket[.backups]

@@ -75,7 +75,7 @@ struct RepositoryBackup: RestoreSource {
         func take(_ chunk: Chunk, _ bytes: [UInt8]) throws {
             if missing.remove(chunk) != nil { try body(chunk, bytes) }
         }
-        let damaged: [ChunkObject: DamagedObject] = try repository.readChunks(
+        let damaged: [ChunkObject: DamagedObject] = try repository.readChunksOrCopies(
             index.filter { chunks.contains($0.chunk) }, take)
         if salvages, !missing.isEmpty {
             // discarded: the caller finds out which chunks are still missing

@@ -164,6 +164,17 @@ def test_damage_is_found_through_rclone(raftctl, saved, tmp_path, folder, damage
     assert f"{name} is {damage}" in raftctl.restore_fails(*newest)
 
 
+def test_the_advice_of_verify_repairs_the_older_backups_too(raftctl, saved, source, spare, tmp_path):
+    write(source, saved.versions[2])
+    corrupt = damage_newest(tmp_path / "repo", saved, "chunks", "corrupt")
+    assert "Delete the corrupt chunks" in raftctl("verify", "--repo", "repo", status=1).errors
+    (tmp_path / "repo" / corrupt).unlink()
+    raftctl("backup", "--repo", "repo")
+    raftctl("verify", "--repo", "repo")
+    raftctl.restore(spare, "--repo", "repo", "--backup", saved.backups[2]["backup"])
+    check(spare, saved.versions[2])
+
+
 def test_a_flag_restores_without_the_index(raftctl, saved, spare, tmp_path):
     damage_newest(tmp_path / "repo", saved, "indexes", "missing")
     raftctl.restore(spare, "--repo", "repo", "--allow-missing-contents")
