@@ -15,7 +15,9 @@ extension SessionWrite {
         for (place, value) in try arguments.list("append", maximum: Self.maximumMessages).enumerated() {
             messages.append(try SessionMessage(value, at: "append[\(place)]"))
         }
-        stateChanges = try Self.stateChanges(arguments)
+        // A staged write may replace a whole state, each of whose names takes at least 4 bytes.
+        let maximumNames: Int = staged == nil ? Self.maximumStateChanges : SessionState.maximumBytes / 2
+        stateChanges = try Self.stateChanges(arguments, maximum: maximumNames)
         binds = try arguments.boolean("writer")
         closure = try Self.closure(arguments.value("close"))
         if arguments.contains("ttl") { ttl = try arguments.time("ttl", within: Self.ttlSeconds) ?? 0 }
@@ -32,14 +34,16 @@ extension SessionWrite {
             reason: try arguments.name("reason"), isStopped: try arguments.boolean("stopped") ?? false)
     }
 
-    private static func stateChanges(_ arguments: Arguments) throws(ArgumentFailure) -> [SessionState.Change] {
+    private static func stateChanges(_ arguments: Arguments, maximum: Int) throws(ArgumentFailure)
+        -> [SessionState.Change]
+    {
         guard arguments.contains("set") || arguments.contains("unset") else { return [] }
         guard let members = (arguments.value("set") ?? [:]).object?.members else {
             throw ArgumentFailure("set", #"must be an object, such as {"title":"Trip"}"#)
         }
-        let removed: [JSONValue] = try arguments.list("unset", maximum: maximumStateChanges)
-        guard members.count + removed.count <= maximumStateChanges else {
-            throw ArgumentFailure("set", "and `unset` exceed the limit of \(maximumStateChanges) names in one write")
+        let removed: [JSONValue] = try arguments.list("unset", maximum: maximum)
+        guard members.count + removed.count <= maximum else {
+            throw ArgumentFailure("set", "and `unset` exceed the limit of \(maximum) names in one write")
         }
         var changes: [SessionState.Change] = members.map { .init(name: Array($0.key.utf8), value: $0.value.encoded) }
         var unset: Set<[UInt8]> = []

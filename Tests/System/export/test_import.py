@@ -84,10 +84,17 @@ def test_a_log_over_a_limit_is_rejected_whole_and_the_rest_is_imported(offline, 
     offline.connect(started_node("--max-value-size=16KiB", "--max-append-size=128KiB"))
     offline.load(log("a", "old"))
     fitting = log("c", *["x" * 50_000] * 4)
-    records = log("a", 1, "x" * 200_000, 3) + log("b", state=dict.fromkeys(map(str, range(10_001)), 0)) + fitting
+    records = log("a", 1, "x" * 200_000, 3) + log("b", state={"n" * 513: 0}) + fitting
     errors = offline.load(records, "--overwrite", status=1).errors
     assert "line 3:" in errors and "--max-append-size" in errors and "line 5:" in errors
     assert offline.records() == log("a", "old") + fitting
+
+
+def test_a_state_with_more_names_than_one_write_sets_is_imported_and_replaced(raftctl):
+    for letter in "ab":
+        records = log("chat", "hello", state={f"{letter}{number}": 0 for number in range(10_001)})
+        raftctl.load(records, "--overwrite")
+        assert raftctl.records() == records
 
 
 @pytest.mark.extended
