@@ -83,6 +83,12 @@ extension Repository {
             let orphans: Set<BackupID> = present.subtracting(finished).subtracting(BackupID.all(in: indexes))
             precondition(kept.isDisjoint(with: orphans), "a kept backup is among the orphans \(orphans)")
             try removeBackups(expired.union(orphans).map(\.description))
+        }
+        // Every inventory has the listing of the whole folder, if its cluster has a log.
+        let segments: Listing = try inventories.map(\.listing.sizes).first { !$0.isEmpty } ?? store.list(.log)
+        // Before the chunks, whose removal needs space for a deletion list.
+        let logObjects: Listing = try removeLog(segments, isDryRun: isDryRun, where: plan.isLogExpired)
+        if !isDryRun {
             garbage = try removeChunks(garbage, unlessInIndexesExcept: examined)
             try removeSpentLists(lists, remainingChunks: Set(stored.map(\.name)).subtracting(garbage.keys))
             try removeTemporaryFiles(
@@ -90,12 +96,9 @@ extension Repository {
                 running: catalog.unfinished.filter { !expired.contains($0) }, finished: finished)
             if !catalog.unfinished.isEmpty || !expired.isEmpty { store.discardHiddenUploads() }
         }
-        // Every inventory has the listing of the whole folder, if its cluster has a log.
-        let segments: Listing = try inventories.map(\.listing.sizes).first { !$0.isEmpty } ?? store.list(.log)
         return PruneResult(
             kept: finished.filter(kept.contains), removed: finished.filter(expired.contains), chunkCount: garbage.count,
-            chunkBytes: garbage.values.reduce(0, +),
-            logObjects: try removeLog(segments, isDryRun: isDryRun, where: plan.isLogExpired),
+            chunkBytes: garbage.values.reduce(0, +), logObjects: logObjects,
             protected: finished.filter(plan.protected.contains), inventories: inventories)
     }
 
@@ -206,8 +209,16 @@ extension Repository {
     private func removeChunks(_ candidates: Listing, unlessInIndexesExcept examined: Set<BackupID>) throws -> Listing {
         guard !candidates.isEmpty else { return [:] }
         let list: String = RandomID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).description
-        try store.write(
-            Array((candidates.keys + [Repository.endOfList]).joined(separator: "\n").utf8), as: list, in: .deletions)
+        let text: String = (candidates.keys + [Repository.endOfList]).joined(separator: "\n")
+        do {
+            try store.write(Array(text.utf8), as: list, in: .deletions)
+        } catch let failure as BackupFailure where failure.isOutOfSpace {
+            throw BackupFailure(
+                """
+                the expired backups and log are removed, but removing their chunks needs space for a small list. Retry \
+                once the storage has noticed the free space, or raise its quota for a moment: \(failure)
+                """)
+        }
         var needed: Set<ChunkObject> = []
         // discarded: only the objects matter
         _ = try readIndexes(try store.list(.indexes), except: examined, into: &needed)

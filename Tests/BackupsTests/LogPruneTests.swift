@@ -38,6 +38,21 @@ import Testing
         #expect(!hasSecret && world.unrestorable(first...last) == [])
     }
 
+    @Test func aStoreThatAcceptsNoWriteIsStillRidOfItsExpiredLog() throws {
+        world.putHeap(7)
+        try world.backUp()
+        writeAndReplaceSecret()
+        try world.run(shipper)
+        try world.backUp()
+        let full = MemoryStore(world.bucket) { step in
+            if step.hasPrefix("write") { throw BackupFailure("full", isOutOfSpace: true) }
+        }
+        #expect(hasSecret)
+        #expect(throws: BackupFailure.self) { try Repository(full).prune(keeping: 1) }
+        #expect(!hasSecret)
+        #expect(try world.repository.prune(keeping: 1).chunkCount == 1)
+    }
+
     @Test func aNewChainSurvivesUntilItsBackupHasFinished() throws {
         // The old backup has a higher revision than the new chain.
         let image = world.revision

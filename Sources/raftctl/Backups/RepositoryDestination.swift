@@ -1,13 +1,16 @@
 import Backups
 import Bytes
+import Console
 import HTTP
 import Raft
 import StateMachine
+import Storage
 
 /// A repository as the destination of one backup.
 final class RepositoryDestination: BackupDestination {
     /// The state of a cluster's backups in the repository.
     struct History {
+        var cluster: String?
         /// Its latest backup within the interval.
         var recent: BackupID?
         /// True if the cluster has recorded a backup in this repository that is gone.
@@ -33,7 +36,7 @@ final class RepositoryDestination: BackupDestination {
         let health = try? client.send(HTTPClientRequest(.get, "/v1/cluster"), effect: .none).document()
         let own: Set<BackupID> = try repository.finishedBackups().filter { $0.cluster.description == cluster }
         let now: UInt64 = Moment.unixMilliseconds
-        var history = History()
+        var history = History(cluster: cluster)
         // A twentieth early, as the cluster decides it.
         history.recent = own.filter { $0.time <= now + 60_000 && now - min(now, $0.time) < (interval ?? 0) * 950 }.max {
             $0.time < $1.time
@@ -86,6 +89,25 @@ final class RepositoryDestination: BackupDestination {
         return BackupReport(
             outline: outline, location: location, size: manifest.size, isComplete: manifest.missingChunks.isEmpty,
             loss: outline.loss(of: manifest.missingChunks), lines: [line], fields: fields, conflict: conflict)
+    }
+
+    /// Prunes a cluster's backups if a new one has failed because the repository is full. Otherwise a scheduled job,
+    /// which prunes after its backup, would never free space.
+    func pruneIfFull(after error: any Error, _ retention: Retention, cluster: String) {
+        var isFull: Bool = (error as? BackupFailure)?.isOutOfSpace ?? false
+        if let failure = error as? DiskFailure {
+            isFull = failure.isOutOfSpace && failure.path.hasPrefix(repository.location)
+        }
+        guard isFull else { return }
+        let outcome: String
+        do {
+            let own = BackupSelection(cluster: cluster)
+            outcome = try repository.prune(retention, of: own, now: Moment.unixMilliseconds).summary(isDryRun: false)
+        } catch {
+            outcome = "pruning failed: \(error)"
+        }
+        StandardIO.endProgress()
+        Console.complain("\(repository.location) is too full for a new backup; \(outcome)")
     }
 
     /// Prunes the other backups of the report's cluster.

@@ -129,6 +129,13 @@ struct TakeBackupCommand: ClusterCommand {
         try judge(report)
     }
 
+    /// A copied machine runs a scheduled job unattended, and a later run prunes what an earlier one has kept.
+    private var rules: Retention? {
+        var rules: Retention? = retention.retention
+        if every != nil { rules?.waitsForCopies = true }
+        return rules
+    }
+
     private func backUp(to destination: RepositoryDestination, _ client: ClusterClient) throws {
         var start: BackupHold.Start =
             secondary
@@ -161,13 +168,16 @@ struct TakeBackupCommand: ClusterCommand {
             return reportSkipped("the repository has a recent backup")
         }
         if case .skipped = start { start = try BackupHold.begin(client, interval: nil) }
-        // If the repository keeps losing backups, the schedule becomes overdue and the cluster reports it.
-        var report = try take(
-            destination, after: start, client, meetsSchedule: !history.hasLostLast, isRecorded: !secondary)
+        var report: BackupReport
+        do {
+            // If the repository keeps losing backups, the schedule becomes overdue and the cluster reports it.
+            report = try take(
+                destination, after: start, client, meetsSchedule: !history.hasLostLast, isRecorded: !secondary)
+        } catch {
+            if let rules, let id = history.cluster { destination.pruneIfFull(after: error, rules, cluster: id) }
+            throw error
+        }
         report.fields["last_backup_missing"] = .bool(history.hasLostLast)
-        var rules: Retention? = retention.retention
-        // A copied machine runs this job unattended, and a later run prunes what this one keeps.
-        if every != nil { rules?.waitsForCopies = true }
         let pruning = Result { if let rules { try destination.prune(rules, &report) } }
         report.print(as: cluster.output)
         guard case .failure(let error) = pruning else { return try judge(report) }

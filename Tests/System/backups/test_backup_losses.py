@@ -3,6 +3,7 @@
 import shutil
 
 import pytest
+from testbed.small_disk import SmallDisk
 from testbed.support.backups import check, files, ids, metric, wait_backups, write
 from testbed.support.callers import api
 from testbed.support.commands import shared_library
@@ -63,6 +64,23 @@ def test_lost_chunks_make_a_partial_backup_of_everything_else(raftctl, source):
         raftctl.restore_fails(*backup)
         raftctl.restore(source, *backup, "--allow-missing-contents")
         check(source, intact)
+
+
+@pytest.mark.root
+@pytest.mark.debian("rclone")
+@pytest.mark.parametrize("backend", ["", ":local:"])
+def test_a_job_that_finds_its_repository_full_applies_its_retention(raftctl, source, cleanup, tmp_path, backend):
+    disk = cleanup.enter_context(SmallDisk(tmp_path / "disk", 1))
+    job = ["backup", "--repo", f"{backend}{disk.path}/repo", "--keep-last"]
+    for number in range(3):
+        write(source, {"h": noise(number, 280_000)})
+        newest = raftctl.json(*job, 9)
+    write(source, {"h": noise(3, 280_000)})
+    assert "removed 0 backups" in raftctl(*job, 9, status=1).errors
+    assert "removed 2 backups" in raftctl(*job, 1, status=1).errors
+    assert raftctl.listed(job[2]) == ids([newest])
+    raftctl(*job, 1)
+    raftctl("verify", "--repo", job[2])
 
 
 def test_the_backup_after_a_disk_rollback_is_the_newest(raftctl, source, tmp_path):

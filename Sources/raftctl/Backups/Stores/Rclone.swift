@@ -33,6 +33,11 @@ final class Rclone {
     ]
     /// The errors of S3 and Azure for an archived object.
     private static let archivals: [String] = ["InvalidObjectState", "restore first", "archive tier"]
+    /// The errors of disks, MinIO, Ceph and B2 for a write to full storage, in lower case.
+    private static let shortages: [String] = [
+        "no space left", "quota exceeded", "storagefull", "quotaexceeded", "storage_cap_exceeded",
+        "remaining disk space",
+    ]
     /// With other errors for this many objects the command is abandoned: rclone would slowly retry each of the rest.
     static let maximumFailures: Int = 8
 
@@ -90,8 +95,9 @@ final class Rclone {
         case .stalled:
             reason = "no progress for \(stallSeconds) s (--stall-timeout)\(lastMessage.map { " after: \($0)" } ?? "")"
         }
-        throw BackupFailure(
-            "cannot \(action) \(location): check that it is reachable, and rclone's credentials. rclone: \(reason)")
+        let isFull: Bool = action == "write to" && Rclone.shortages.contains { reason.lowercased().contains($0) }
+        let advice: String = isFull ? "it is full" : "check that it is reachable, and rclone's credentials"
+        throw BackupFailure("cannot \(action) \(location): \(advice). rclone: \(reason)", isOutOfSpace: isFull)
     }
 
     /// Takes a line of the log. Fatal errors are not JSON, and may span lines.
