@@ -29,6 +29,9 @@ struct ToolFailure: Error {
             throw failure.isDenial ? ToolExit.accessDenied : .failure
         } catch let failure as StartFailure where failure.status == .usage {
             throw ValidationError(failure.message)
+        } catch let failure as DiskFailure where failure.isOutOfSpace && StagingFolder.isTemporary(failure.path) {
+            Console.complain("\(failure). Free space there, or set TMPDIR to another directory")
+            throw ExitCode.failure
         } catch let failure
             where failure is DiskFailure || failure is BackupFailure || failure is DamagedObject
             || failure is ReplayFailure || failure is StartFailure

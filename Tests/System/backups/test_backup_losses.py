@@ -83,6 +83,22 @@ def test_a_job_that_finds_its_repository_full_applies_its_retention(raftctl, sou
     raftctl("verify", "--repo", job[2])
 
 
+@pytest.mark.root
+@pytest.mark.debian("rclone")
+def test_a_small_temporary_directory_is_named_and_not_taken_for_damage(raftctl, source, cleanup, tmp_path, random):
+    disk = cleanup.enter_context(SmallDisk(tmp_path / "disk", 1))
+    write(source, {f"h{number}": random.randbytes(random.randrange(400_000, 2_000_000)) for number in range(3)})
+    raftctl("backup", "--repo", "repo")
+    location = f":local:{tmp_path}/repo"
+    for words in (
+        ["backup", "--repo", f"{location}2"],
+        ["verify", "--repo", location],
+        ["restore", "--repo", location, "restored", "--cluster-port", 1, "--allow-missing-contents"],
+    ):
+        text = raftctl(*words, status=1, TMPDIR=str(disk.path)).text
+        assert "set TMPDIR" in text and "damaged" not in text.lower(), words
+
+
 def test_the_backup_after_a_disk_rollback_is_the_newest(raftctl, source, tmp_path):
     source.stop()
     shutil.copytree(source.directory, tmp_path / "image")

@@ -33,11 +33,11 @@ final class Rclone {
     ]
     /// The errors of S3 and Azure for an archived object.
     private static let archivals: [String] = ["InvalidObjectState", "restore first", "archive tier"]
-    /// The errors of disks, MinIO, Ceph and B2 for a write to full storage, in lower case.
-    private static let shortages: [String] = [
-        "no space left", "quota exceeded", "storagefull", "quotaexceeded", "storage_cap_exceeded",
-        "remaining disk space",
-    ]
+    /// The errors for a write to a full disk. rclone reserves a file's space first, and has its own message for that.
+    static let fullDisks: [String] = ["no space left", "disk quota", "remaining disk space"]
+    /// Also those of MinIO, Ceph and B2, in lower case.
+    private static let shortages: [String] =
+        Rclone.fullDisks + ["quota exceeded", "storagefull", "quotaexceeded", "storage_cap_exceeded"]
     /// With other errors for this many objects the command is abandoned: rclone would slowly retry each of the rest.
     static let maximumFailures: Int = 8
 

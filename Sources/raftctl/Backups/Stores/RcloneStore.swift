@@ -158,8 +158,8 @@ final class RcloneStore: ObjectStore {
             do { try command.wait(allowsMissing: true) } catch { failure = error }
             if let failure, command.end == .stalled { throw failure }
             if failure == nil, state.downloaded.count == batch.names.count, command.objectErrors.isEmpty { return [:] }
-            if command.objectErrors.values.contains(where: { $0.contains("no space left") || $0.contains("disk quota") }
-            ) {
+            let errors: String = command.objectErrors.values.joined(separator: "\n")
+            if Rclone.fullDisks.contains(where: { errors.contains($0) }) {
                 throw BackupFailure(
                     "cannot read from \(location): there is no space in \(StagingFolder.temporaryDirectory). Free some, or set TMPDIR"
                 )

@@ -38,6 +38,8 @@ final class StagingFolder {
         StandardIO.variable("TMPDIR") ?? (StandardIO.exists("/var/tmp") ? "/var/tmp" : "/tmp")
     }
 
+    static func isTemporary(_ path: String) -> Bool { path.hasPrefix("\(temporaryDirectory)/\(StagingFolder.prefix)") }
+
     deinit {
         // discarded: the next run removes what is left
         try? PrivateFolder.remove(path)
