@@ -108,8 +108,9 @@ public enum PrivateFolder {
     /// Makes the names in a folder durable.
     public static func sync(_ path: String) throws(DiskFailure) {
         let folder = try OpenFile(path, fullPath: path, flags: O_RDONLY | O_DIRECTORY)
-        guard fsync(folder.descriptor) == 0 else {
-            throw DiskFailure(operation: "sync directory", path: path, code: errno)
-        }
+        let code: Int32 = withExtendedLifetime(folder) { fsync(folder.descriptor) == 0 ? 0 : errno }
+        // Some network shares, which may hold backups, cannot fsync a directory.
+        if code == EINVAL { return try syncFileSystem(of: path) }
+        guard code == 0 else { throw DiskFailure(operation: "sync directory", path: path, code: code) }
     }
 }

@@ -19,13 +19,19 @@ FAILING_CALL = """
 
 int CALL(int descriptor) {
     struct stat file;
-    int is_large = fstat(descriptor, &file) == 0 && S_ISREG(file.st_mode) && file.st_size >= 50000;
+    int fails = fstat(descriptor, &file) == 0 && CONDITION;
     int result = syscall(SYS_CALL, descriptor);
-    if (!is_large) return result;
-    errno = EIO;
+    if (!fails) return result;
+    errno = ERROR;
     return -1;
 }
 """
+
+
+def failing(call, condition, error, folder):
+    """A library for LD_PRELOAD. `condition` is a C expression on the `struct stat` named `file`."""
+    source = FAILING_CALL.replace("CALL", call).replace("CONDITION", condition).replace("ERROR", error)
+    return shared_library(source, folder)
 
 
 def append_step(node, log):
@@ -135,10 +141,20 @@ def test_a_scheduled_run_replaces_a_last_backup_that_has_vanished(raftctl, sourc
 @pytest.mark.parametrize("call", ["close", "fsync"])
 def test_a_late_write_error_fails_the_backup(raftctl, source, tmp_path, call):
     write(source, {"h": noise(1, 50_000)})
-    library = shared_library(FAILING_CALL.replace("CALL", call), tmp_path)
+    library = failing(call, "S_ISREG(file.st_mode) && file.st_size >= 50000", "EIO", tmp_path)
     for words in (["file"], ["file", "--contents", "chunks"], ["--repo", "repo"]):
         assert "EIO" in raftctl("backup", *words, status=1, LD_PRELOAD=str(library)).errors
     assert not list(tmp_path.glob("file*")) and not files(tmp_path / "chunks") and not files(tmp_path / "repo")
+
+
+@pytest.mark.extended
+def test_a_share_that_cannot_fsync_directories_holds_backups(raftctl, source, tmp_path):
+    write(source, {"h": b"contents"})
+    share = {"LD_PRELOAD": str(failing("fsync", "S_ISDIR(file.st_mode)", "EINVAL", tmp_path))}
+    for words in (["file"], ["split", "--contents", "chunks"], ["--repo", "repo"]):
+        raftctl("backup", *words, **share)
+        raftctl("verify", *words, **share)
+    raftctl("export", "all.jsonl", **share)
 
 
 def test_a_dead_cluster_is_shown_with_its_members_and_can_be_removed(raftctl, saved, source, tmp_path):
