@@ -18,6 +18,14 @@ extension Repository {
 
     public func finishedBackups() throws -> Set<BackupID> { BackupID.finished(in: try store.list(.backups)) }
 
+    /// Called if parts of a backup are missing, so that a concurrent prune is not taken for damage.
+    public func checkIsKept(_ id: BackupID) throws {
+        guard try !finishedBackups().contains(id) else { return }
+        throw BackupFailure(
+            "backup \(id.short) was pruned from \(location) while it was read: use a newer one, and keep more backups meanwhile"
+        )
+    }
+
     /// Lists and reads manifests. It starts over if one is pruned meanwhile, since a newer one has then appeared.
     func catalog(indexes: Listing, where isIncluded: (BackupID) -> Bool) throws -> Catalog {
         for _ in 0..<10 {

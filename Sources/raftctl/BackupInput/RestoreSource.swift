@@ -57,6 +57,7 @@ struct RepositoryBackup: RestoreSource {
         do {
             state = try repository.state(of: id, manifest, keepsOnlyHeaps: keepsOnlyHeaps)
         } catch let object as DamagedObject {
+            try repository.checkIsKept(id)
             throw ToolFailure(
                 "cannot restore backup \(id.short) from \(repository.location): \(object). Choose another with --backup"
             )
@@ -77,6 +78,7 @@ struct RepositoryBackup: RestoreSource {
         }
         let damaged: [ChunkObject: DamagedObject] = try repository.readChunksOrCopies(
             index.filter { chunks.contains($0.chunk) }, take)
+        if let id, !missing.isEmpty { try repository.checkIsKept(id) }
         if salvages, !missing.isEmpty {
             // discarded: the caller finds out which chunks are still missing
             _ = try repository.readChunks(

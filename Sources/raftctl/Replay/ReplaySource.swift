@@ -94,6 +94,11 @@ final class ReplaySource {
         return start?.replay.verified.revision ?? 0 >= index ? start : nil
     }
 
+    /// - Throws: if the backup from which a replay has started was pruned since.
+    func checkIsKept(_ backup: BackupID?) throws {
+        if let backup { try stored?.repository.checkIsKept(backup) }
+    }
+
     /// Reads the log that the running cluster has, without a state.
     func liveReader() -> LogReader? {
         live.map { LogReader(of: $1.cluster, after: RestorePoint(revision: $1.firstIndex - 1, time: 0), live: $0) }

@@ -26,8 +26,15 @@ struct ReplayedBackup: RestoreSource {
                 "revision \(revision) was shipped twice, as after a rollback of all disks. The newer one is used: for the other, give --at or --backup"
             )
         }
-        let isVerified: Bool
-        (state, isVerified) = try start.reader.state(at: goal, from: &start.replay, now: now)
+        let result: (StateMachine, Bool)
+        do {
+            result = try start.reader.state(at: goal, from: &start.replay, now: now)
+        } catch let failure as ReplayFailure {
+            try source.checkIsKept(start.backup)
+            throw failure
+        }
+        let isVerified: Bool = result.1
+        state = result.0
         id = start.backup
         self.source = source
         reader = start.reader
@@ -52,7 +59,9 @@ struct ReplayedBackup: RestoreSource {
 
     /// Like ``copyContents(_:)``, for some of the chunks.
     func copy(_ chunks: Set<Chunk>, _ body: (Chunk, [UInt8]) throws -> Void) throws -> [String] {
-        try source.copy(chunks, readBy: reader, body)
+        let damage: [String] = try source.copy(chunks, readBy: reader, body)
+        if !damage.isEmpty { try source.checkIsKept(id) }
+        return damage
     }
 }
 

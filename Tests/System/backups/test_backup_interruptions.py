@@ -1,6 +1,7 @@
 """Backups and prunes that are paused or killed."""
 
 import os
+import shutil
 import signal
 from contextlib import closing
 
@@ -117,3 +118,20 @@ def test_a_backup_does_not_reuse_a_chunk_that_a_paused_prune_will_delete(raftctl
     raftctl("verify", "--repo", "repo")
     raftctl.restore(source, "--repo", "repo", "--backup", report["backup"])
     check(source, data)
+
+
+@pytest.mark.parametrize("flags", [[], ["--allow-missing-contents"]])
+@pytest.mark.parametrize("folder", ["snapshots", "chunks"])
+def test_a_restore_says_that_its_backup_was_pruned_meanwhile(raftctl, saved, tmp_path, folder, flags):
+    wrapper = tmp_path / "bin/rclone"
+    wrapper.parent.mkdir()
+    prune = f"'{raftctl.binary}' prune --repo repo --keep-last 1 > /dev/null"
+    wrapper.write_text(
+        f"""#!/bin/sh
+        case "$*" in *" copy "*/repo/{folder}" "*) {prune} ;; esac
+        exec '{shutil.which("rclone")}' "$@"
+        """
+    )
+    wrapper.chmod(0o755)
+    oldest = ["--repo", f":local:{tmp_path}/repo", "--backup", saved.backups[0]["backup"], *flags]
+    assert "was pruned" in raftctl.restore_fails(*oldest, PATH=f"{wrapper.parent}:{os.environ['PATH']}")
