@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import shutil
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -190,3 +191,14 @@ def test_prune_keeps_an_older_backup_if_the_newest_lacks_a_chunk(raftctl, saved,
 def test_a_wrong_location_is_not_taken_for_an_intact_repository(raftctl, location):
     assert "check the" in raftctl("verify", "--repo", location, status=1).errors
     assert "check the" in raftctl.restore_fails("--repo", location)
+
+
+@pytest.mark.root
+def test_what_root_writes_belongs_to_the_owner_of_the_repository(raftctl, source, tmp_path):
+    repository = tmp_path / "repo"
+    repository.mkdir()
+    shutil.chown(repository, "nobody")
+    write(source, {"h": b"contents"})
+    raftctl("backup", "--repo", "repo")
+    raftctl("verify", "--repo", "repo")
+    assert {path.owner() for path in repository.rglob("*")} == {"nobody"}

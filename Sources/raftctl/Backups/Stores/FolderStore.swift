@@ -28,10 +28,9 @@ final class FolderStore: ObjectStore {
     func newObject() throws -> any PendingObject {
         try StagedObject(in: try stagingFolder()) { [self] file, name, folder in
             try file.sync()
-            try PrivateFolder.make(path(folder))
+            try make(folder)
             try PrivateFolder.rename(file.path, to: path(folder, name))
-            // Root may verify the repository of the backup service, which must still be able to list the records.
-            if folder == .verifications { try PrivateFolder.giveToOwnerOfParent(path(folder)) }
+            giveToOwner(path(folder, name))
         }
     }
 
@@ -43,9 +42,13 @@ final class FolderStore: ObjectStore {
 
     func flushChunks() throws {
         guard let batch = batch.take() else { return }
-        try PrivateFolder.make(path(.chunks))
-        for name in batch.names where rename("\(batch.folder)/\(name)", path(.chunks, name)) != 0 {
-            throw DiskFailure(operation: "create", path: path(.chunks, name), code: errno)
+        try make(.chunks)
+        for name in batch.names {
+            let target: String = path(.chunks, name)
+            guard rename("\(batch.folder)/\(name)", target) == 0 else {
+                throw DiskFailure(operation: "create", path: target, code: errno)
+            }
+            giveToOwner(target)
         }
         try PrivateFolder.sync(path(.chunks))
     }
@@ -68,6 +71,18 @@ final class FolderStore: ObjectStore {
     }
 
     func checkIsEmpty() {}
+
+    private func make(_ folder: Folder) throws {
+        guard try !PrivateFolder.exists(path(folder)) else { return }
+        try PrivateFolder.make(path(folder))
+        giveToOwner(path(folder))
+    }
+
+    /// Root may write to the repository of the backup service, which must still be able to read all of it.
+    private func giveToOwner(_ target: String) {
+        // discarded: some file systems have no owners, or do not let root change them
+        try? PrivateFolder.giveToOwnerOfParent(target)
+    }
 
     private func stagingFolder() throws -> StagingFolder {
         let folder: StagingFolder = try staging ?? StagingFolder(in: location)
