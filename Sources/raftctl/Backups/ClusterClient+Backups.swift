@@ -49,6 +49,8 @@ extension ClusterClient {
 
     /// Calls `body` with the verified bytes of each chunk, in order; `nil` for one that no reachable member has.
     func download(_ chunks: [Chunk], _ body: (Chunk, [UInt8]?) throws -> Void) throws {
+        nodes.allowsSlowTransfers = true
+        defer { nodes.allowsSlowTransfers = false }
         var remaining: ArraySlice<Chunk> = chunks[...]
         var failures: Int = 0
         var hasLost: Bool = false

@@ -5,6 +5,8 @@ extension ClusterClient: Cluster {
     func send(_ requests: [HTTPClientRequest]) throws -> [HTTPClientResponse] {
         guard !requests.isEmpty else { return [] }
         try learnEndpoints()
+        nodes.allowsSlowTransfers = true
+        defer { nodes.allowsSlowTransfers = false }
         let results = try findClientAddresses().first.map { leader in
             nodes.ask(
                 requests.map { (leader, $0) }, timeoutMilliseconds: timeoutMilliseconds,

@@ -9,6 +9,8 @@ final class NodeClients {
     let loop: EventLoop
     let resolver: NameResolver
     let access: Access
+    /// True if the timeouts of further requests limit the time without progress, instead of the whole exchange.
+    var allowsSlowTransfers: Bool = false
     private var clients: [Connection: HTTPClient] = [:]
 
     private struct Connection: Hashable {
@@ -16,6 +18,7 @@ final class NodeClients {
         /// Of the token that it sends.
         let tokenID: UInt64?
         let number: Int
+        let allowsSlowTransfers: Bool
     }
 
     init(_ access: Access) throws(ReactorError) {
@@ -79,8 +82,11 @@ final class NodeClients {
         _ request: HTTPClientRequest, to address: Endpoint, timeoutMilliseconds: UInt64, sendsToken: Bool = true,
         connection number: Int = 0, completion: @escaping HTTPClient.Completion
     ) {
-        let connection = Connection(endpoint: address, tokenID: sendsToken ? access.token?.id : nil, number: number)
+        let connection = Connection(
+            endpoint: address, tokenID: sendsToken ? access.token?.id : nil, number: number,
+            allowsSlowTransfers: allowsSlowTransfers)
         let client = clients[connection] ?? client(at: address) { if !sendsToken { $0.headers = [] } }
+        if allowsSlowTransfers, client.progress == nil { client.progress = ProgressTimeouts(roundTrips: 0) }
         clients[connection] = client
         client.send(request, timeoutMilliseconds: timeoutMilliseconds, completion: completion)
     }
