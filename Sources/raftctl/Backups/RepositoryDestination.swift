@@ -28,12 +28,30 @@ final class RepositoryDestination: BackupDestination {
         repository.location.contains(":") ? repository.location : describeLocal(repository.location)
     }
 
+    /// Warns if a more frequent job has used this repository, since this one is then never due.
+    /// - Parameter interval: of this job, in seconds.
+    func warnIfShared(_ client: ClusterClient, interval: UInt64) {
+        guard let state = backupState(client), let scheduled = state["interval"]?.uint64, scheduled < interval,
+            state["last"]?.object?["location"]?.string == location
+        else { return }
+        Console.complain(
+            """
+            the last job for \(repository.location) ran every \(scheduled) s. If it still runs, give this one another \
+            repository: jobs that share one also share their backups, and the shortest retention applies to all
+            """)
+    }
+
+    /// The field `backups` of the health status.
+    private func backupState(_ client: ClusterClient) -> JSONObject? {
+        // discarded: a cluster that cannot report its health must still be backed up
+        (try? client.send(HTTPClientRequest(.get, "/v1/cluster"), effect: .none).document())?["backups"]?.object
+    }
+
     /// - Parameter interval: of scheduled backups, in seconds.
     func history(_ client: ClusterClient, interval: UInt64?) throws -> History {
         let cluster: String? = try client.status().document["cluster_id"]?.string
         // Before the listing, which then includes the recorded backup.
-        // discarded: a cluster that cannot report its health must still be backed up
-        let health = try? client.send(HTTPClientRequest(.get, "/v1/cluster"), effect: .none).document()
+        let state: JSONObject? = backupState(client)
         let own: Set<BackupID> = try repository.finishedBackups().filter { $0.cluster.description == cluster }
         let now: UInt64 = Moment.unixMilliseconds
         var history = History(cluster: cluster)
@@ -41,7 +59,7 @@ final class RepositoryDestination: BackupDestination {
         history.recent = own.filter { $0.time <= now + 60_000 && now - min(now, $0.time) < (interval ?? 0) * 950 }.max {
             $0.time < $1.time
         }
-        guard let last = health?["backups"]?.object?["last"]?.object, let revision = last["revision"]?.uint64,
+        guard let last = state?["last"]?.object, let revision = last["revision"]?.uint64,
             !own.contains(where: { $0.revision >= revision })
         else { return history }
         history.hasLostLast = last["location"]?.string == location

@@ -137,6 +137,7 @@ struct TakeBackupCommand: ClusterCommand {
     }
 
     private func backUp(to destination: RepositoryDestination, _ client: ClusterClient) throws {
+        if let every { destination.warnIfShared(client, interval: every.seconds) }
         var start: BackupHold.Start =
             secondary
             ? .skipped("no backup is due yet", isRunning: false)

@@ -42,6 +42,14 @@ def test_each_scheduled_job_is_due_by_its_own_repository(raftctl, data, node, re
 
 
 @pytest.mark.extended
+def test_a_second_job_in_the_same_repository_is_warned_of_the_shared_retention(raftctl, data, node):
+    assert "retention" not in raftctl("backup", "--every=1h", "--keep-last=24").errors
+    wait_backups(node, interval=3600, running=0)
+    assert "retention" not in raftctl("backup", "--every=24h", "--secondary", "--repo=offsite").errors
+    assert "shortest retention" in raftctl("backup", "--every=24h", "--keep-days=30").errors
+
+
+@pytest.mark.extended
 def test_a_second_job_does_not_hide_that_the_first_has_stopped(raftctl, data, node):
     raftctl("backup", "--every=2s")
     raftctl("backup", "--repo=offsite")
