@@ -5,7 +5,7 @@ from threading import Event
 
 import pytest
 from langgraph.types import Command
-from raftd import Conflict, NotFound
+from raftd import Client, Conflict, NotFound
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
@@ -44,6 +44,27 @@ def test_a_run_does_not_revive_its_thread(exclusive, durability, is_first_run):
     assert list(saver.list(on())) == []
     saver.delete_thread("thread")
     assert not client.entries
+
+
+@pytest.mark.parametrize("layout", ["keys", "auto"])
+@pytest.mark.parametrize("is_resumed", [False, True])
+@pytest.mark.parametrize("is_own_delete", [False, True])
+def test_the_output_of_a_running_node_is_not_stored_after_a_deletion(node, layout, is_resumed, is_own_delete):
+    thread = f"late-{layout}-{is_resumed}-{is_own_delete}"
+    with Client(node.url) as client:
+
+        def delete(_):
+            (saver if is_own_delete else RaftdSaver(client)).delete_thread(thread)
+            return {"log": ["private"]}
+
+        saver = RaftdSaver(client, layout=layout)
+        if is_resumed:
+            chain(saver, delete).invoke({"log": []}, on(thread), interrupt_before="*")
+            saver = RaftdSaver(client, layout=layout)
+        with pytest.raises(Conflict, match="was deleted"):
+            chain(saver, delete).invoke(None if is_resumed else {"log": []}, on(thread), durability="sync")
+        names = [*client.sessions("langgraph/"), *(entry.key for entry in client.list("langgraph/"))]
+        assert [name for name in names if thread in name] == []
 
 
 @pytest.mark.parametrize("state", [Log, DeltaLog])

@@ -25,6 +25,7 @@ from ._keyed.reading import Reader as KeysReader
 from ._keyed.reading import ValueCache
 from ._keyed.records import Summary
 from ._keyed.turns import in_deletion_turn, in_turn
+from ._keyed.writing import MOST_RECENT
 from ._keyed.writing import Writer as KeysWriter
 from ._keys import Address
 from ._layouts import Layouts, confirmed
@@ -62,6 +63,8 @@ class Threads:
     reads_renew: bool
     _queues: Queues = field(default_factory=Queues)
     _recent: dict[Address, Summary] = field(default_factory=dict)
+    _seen: set[Address] = field(default_factory=set)
+    """Checkpoints that were stored or read. Task writes for any other one may have arrived before it."""
     _values: ValueCache = field(default_factory=ValueCache)
     _has_checked_serde: bool = False
 
@@ -92,7 +95,9 @@ class Threads:
             found = yield from reader.find(address.namespace, address.checkpoint)
             return (yield from reader.checkpoint(found)) if found else None
 
-        return self.layouts.run(address.thread, on_keys, on_log)
+        if saved := (yield from self.layouts.run(address.thread, on_keys, on_log)):
+            self._note_seen(saved.config)
+        return saved
 
     def history(
         self, serde: SerializerProtocol, config: RunnableConfig, channels: Sequence[str]
@@ -130,7 +135,7 @@ class Threads:
             self._check_serde(writer.codec)
             return writer.put(checkpoint, metadata, changed, tail)
 
-        return self.layouts.run(writer.place.thread, on_keys, on_log, trusts_cache=True)
+        return self._note_seen((yield from self.layouts.run(writer.place.thread, on_keys, on_log, trusts_cache=True)))
 
     def put_writes(
         self,
@@ -142,8 +147,9 @@ class Threads:
         task_path: str,
     ) -> Steps[None]:
         keys_writer, writer = self._writers(serde, lease, config)
-        on_keys = partial(keys_writer.put_writes, writes, task, task_path)
-        on_log = partial(writer.put_writes, writes, task, task_path)
+        needs_thread = writer.is_graph and writer.place in self._seen
+        on_keys = partial(keys_writer.put_writes, writes, task, task_path, needs_thread)
+        on_log = partial(writer.put_writes, writes, task, task_path, needs_thread)
         return self.layouts.run(writer.place.thread, on_keys, on_log, trusts_cache=True)
 
     def copy(self, serde: SerializerProtocol, source: str, target: str) -> Steps[None]:
@@ -235,6 +241,12 @@ class Threads:
             ),
             Writer(place, Codec(serde), self.sizes, *common, until, lease, self._queues, self.layouts.tails, with_tail),
         )
+
+    def _note_seen(self, config: RunnableConfig) -> RunnableConfig:
+        if len(self._seen) >= MOST_RECENT:
+            self._seen.clear()
+        self._seen.add(Address.of_config(config))
+        return config
 
     def _check_serde(self, codec: Codec) -> None:
         if not self._has_checked_serde:

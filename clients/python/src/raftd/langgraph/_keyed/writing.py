@@ -8,7 +8,7 @@ from langchain_core.runnables import RunnableConfig
 from langgraph.checkpoint.base import ChannelVersions, Checkpoint, CheckpointMetadata
 from langgraph.checkpoint.serde.base import SerializerProtocol
 
-from ... import Conflict, Delete, KeyValue, Missing, Put, RevisionIs, ValueIs
+from ... import Conflict, Delete, Exists, KeyValue, Missing, Put, RevisionIs, ValueIs
 from .. import _keys as keys
 from .._exclusive import Run, conflict
 from .._keys import Address
@@ -56,7 +56,9 @@ class Writer:
         self.recent[summary.address] = replace(summary, metadata=None)
         return summary.address.config
 
-    def put_writes(self, writes: Sequence[tuple[str, Any]], task: str, task_path: str) -> Steps[None]:
+    def put_writes(
+        self, writes: Sequence[tuple[str, Any]], task: str, task_path: str, needs_thread: bool
+    ) -> Steps[None]:
         """Stores the writes of a task as one value. They may arrive before their checkpoint."""
         key, new = keys.writes_key(self.place, task), numbered(writes, task, task_path)
 
@@ -67,14 +69,17 @@ class Writer:
             yield from self._put_writes(key, merged(stored, new), found.revision if found else None)
 
         try:
-            yield from self._put_writes(key, new, None)
+            yield from self._put_writes(key, new, None, needs_thread)
         except Overtaken:
+            if needs_thread:
+                yield from self._check_exists()
             yield from repeated(merge, self._busy)
 
-    def _put_writes(self, key: str, writes: list[Write], revision: int | None) -> Steps[None]:
+    def _put_writes(self, key: str, writes: list[Write], revision: int | None, is_guarded: bool = False) -> Steps[None]:
         upload = Upload(self.place, self.part_size)
         record = yield from upload.record(*self.serde.dumps_typed([list(write) for write in writes]))
         change = self._written + Change([Put(key, record)], [RevisionIs(key, revision) if revision else Missing(key)])
+        change += Change(conditions=[Exists(keys.checkpoint_key(self.place))] if is_guarded else [])
         yield from self._apply(change + (yield from upload.send(change)))
 
     def _put(self, saved: SavedCheckpoint, changed: ChannelVersions) -> Steps[Summary]:
@@ -112,10 +117,13 @@ class Writer:
             raise parent_deleted(self.place, channels)
         # Step -1 begins a thread, even if the caller's config names a checkpoint.
         if entry is None and self.is_graph and saved["metadata"].get("step", -1) >= 0:
-            _, newest = yield from self._newest()
-            if not (newest and newest.checkpoint):
-                raise thread_deleted(self.place.thread)
+            yield from self._check_exists()
         return Summary.read(entry) if entry else None
+
+    def _check_exists(self) -> Steps[None]:
+        _, newest = yield from self._newest()
+        if not (newest and newest.checkpoint):
+            raise thread_deleted(self.place.thread)
 
     def _newest(self) -> Steps[tuple[KeyValue | None, Address | None]]:
         """The head of the namespace, and its newest checkpoint."""

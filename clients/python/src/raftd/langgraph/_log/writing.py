@@ -76,13 +76,17 @@ class Writer:
         yield Submission(self.queues, self._key, draft, partial(self._check, saved), self._send)
         return self.place.at(record.id).config
 
-    def put_writes(self, writes: Sequence[tuple[str, Any]], task: str, task_path: str, _: Tail) -> Steps[None]:
+    def put_writes(
+        self, writes: Sequence[tuple[str, Any]], task: str, task_path: str, needs_thread: bool, _: Tail
+    ) -> Steps[None]:
         """They may arrive before their checkpoint. No checkpoint follows an interrupt or an error."""
         new = numbered(writes, task, task_path)
         record = Record(WRITES, now(), self.place.namespace, self.place.checkpoint, task=str(task))
         draft = Draft(record, self.codec.dumps([list(write) for write in new]))
         may_linger = self.is_graph and all(write.position >= 0 for write in new)
-        yield Submission(self.queues, self._key, draft, None, self._send, may_linger)
+        yield Submission(
+            self.queues, self._key, draft, self._check_exists if needs_thread else None, self._send, may_linger
+        )
 
     @property
     def _key(self) -> Hashable:
@@ -133,13 +137,16 @@ class Writer:
             if channels := rebuilt_channels(saved):
                 raise parent_deleted(self.place, channels)
             # Step -1 begins a thread, even if the caller's config names a checkpoint.
-            is_continued = self.is_graph and saved["metadata"].get("step", -1) >= 0
-            if is_continued and not (yield from reader.find(self.place.namespace, HEAD)):
-                raise thread_deleted(self.place.thread)
+            if self.is_graph and saved["metadata"].get("step", -1) >= 0:
+                yield from self._check_exists(reader)
         if self.is_exclusive and not self.run and saved["metadata"].get("source") != "fork":
             newest = yield from reader.find(self.place.namespace, HEAD)
             if newest and newest.record.id not in (saved["parent"], saved["checkpoint"]["id"]):
                 raise conflict(self.place.thread)
+
+    def _check_exists(self, reader: Reader) -> Steps[None]:
+        if not (yield from reader.find(self.place.namespace, HEAD)):
+            raise thread_deleted(self.place.thread)
 
 
 def now() -> int:
