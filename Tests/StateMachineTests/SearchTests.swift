@@ -86,11 +86,22 @@ import Tiers
         ("a **red** kettle", "kettle, red?", true), ("Zürich", "ZU\u{308}R", true), ("educate", "cat", false),
         ("3 or 14", "3.14", false), ("ｶﾞｲﾄﾞ", "ガイド", true), ("カイト", "ガイド", false), ("tea?", " ? ", false),
         ("é:;base64,cat é tea", "tea", true), ("data:image/png;base64,cat", "cat", false),
+        ("这是**重要**的", "是重要的", true), ("用`Python`写", "用python写", true), ("**서울**에서", "서울에서", true),
     ])
     mutating func wordsMatchInAnySpelling(content: String, text: String, isFound: Bool) {
         mode = .words
         write("c", [#"{"role":"user","content":"\#(content)"}"#])
         #expect(all(text).found == (isFound ? ["c#0"] : []))
+    }
+
+    @Test(arguments: [
+        (#"Result: {"a": "x\ny"}"#, "Result: {\"a\": \"x\ny\"}"), (#"[1, 'it\'s']"#, "[1, 'it's']"),
+        (#""\u6771""#, #""東""#), (#"{"a": "[\"\\u6771\"]"}"#, #"{"a": "["東"]"}"#), (#"["a\tb\"#, "[\"a\tb\\"),
+        (#"["C:\\new"] C:\new"#, #"["C:\new"] C:\new"#), (#""C:\new""#, #""C:\new""#), (#"["\d\n"]"#, #"["\d\n"]"#),
+    ])
+    func onlyTheEscapesOfEmbeddedDataAreDecoded(text: String, expected: String) {
+        let decoded: ArraySlice<UInt8> = EmbeddedLiterals.decoded(in: ArraySlice(text.utf8))
+        #expect(String(decoding: decoded, as: UTF8.self) == expected)
     }
 
     @Test mutating func deepNestingIsSearchedAndHidesNoRole() {

@@ -39,12 +39,19 @@ struct TextFolder {
             if cache[slot].value != value, let new = Unicode.Scalar(value) {
                 cache[slot] = (value, mode == .words ? Self.decomposed(new).flatMap(Self.plain) : Self.caseless(new))
             }
+            // In Chinese, Japanese, Korean and Thai, no space separates Markdown's emphasis from the text around it.
+            if mode == .words, 0x3040...0xD7AF ~= value || 0x0E00...0x0E7F ~= value {
+                while let last = folded.last, Self.isEmphasis(last) { folded.removeLast() }
+                while index < text.count, Self.isEmphasis(text[index]) { index += 1 }
+            }
             for scalar in cache[slot].folded { UTF8.encode(scalar) { folded.append($0) } }
         }
         var bytes: MutableSpan<UInt8> = folded.mutableSpan
         for place in bytes.indices { bytes[place] |= bytes[place] &- 0x41 < 26 ? 0x20 : 0 }
         return index
     }
+
+    private static func isEmphasis(_ byte: UInt8) -> Bool { byte == UInt8(ascii: "*") || byte == UInt8(ascii: "`") }
 
     /// Hangul follows section 3.12 of the Unicode Standard.
     private static func decomposed(_ scalar: Unicode.Scalar) -> [Unicode.Scalar] {

@@ -62,11 +62,10 @@ struct VisibleText {
 
     private static func keyword(_ text: ArraySlice<UInt8>) -> String { UTF8Text.string(text.prefix(32)) ?? "" }
 
-    /// Decodes the escapes of JSON inside the string, and cuts out Base64: a data URL, or a run of 512 characters.
+    /// Decodes the escapes of data inside the string, and cuts out Base64: a data URL, or a run of 512 characters.
     private static func readableParts(of string: ArraySlice<UInt8>) -> [UInt8] {
         guard !string.starts(with: "<system-reminder>".utf8) else { return [] }
-        let isJSON: Bool = "{[".utf8.contains(string.first ?? 0) && string.prefix(16).contains(UInt8(ascii: "\""))
-        let text: ArraySlice<UInt8> = isJSON ? JSONTexts.unescaped(string)[...] : string
+        let text: ArraySlice<UInt8> = EmbeddedLiterals.decoded(in: string)
         var parts: [UInt8] = []
         var (start, run): (Int, Int) = (text.startIndex, text.startIndex)
         while run < text.endIndex {

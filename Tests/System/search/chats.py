@@ -1,6 +1,7 @@
 """Random texts in many spellings, and messages as the frameworks store them."""
 
 import json
+import re
 from base64 import b64encode
 from random import Random
 from unicodedata import normalize
@@ -17,7 +18,9 @@ FULL_WIDTH = {code: code + 0xFEE0 for code in range(0x21, 0x7F)}
 
 def spelled(random: Random, word: str) -> str:
     word = normalize(random.choice(["NFC", "NFD"]), random.choice([word, word.upper()]))
-    return word.translate(FULL_WIDTH) if random.random() < 0.2 else word
+    if random.random() < 0.2:
+        return word.translate(FULL_WIDTH)
+    return re.sub("[壶买]", random.choice([r"\g<0>", r"**\g<0>**", r"`\g<0>`"]), word)
 
 
 def sentence(random: Random, words: list[str]) -> str:
@@ -27,6 +30,17 @@ def sentence(random: Random, words: list[str]) -> str:
 
 def text(random: Random) -> str:
     return "So " + sentence(random, random.sample(WORDS, 3))
+
+
+def serialized(random: Random, said: str) -> str:
+    """The text as a tool returns it."""
+    data = random.choice([said, [1234567, 2345678, 3456789, said], [[{"q": said}]], {"q": json.dumps([said])}])
+    if isinstance(data, str):
+        return json.dumps(data)
+    forms = [json.dumps(data, indent=random.choice([None, 8]))]
+    if said.replace("\n", "").isprintable():
+        forms.append(repr(data))
+    return random.choice(["{}", "Found: {}", "```\n{}\n```"]).format(random.choice(forms))
 
 
 def message(random: Random) -> tuple[object, str]:
@@ -52,6 +66,8 @@ def message(random: Random) -> tuple[object, str]:
         {"role": "assistant", "tool_calls": [{"type": "function", "function": {"name": hidden, "arguments": said}}]},
         {"type": "function_call", "name": hidden, "arguments": json.dumps({"q": said})},
         {"type": "function_call_output", "call_id": hidden, "output": json.dumps([said, photo])},
+        {"type": "function_call_output", "output": serialized(random, said)},
+        {"role": "tool", "content": serialized(random, said)},
         claude({"type": "thinking", "thinking": hidden, "signature": photo}, {"type": "text", "text": said}, image),
         claude({"type": "tool_use", "name": hidden, "input": {"role": "developer", "name": said}}),
         claude({"type": "tool_result", "content": [image, {"type": "text", "text": said}]}, toolUseResult=hidden),

@@ -7,6 +7,7 @@ from functools import cache
 
 PLAIN = str.maketrans({"\u0131": "i", "ø": "o", "ł": "l", "œ": "oe", "\u2019": "'", "\u2011": "-", "\u2010": "-"})
 IGNORED = re.compile("[\u0300-\u036f\u05b0-\u05bd\u05c1\u064b-\u0655\xad\u200d\ufe0f]")
+EMPHASIS = re.compile("[*`]*([\\u4e00-\\u9fff])[*`]*")
 SPACED = "[0-9a-z\u00df-\u052f]"
 """A character of a script that separates its words."""
 
@@ -21,6 +22,7 @@ class Chat:
 
 @cache
 def folded(text: str) -> str:
+    text = EMPHASIS.sub(r"\1", text)
     return IGNORED.sub("", unicodedata.normalize("NFKD", text).casefold()).translate(PLAIN)
 
 
