@@ -9,6 +9,7 @@ import pytest
 from agent_sdks.harness import with_client
 from agents import SQLiteSession
 from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.checkpoint.sqlite import SqliteSaver
 from langgraph.checkpoint.sqlite.aio import AsyncSqliteSaver
 from langgraph.store.base import PutOp
 from langgraph.store.memory import InMemoryStore
@@ -52,6 +53,21 @@ def test_a_target_that_loses_data_fails_the_verification(copy):
     for _ in range(2):
         with pytest.raises(CopyIncomplete, match="could not verify"):
             asyncio.run(copy(old, new))
+
+
+def test_a_listing_of_ids_does_not_keep_the_source_locked(copy):
+    async def run():
+        copying = asyncio.create_task(copy(old, InMemorySaver(), ids, concurrency=1))
+        while not copying.done():
+            await asyncio.sleep(0)
+            assert not (old.lock.locked() and ids.gi_suspended), "a call of the application would block the loop"
+        assert copying.result().copied == 2
+
+    with SqliteSaver.from_conn_string(":memory:") as old:
+        for thread in "ab":
+            chain(old, "a").invoke({"log": []}, config(thread))
+        ids = (saved.config["configurable"]["thread_id"] for saved in old.list(None))
+        asyncio.run(run())
 
 
 def test_bad_arguments_are_rejected(copy, tmp_path):

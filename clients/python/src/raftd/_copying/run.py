@@ -111,7 +111,8 @@ class _Copy:
             self._progress(report)
 
         await stores.recover()
-        await self._for_each(await stores.all_ids() if ids is None else ids, select)
+        # A generator over a saver's listing holds the saver's lock until it ends.
+        await self._for_each(await stores.all_ids() if ids is None else list(ids), select)
         report.total = len(names)
         await self._for_each(names, copy)
         if shared := stores.shared():
