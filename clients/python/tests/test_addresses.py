@@ -187,3 +187,15 @@ def test_a_cluster_port_leads_to_the_advertised_address(node: Node, announced: s
     with serving(respond) as url, Client(url) as client, pytest.raises(WrongAddress) as raised:
         client.get(NAME)
     assert str(raised.value).endswith(f" {advised}.")
+
+
+def test_a_proxy_that_decodes_names_is_named_and_nothing_seems_absent(node: Node, expected: dict[str, object]) -> None:
+    def decode(request: Request) -> Response:
+        return forward(replace(request, path=request.path.replace("%2F", "/")), node.url)
+
+    with serving(decode) as url, Client(url) as client:
+        session = client.session(NAME)
+        calls: list[Callable[[], object]] = [session.info, session.read, session.delete, session.write]
+        for call in calls:
+            with pytest.raises(WrongAddress, match="proxy has decoded"):
+                call()

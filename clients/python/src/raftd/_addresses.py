@@ -53,6 +53,8 @@ def problem_with(node: Node, request: Request, answer: Answer) -> str | None:
         return f"it redirects to {location}, and raftd never redirects. {_ADVICE}"
     if _is_marked_absent(request, answer):
         return None
+    if is_unknown_route(answer) and "%2F" in request.path and "is written %2F" in answer.error["error"]:
+        return "a proxy has decoded the %2F in a name. Make it pass on the path unchanged"
     is_verified = node.identity is Identity.RAFTD
     if answer.status == 404 and request.reads is not None:
         if (absent := answer.headers.get("raftd-absent")) is not None:
