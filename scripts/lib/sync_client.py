@@ -27,6 +27,7 @@ FILES = [
     "reply_events.py",
     "reply_log.py",
     "session.py",
+    "single_use.py",
     "staging.py",
     "streams.py",
     "tls.py",

@@ -197,3 +197,20 @@ def test_the_last_write_ends_it(urls: list[str]) -> None:
             with pytest.raises(LeaseLost, match="the lease has expired or was released"):
                 log.append("x = 2", "heap", lease=lease)
         assert len(list(log.entries())) == 1
+
+
+def test_a_second_use_of_one_block_is_explained_and_a_decorator_is_reusable(urls: list[str]) -> None:
+    async def main() -> None:
+        async with AsyncClient(*urls) as client, (block := client.lease("once")) as lease:
+            with pytest.raises(RuntimeError, match=r"Call lease\(\) for each block"):
+                await block.__aenter__()
+            await client.put("once", "", lease=lease)
+
+    asyncio.run(main())
+    with Client(*urls) as client:
+        with (block := client.lease("once")):
+            pass
+        with pytest.raises(RuntimeError, match="used already"), block:
+            pass
+        holder = client.lease("once")(client.holder)  # type: ignore[operator]
+        assert holder("once").token < holder("once").token

@@ -29,6 +29,7 @@ from .._transactions import Condition, Operation, TransactionResult
 from .heaps import AsyncHeap, AsyncHeaps
 from .holding import holding
 from .session import AsyncSession
+from .single_use import SingleUse
 from .transport import AsyncTransport
 from .watch import AsyncWatch
 
@@ -219,7 +220,8 @@ class AsyncClient:
         `lease=` fail, and both `lease.check()` and leaving the block raise LeaseLost. AsyncClient also cancels the
         block."""
         check(name=name, owner=owner, lease_ttl=ttl, wait=wait, lease_value=value, on_lost=on_lost)
-        return holding(self._transport, Terms(name, owner or this_process(), ttl, value, wait), on_lost)
+        terms = Terms(name, owner or this_process(), ttl, value, wait)
+        return SingleUse(name, holding(self._transport, terms, on_lost))
 
     async def holder(self, lease: str, *, after: int | None = None, wait: float = 0.0) -> Holder | None:
         """Returns the holder of the lease, or None if it is free. Waits up to `wait` seconds for a holder whose fencing

@@ -31,6 +31,7 @@ from .._transactions import Condition, Operation, TransactionResult
 from .heaps import Heap, Heaps
 from .holding import holding
 from .session import Session
+from .single_use import SingleUse
 from .transport import Transport
 from .watch import Watch
 
@@ -221,7 +222,8 @@ class Client:
         `lease=` fail, and both `lease.check()` and leaving the block raise LeaseLost. AsyncClient also cancels the
         block."""
         check(name=name, owner=owner, lease_ttl=ttl, wait=wait, lease_value=value, on_lost=on_lost)
-        return holding(self._transport, Terms(name, owner or this_process(), ttl, value, wait), on_lost)
+        terms = Terms(name, owner or this_process(), ttl, value, wait)
+        return SingleUse(name, holding(self._transport, terms, on_lost))
 
     def holder(self, lease: str, *, after: int | None = None, wait: float = 0.0) -> Holder | None:
         """Returns the holder of the lease, or None if it is free. Waits up to `wait` seconds for a holder whose fencing
