@@ -3,6 +3,7 @@
 // An ordinary request takes up to six turns, for the lookup, the connection, TLS and the response. That is too slow for
 // a lease renewal if the application blocks in each of them.
 
+import { ALL_ADDRESSES } from "./node-http.js";
 import { hasNodeModules, nodeModule } from "./runtime.js";
 
 /** The longest wait for one response. */
@@ -67,7 +68,7 @@ export async function blockingFetch(url, { method, headers, ca }, body) {
   const { port1, port2: port } = new MessageChannel();
   const done = new Int32Array(new SharedArrayBuffer(4));
   const startedAt = performance.now();
-  worker.postMessage({ url, options: { method, headers, ca }, body, port, done }, [port]);
+  worker.postMessage({ url, options: { method, headers, ca, ...ALL_ADDRESSES }, body, port, done }, [port]);
   Atomics.wait(done, 0, 0, Math.min(WAIT_MILLISECONDS, budget()));
   refilledAt = Math.max(refilledAt, startedAt) + 2 * (performance.now() - startedAt);
   const reply = receiveMessageOnPort(port1)?.message ?? { error: "timed out waiting for a response" };

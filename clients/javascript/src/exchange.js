@@ -2,7 +2,8 @@
 
 import { Misdirected, verify } from "./addresses.js";
 import { blockingFetch } from "./blocking-http.js";
-import { nodeFetch, prefersNodeHttp } from "./node-http.js";
+import { trackStream, unblocked } from "./browser-streams.js";
+import { ALL_ADDRESSES, mustAvoidProxy, nodeFetch, prefersNodeHttp } from "./node-http.js";
 import { describe, originOf } from "./responses.js";
 import { hasNodeModules } from "./runtime.js";
 import { tokenOf } from "./settings.js";
@@ -139,7 +140,7 @@ export class Exchange {
   }
 
   /** @param {Request} request @param {Record<string, string>} headers */
-  async #send({ method = "GET", path, body, upload, isStream, isBlocking }, headers) {
+  async #send({ method = "GET", path, body, upload, expects, isStream, isBlocking }, headers) {
     const [watchdog, slot] = [this.#watchdog, this.#slot];
     const url = this.#node.url + path;
     const response = isBlocking
@@ -152,6 +153,7 @@ export class Exchange {
     }
     const reader = isStream && response.status < 300 && response.body?.getReader();
     if (!reader) return new Answer(response, new Uint8Array(await response.arrayBuffer()));
+    if (expects === "events") trackStream(url, watchdog);
     return new Answer(response, new Uint8Array(), {
       read: async (seconds) => {
         slot.resume();
@@ -177,10 +179,14 @@ export class Exchange {
     const { authority: ca } = this.#credentials;
     const upload = content && "pieces" in content ? content : undefined;
     const bytes = content && !("pieces" in content) ? content : undefined;
-    if (prefersNodeHttp || hasNodeModules && (ca || upload)) {
+    if (prefersNodeHttp || hasNodeModules && (ca || upload) || mustAvoidProxy(url)) {
       return nodeFetch(url, { ...options, ca }, upload?.pieces(this.#observer) ?? bytes);
     }
     const body = /** @type {BodyInit | undefined} */ (upload?.whole ?? bytes);
-    return fetch(url, { ...options, body, cache: "no-store", redirect: "manual" });
+    return unblocked(url, fetch(url, { ...options, body, cache: "no-store", redirect: "manual" })).catch((error) => {
+      // Nothing was sent, and `fetch` cannot be told to try the other addresses.
+      if (ALL_ADDRESSES && error.cause?.syscall === "connect") return nodeFetch(url, options, bytes);
+      throw error;
+    });
   }
 }

@@ -1,5 +1,6 @@
 // Requests through `node:http`.
 
+import { THIS_MACHINE } from "./nodes.js";
 import { nodeModule, streamOf } from "./runtime.js";
 
 /** @typedef {import("./wire.js").ResponseHead & ResponseBody} HttpResponse */
@@ -11,6 +12,19 @@ const { node, undici, bun, deno } = /** @type {any} */ (globalThis).process?.ver
  * Other runtimes have a native `fetch`.
  */
 export const prefersNodeHttp = Boolean(undici) && !bun && !deno && parseInt(node) >= 19;
+
+/** Before version 20, Node.js tries only the first address of a name unless it gets these. For localhost that is ::1. */
+export const ALL_ADDRESSES = undici && !bun && !deno && parseInt(node) < 20
+  ? { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 2000 }
+  : undefined;
+
+/**
+ * Deno's `fetch` would send even this request, with its unencrypted token, to the proxy in HTTP_PROXY.
+ * @param {string} url
+ */
+export function mustAvoidProxy(url) {
+  return Boolean(deno) && url.startsWith("http:") && THIS_MACHINE.includes(new URL(url).hostname);
+}
 
 /** @type {Record<string, string | undefined>} The functions of `node:zlib` by Content-Encoding. */
 const DECODERS = { gzip: "createUnzip", "x-gzip": "createUnzip", deflate: "createUnzip", br: "createBrotliDecompress" };
@@ -32,7 +46,7 @@ export async function nodeFetch(url, { signal, isBackground, ...options }, body)
   if (needsNewConnection) options.headers = { ...options.headers, Connection: "close" };
   signal.throwIfAborted();
   return new Promise((resolve, reject) => {
-    const request = http.request(url, { ...options, agent }).on("error", reject);
+    const request = http.request(url, { ...options, ...ALL_ADDRESSES, agent }).on("error", reject);
     if (isBackground) request.once("socket", (/** @type {any} */ socket) => socket.unref?.());
     signal.addEventListener("abort", () => request.destroy());
     request.on("response", (/** @type {any} */ response) => {

@@ -1,6 +1,6 @@
 // Measures the round trip to each node, so that a client can prefer a near one. No call waits for it.
 
-import { nodeFetch, prefersNodeHttp } from "./node-http.js";
+import { mustAvoidProxy, nodeFetch, prefersNodeHttp } from "./node-http.js";
 import { hasNodeModules } from "./runtime.js";
 import { forwardAbort } from "./time.js";
 
@@ -67,7 +67,7 @@ export class Surveyor {
     const stopTimeout = forwardAbort(/** @type {any} */ (AbortSignal).timeout(PROBE_MILLISECONDS), probe);
     const options = { method: "GET", headers: {}, signal: probe.signal };
     try {
-      const response = prefersNodeHttp || hasNodeModules && ca
+      const response = prefersNodeHttp || hasNodeModules && ca || mustAvoidProxy(url)
         ? await nodeFetch(url, { ...options, ca, isBackground: true })
         : await fetch(url, { ...options, cache: "no-store", redirect: "manual" });
       await response.arrayBuffer();

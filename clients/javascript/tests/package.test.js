@@ -79,10 +79,32 @@ test("a program in TypeScript passes a strict check, and runs in Deno", async ()
   assert.equal(await run(project, "deno", ...DENO, "--check", "main.ts", ...urls), TOLD);
 });
 
-test("the same program runs in Chromium", async (t) => {
-  await run(project, "deno", "transpile", "program.ts", "--output=program.js");
+test("Deno reaches this machine directly, although HTTP_PROXY is set", async () => {
+  const proxy = await serve((_, response) => response.writeHead(500).end());
+  const main = `import { Client } from "raftd"; console.log(await new Client(...Deno.args).get("absent"));`;
+  writeFileSync(`${project}/proxied.js`, main);
+  const variables = ["NO_PROXY=", "no_proxy=", "DENO_NO_UPDATE_CHECK=1", `HTTP_PROXY=${proxy}`];
+  assert.equal(await run(project, "env", ...variables, "deno", ...DENO, "proxied.js", ...urls), "null");
+});
+
+test("the defaults of Node.js 18 reach a name whose first address is refused", async () => {
+  async function main(url) {
+    Object.defineProperty(globalThis.process.versions, "node", { value: "18.18.0" });
+    (await import("node:net")).setDefaultAutoSelectFamily(false);
+    const addresses = ["127.0.0.2", "127.0.0.1"].map((address) => ({ address, family: 4 }));
+    (await import("node:dns")).default.lookup = (_, { all }, done) =>
+      setTimeout(() => all ? done(null, addresses) : done(null, addresses[0].address, 4));
+    const heap = new (await import("raftd")).Client(url.replace("127.0.0.1", "localhost")).heap("two addresses");
+    await heap.write("abc");
+    console.log((await heap.info()).size);
+  }
+  assert.equal(await run(project, "node", "--eval", `(${main})("${urls[0]}")`), "3");
+});
+
+/** Returns the result of an async function, whose source this is, as text. */
+async function inChromium(t, main) {
   const page = `<script type="importmap">{ "imports": { "raftd": "/node_modules/raftd/src/index.js" } }</script>
-    <script>import("/program.js").then(({ main }) => main(${JSON.stringify(urls)}, "page")).catch(String)
+    <script>(${main})(${JSON.stringify(urls)}).catch(String)
       .then((body) => fetch("/told", { method: "POST", body }))</script>`;
   writeFileSync(`${project}/page.html`, page);
   const flags = [
@@ -90,13 +112,38 @@ test("the same program runs in Chromium", async (t) => {
     "--disable-background-networking",
     "--no-proxy-server",
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-    `--user-data-dir=${tmpdir()}/chromium`,
+    `--user-data-dir=${mkdtempSync(`${tmpdir()}/chromium-`)}`,
     // Chromium's sandbox does not work for root.
     ...getuid() === 0 ? ["--no-sandbox"] : [],
   ];
   const browser = spawn("chromium", [...flags, `${origin}/page.html`], { stdio: "ignore" });
   t.after(() => browser.kill());
-  assert.deepEqual(await once(reports, "told"), [TOLD]);
+  return (await once(reports, "told"))[0];
+}
+
+test("the same program runs in Chromium", async (t) => {
+  await run(project, "deno", "transpile", "program.ts", "--output=program.js");
+  assert.equal(await inChromium(t, `async (urls) => (await import("/program.js")).main(urls, "page")`), TOLD);
+});
+
+test("a page with more streams than connections completes its calls, and misses no change", async (t) => {
+  async function main([url]) {
+    const client = new (await import("raftd")).Client(url, { timeout: 30 });
+    const log = client.session("crowded");
+    const { revision } = await log.write({ append: [{ data: 0 }] });
+    async function read(stream) {
+      const indexes = [];
+      for await (const { index } of stream) if (indexes.push(index) === 3) return indexes.join("");
+    }
+    const streams = Array.from({ length: 7 }, () => [
+      log.follow(),
+      client.feed({ session: log.name, fromRevision: revision }),
+    ]);
+    const reads = Promise.all(streams.flat().map(read));
+    for (const data of [1, 2]) await log.appendMessage(data);
+    return [...new Set(await reads)].join();
+  }
+  assert.equal(await inChromium(t, main), "012");
 });
 
 test("the agent of the manual resumes", async () => {

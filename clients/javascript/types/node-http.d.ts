@@ -1,4 +1,9 @@
 /**
+ * Deno's `fetch` would send even this request, with its unencrypted token, to the proxy in HTTP_PROXY.
+ * @param {string} url
+ */
+export function mustAvoidProxy(url: string): boolean;
+/**
  * Like `fetch`, but it can trust an authority, and reads a body only as fast as the network takes it.
  * @param {string} url
  * @param {{ method: string, headers: Record<string, string>, signal: AbortSignal, ca?: string,
@@ -18,6 +23,11 @@ export function nodeFetch(url: string, { signal, isBackground, ...options }: {
  * Other runtimes have a native `fetch`.
  */
 export const prefersNodeHttp: boolean;
+/** Before version 20, Node.js tries only the first address of a name unless it gets these. For localhost that is ::1. */
+export const ALL_ADDRESSES: {
+    autoSelectFamily: boolean;
+    autoSelectFamilyAttemptTimeout: number;
+} | undefined;
 export type HttpResponse = import("./wire.js").ResponseHead & ResponseBody;
 export type ResponseBody = {
     body: ReadableStream<Uint8Array> | null;
