@@ -4,11 +4,14 @@ import asyncio
 import socket
 import sys
 from dataclasses import dataclass
+from types import SimpleNamespace
 
 import pytest
 from agent_sdks.harness import with_client
 from agents import SQLiteSession
 from langgraph.checkpoint.memory import InMemorySaver
+from langgraph.checkpoint.serde.encrypted import EncryptedSerializer
+from langgraph.checkpoint.serde.jsonplus import JsonPlusSerializer
 from langgraph.checkpoint.sqlite import SqliteSaver
 from langgraph.checkpoint.sqlite.aio import AsyncSqliteSaver
 from langgraph.store.base import PutOp
@@ -41,6 +44,28 @@ async def test_unreadable_threads_are_named_and_the_others_copied(client, copy, 
         with pytest.raises(CopyIncomplete, match="'typo'.*nothing under this id") as raised:
             await copy(old, RaftdSaver(client), ["class", "typo"])
         assert raised.value.report.copied == 1
+
+
+@pytest.mark.parametrize("is_encrypted", [False, True])
+def test_an_allowed_class_that_cannot_be_imported_fails_the_copy(is_encrypted, copy, monkeypatch):
+    serde = JsonPlusSerializer(allowed_msgpack_modules=[Order])
+    if is_encrypted:
+        cipher = SimpleNamespace(encrypt=lambda data: ("reversed", data[::-1]), decrypt=lambda _, data: data[::-1])
+        serde = EncryptedSerializer(cipher, serde)
+    old, new = InMemorySaver(serde=serde), InMemorySaver(serde=serde)
+    chain(old, "a").invoke({"log": [Order(1)]}, on())
+    with monkeypatch.context() as patch, pytest.raises(CopyIncomplete, match="Order: run the copy where"):
+        patch.delattr(sys.modules[__name__], "Order")
+        asyncio.run(copy(old, new))
+    assert asyncio.run(copy(old, new)).copied == 1
+
+
+def test_a_mistyped_path_is_no_successful_copy(copy, tmp_path):
+    with SqliteSaver.from_conn_string(str(tmp_path / "typo.db")) as old:
+        for stores in [(old, InMemorySaver()), (InMemoryStore(), InMemoryStore())]:
+            with pytest.raises(CopyIncomplete, match="it is empty"):
+                asyncio.run(copy(*stores))
+            assert asyncio.run(copy(*stores, [])).total == 0
 
 
 def test_a_target_that_loses_data_fails_the_verification(copy):

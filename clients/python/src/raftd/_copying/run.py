@@ -24,6 +24,7 @@ KINDS = [
 MOST_FAILURES_IN_A_ROW = 20
 """After so many, a store counts as down or full. Each may have waited for a timeout."""
 ABSENT = "the source has nothing under this id"
+EMPTY = "it is empty. Check its path or address"
 BOTH_CHANGED = "it has changed in both stores. To keep the source's, delete it in the target and use a new journal"
 DELETED = "it was copied earlier, and the target no longer has it. To copy it again, use a new journal"
 
@@ -113,6 +114,8 @@ class _Copy:
         await stores.recover()
         # A generator over a saver's listing holds the saver's lock until it ends.
         await self._for_each(await stores.all_ids() if ids is None else list(ids), select)
+        if ids is None and not names and not report.failures:
+            self._fail(None, "list the source", LookupError(EMPTY))
         report.total = len(names)
         await self._for_each(names, copy)
         if shared := stores.shared():

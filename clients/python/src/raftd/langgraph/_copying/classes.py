@@ -1,6 +1,6 @@
 """LangGraph's serializer returns plain data for a class that it cannot or may not load. A copy must not store that."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from importlib import import_module
@@ -10,9 +10,13 @@ _seen: ContextVar[set[tuple[str, str, str]]] = ContextVar("raftd_classes")
 
 
 @contextmanager
-def requiring_classes() -> Iterator[None]:
-    """Raises TypeError after a block that has read such a value."""
-    token = _seen.set(seen := set[tuple[str, str, str]]())
+def requiring_classes(serde: Any) -> Iterator[None]:
+    """Raises TypeError after a block that has read such a value, or may have: an allowed class causes no event."""
+    while hasattr(serde, "serde"):
+        serde = serde.serde
+    allowed = getattr(serde, "_allowed_msgpack_modules", None)
+    seen = {("allowed", *each) for each in allowed if len(each) == 2} if isinstance(allowed, Iterable) else set()
+    token = _seen.set(seen)
     try:
         yield
     finally:
@@ -23,7 +27,7 @@ def requiring_classes() -> Iterator[None]:
         try:
             getattr(import_module(module), name)
         except (ImportError, AttributeError):
-            raise TypeError(f"it has a value of {module}.{name}: run the copy where that can be imported") from None
+            raise TypeError(f"it needs the class {module}.{name}: run the copy where that can be imported") from None
 
 
 def _note(event: Any) -> None:

@@ -50,7 +50,7 @@ class Threads(Stores):
             checkpoints.setdefault(address, parts)
 
         _uncache(saver, name)
-        with requiring_classes():
+        with requiring_classes(saver.serde):
             await scan(saver, {"configurable": {"thread_id": name}}, visit)
         _uncache(saver, name)
         return {each: part for parts in reversed(checkpoints.values()) for each, part in parts.items()}
