@@ -12,6 +12,7 @@ from io import BytesIO
 from pathlib import Path
 from threading import Event
 from typing import Any
+from unittest.mock import Mock as Mocked
 
 import pytest
 from raftd import AsyncClient, Client
@@ -19,7 +20,10 @@ from raftd._async.streams import Stream
 from raftd._attempts import Failure, Send
 from raftd._files import Source
 from raftd._messages import Request
+from raftd._network import NetworkError
 from raftd._nodes import Node
+from raftd._sync.streams import Stream as BlockingStream
+from raftd._wire import endpoint_of
 from testbed.node import Node as Server
 
 HANG_SECONDS = 50
@@ -229,3 +233,25 @@ def test_text_cannot_break_out_of_its_place(node: Server, text: str) -> None:
             client._transport.send(Send(Node(node.url), Request("test", "GET", f"/{text}"), HANG_SECONDS))
         client.put(text, "")
         assert text in [each.key for each in client.list(text)]
+
+
+@both_clients
+@pytest.mark.parametrize("is_stream", [False, True])
+def test_one_failure_discards_all_idle_connections_to_that_address(mock: Mock, is_stream: bool) -> None:
+    """A proxy has forgotten them, which shows only when they are used."""
+
+    async def fill_pool() -> None:
+        pool = mock.client._transport.pools.get()
+        origin = endpoint_of(mock.url).origin
+        for _ in range(3):
+            connection = Mocked(origin=origin, is_stale=lambda: False, is_reusable=lambda: True)
+            connection.send.side_effect = NetworkError("reset")
+            pool.give_back(connection)
+            connection.is_reusable = lambda: False
+
+    mock.result(fill_pool())
+    transport = mock.client._transport
+    stream = Stream if isinstance(mock.client, AsyncClient) else BlockingStream
+    assert isinstance(mock.result((stream(transport).open if is_stream else transport.send)(mock.step())), Failure)
+    mock.serve(ok(b"new"))
+    assert mock.send().body == b"new"

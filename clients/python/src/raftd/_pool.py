@@ -62,6 +62,13 @@ class Pool(Generic[C]):
             while self._idle and (len(self._idle) > MOST_IDLE or self._idle[0][1] <= time):
                 self._idle.pop(0)[0].close()
 
+    def discard(self, origin: Origin) -> None:
+        """Closes its idle connections after a failure. If a proxy has dropped them, each would cost an attempt."""
+        with self._lock:
+            for idle in [each for each in self._idle if each[0].origin == origin]:
+                self._idle.remove(idle)
+                idle[0].close()
+
     def close(self) -> None:
         """Closes all connections, including those in use."""
         with self._lock:

@@ -51,6 +51,7 @@ class Stream:
             self._open = _Open(step.node, pool, connection)
             return Answer(response.status, response.headers)
         except NetworkError as error:
+            pool.discard(endpoint.origin)
             return Failure(str(error), error.was_sent)
         finally:
             if self._open is None:

@@ -118,6 +118,7 @@ class Transport:
             connection.send(head, step.request, deadline)
             return connection.read_all(deadline, step.request.is_transfer)
         except NetworkError as error:
+            pool.discard(endpoint.origin)
             return Failure(str(error), error.was_sent, deadline.moving_seconds)
         finally:
             deadline.end()
