@@ -6,8 +6,8 @@ CHAT_NODES=http://127.0.0.1:8001 uvicorn --app-dir examples ai_sdk:app --timeout
 import asyncio
 import logging
 import os
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from collections.abc import AsyncGenerator, AsyncIterator
+from contextlib import aclosing, asynccontextmanager, suppress
 from typing import Annotated, Any, Literal
 from uuid import uuid4
 
@@ -22,7 +22,7 @@ Id = Annotated[str, Path(pattern=ID)]
 client = raftd.AsyncClient(*os.environ["CHAT_NODES"].split(","))
 
 
-async def model(messages: list[dict[str, str]]) -> AsyncIterator[Any]:
+async def model(messages: list[dict[str, Any]]) -> AsyncGenerator[Any, None]:
     """Replace it with your model. This one calls a tool, and repeats the question."""
     yield {"type": "tool_call", "name": "echo", "call_id": "call-1"}
     await asyncio.sleep(0.5)
@@ -32,6 +32,25 @@ async def model(messages: list[dict[str, str]]) -> AsyncIterator[Any]:
         await asyncio.sleep(0.2)
 
 
+def add_part(parts: list[dict[str, Any]], piece: Any) -> None:
+    """Builds the parts that the page has shown, for the history."""
+    calls = {part.get("toolCallId"): part for part in parts}
+    match piece:
+        case str() if parts and parts[-1]["type"] == "text":
+            parts[-1]["text"] += piece
+        case str():
+            parts.append({"type": "text", "text": piece})
+        case {"type": "tool_call", "call_id": id, "name": name}:
+            call = {"toolCallId": id, "toolName": name, "input": {}, "providerExecuted": True}
+            parts.append({"type": "dynamic-tool", "state": "input-available", **call})
+        case {"type": "tool_result", "call_id": id, "is_error": True} if id in calls:
+            calls[id].update(state="output-error", errorText="The tool failed.")
+        case {"type": "tool_result", "call_id": id} if id in calls:
+            calls[id].update(state="output-available", output=None)
+        case _:
+            parts.append({"type": "data-activity", "data": piece})
+
+
 async def run_job(job: str) -> None:
     """One server writes the reply. The others wait here, and take over if it dies."""
     name, _, reply_id = job.removeprefix(JOBS).rpartition("/")
@@ -39,7 +58,13 @@ async def run_job(job: str) -> None:
     try:
         with suppress(raftd.ReplyEnded):
             async with chat.reply(reply_id) as reply:
-                await reply.write_all(model([entry.data async for entry in chat.entries()]))
+                parts: list[dict[str, Any]] = []
+                async with aclosing(model([entry.data async for entry in chat.entries()])) as pieces:
+                    async for piece in pieces:
+                        await reply.write(piece)
+                        add_part(parts, piece)
+                text = "\n\n".join(part["text"] for part in parts if part["type"] == "text")
+                reply.message = {"role": "assistant", "content": text, "parts": parts}
         await client.delete(job)
     except Exception:
         logging.exception("The job %s failed", job)
@@ -89,7 +114,8 @@ def stream(reply: raftd.AsyncReply) -> Response:
 
 def ui_message(id: str | None, data: dict[str, Any]) -> dict[str, Any]:
     metadata = {"status": data.get("status", "complete"), "reason": data.get("reason")}
-    return {"id": id, "role": data["role"], "parts": [{"type": "text", "text": data["content"]}], "metadata": metadata}
+    parts = data.get("parts") or [{"type": "text", "text": data["content"]}]
+    return {"id": id, "role": data["role"], "parts": parts, "metadata": metadata}
 
 
 @app.exception_handler(raftd.RaftdError)

@@ -58,7 +58,7 @@ async def until(texts, marker):
 
 async def history(http, chat):
     messages = (await http.get(f"/api/chat/{chat}")).json()
-    return [(each["id"], each["parts"][0]["text"], each["metadata"]["status"]) for each in messages]
+    return [(each["id"], each["parts"][-1]["text"], each["metadata"]["status"]) for each in messages]
 
 
 @pytest.mark.ci
@@ -86,6 +86,8 @@ def test_send_resume_stop_and_edit():
 
             await server.client.session(f"ai-sdk/ada/trip/@raftd/replies/{message['id']}").delete()
             assert (await http.get("/api/chat/trip/stream")).status_code == 204
+            tool, text = (await http.get("/api/chat/trip")).json()[-1]["parts"]
+            assert [{"tool": tool["toolName"], "state": tool["state"]}, text["text"]] == [ECHO, "Hi "]
             for bad in [
                 request("trip/@raftd", "Hi"),
                 request("trip", " "),
