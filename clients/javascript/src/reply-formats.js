@@ -10,6 +10,7 @@ const DONE = "data: [DONE]\n\n";
 const ENDED_EARLY = "The response ended before the reply did. Resume the stream.";
 const GONE = "The reply was never started, was deleted or has expired. Reload the conversation.";
 const NO_RESULT = "The reply ended before the tool returned.";
+const TOOL_FAILED = "The tool failed, or its call was denied.";
 /** The AI SDK's JSON parser rejects these, which would fail every replay. */
 const FORBIDDEN_KEYS = /"__proto__":|"constructor":\{.*"prototype":/s;
 
@@ -111,18 +112,24 @@ export class AISDKFormat {
 
   /** @param {any} activity */
   #activity(activity) {
-    const { type, call_id: callId, name } = activity ?? {};
-    if (["tool_call", "approval"].includes(type) && typeof callId === "string" && typeof name === "string") {
+    const { type, call_id: id, name, confirms } = activity ?? {};
+    // ADK asks for an approval with a second call.
+    if (type === "tool_call" && typeof confirms === "string") return "";
+    const callId = type === "approval" && typeof confirms === "string" ? confirms : id;
+    if (["tool_call", "approval"].includes(type) && typeof id === "string" && typeof name === "string") {
       const isNew = type === "tool_call" || !this.#calls.has(callId);
       const chunks = this.#endText() + (isNew ? this.#call(callId, name) : "");
       const toolCallId = this.#calls.get(callId);
       this.#unfinished.set(toolCallId, type);
-      return type === "approval" ? chunks + chunk("tool-approval-request", { toolCallId, approvalId: callId }) : chunks;
+      return type === "approval" ? chunks + chunk("tool-approval-request", { toolCallId, approvalId: id }) : chunks;
     }
     // The SDK rejects the result of a call that an earlier reply has made.
     if (type === "tool_result" && this.#calls.has(callId)) {
       const toolCallId = this.#calls.get(callId);
       this.#unfinished.delete(toolCallId);
+      if (activity.is_error === true) {
+        return this.#endText() + chunk("tool-output-error", { toolCallId, errorText: TOOL_FAILED });
+      }
       return this.#endText() + chunk("tool-output-available", { toolCallId, output: null });
     }
     const json = jsonOf(activity);

@@ -32,6 +32,8 @@ class World:
         """The names of the tool calls and model calls that have begun. Each name is used once in a run."""
         self.tools = []
         self.approved = set()
+        self.denied = set()
+        """The tools, as readers get their names, for which the framework reports a denial."""
         self.prompts = []
         """The input of each call of a public model, as text."""
         self.violations = []
@@ -110,6 +112,7 @@ class Trial:
         self.chat, self.world, self.url, self.fault = chat, chat.world, url, fault
         self.keep_partial, self.skips_a_job = random.random() < 0.5, random.random() < 0.5
         self.asked, self.stored, self.computed_before = [], set(), 0
+        self.open_calls = {}
 
     async def start(self, input):
         self.asked += [input] if input in QUESTIONS else []
@@ -153,7 +156,18 @@ class Trial:
         parts, end = await reader
         assert end["status"] == "complete" and PRIVATE not in str(parts), (parts, end)
         assert all(parts.count(each) == 1 for each in parts if isinstance(each, dict)), parts
+        self.check_results([each for each in parts if isinstance(each, dict)])
         return texts_of(parts)
+
+    def check_results(self, activities):
+        """Over all replies, a call has one result, which is an error if the call was denied."""
+        for each in activities:
+            if each["type"] in ("tool_call", "approval"):
+                self.open_calls[each["call_id"]] = each["name"]
+            elif each["type"] == "tool_result":
+                assert each["call_id"] in self.open_calls, activities
+                is_denied = self.open_calls.pop(each["call_id"]) in self.world.denied
+                assert each.get("is_error", False) == is_denied, activities
 
     async def crash(self, job):
         self.world.is_killed = self.fault == "kill"

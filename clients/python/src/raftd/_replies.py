@@ -126,8 +126,9 @@ def approval(name: str | None, call_id: str | None) -> dict[str, Any]:
     return {"type": "approval", "name": name, "call_id": call_id}
 
 
-def tool_result(call_id: str | None) -> dict[str, Any]:
-    return {"type": "tool_result", "call_id": call_id}
+def tool_result(call_id: str | None, is_error: bool) -> dict[str, Any]:
+    """A denied call is an error too."""
+    return {"type": "tool_result", "call_id": call_id} | ({"is_error": True} if is_error else {})
 
 
 def ended(name: str, outcome: ReplyInfo) -> ReplyEnded:

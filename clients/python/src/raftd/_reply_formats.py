@@ -14,6 +14,7 @@ DONE = "data: [DONE]\n\n"
 ENDED_EARLY = "The response ended before the reply did. Resume the stream."
 GONE = "The reply was never started, was deleted or has expired. Reload the conversation."
 NO_RESULT = "The reply ended before the tool returned."
+TOOL_FAILED = "The tool failed, or its call was denied."
 FORBIDDEN_KEYS = re.compile(r'"__proto__":|"constructor": \{.*"prototype":')
 """The AI SDK's JSON parser rejects these, which would fail every replay."""
 
@@ -107,16 +108,22 @@ class AISDKFormat:
 
     def _activity(self, activity: Any) -> str:
         match activity:
+            # ADK asks for an approval with a second call.
+            case {"type": "tool_call", "confirms": str()}:
+                return ""
             case {"type": "tool_call", "call_id": str(call_id), "name": str(name)}:
                 return self._end_text() + self._call(call_id, name)
-            case {"type": "approval", "call_id": str(call_id), "name": str(name)}:
+            case {"type": "approval", "call_id": str(id), "name": str(name)}:
+                call_id = activity["confirms"] if isinstance(activity.get("confirms"), str) else id
                 chunks = self._end_text() + ("" if call_id in self._calls else self._call(call_id, name))
                 self._unfinished[self._calls[call_id]] = "approval"
-                return chunks + _chunk("tool-approval-request", toolCallId=self._calls[call_id], approvalId=call_id)
+                return chunks + _chunk("tool-approval-request", toolCallId=self._calls[call_id], approvalId=id)
             # The SDK rejects the result of a call that an earlier reply has made.
             case {"type": "tool_result", "call_id": str(call_id)} if call_id in self._calls:
-                self._unfinished.pop(self._calls[call_id], None)
-                return self._end_text() + _chunk("tool-output-available", toolCallId=self._calls[call_id], output=None)
+                self._unfinished.pop(id := self._calls[call_id], None)
+                if activity.get("is_error") is True:
+                    return self._end_text() + _chunk("tool-output-error", toolCallId=id, errorText=TOOL_FAILED)
+                return self._end_text() + _chunk("tool-output-available", toolCallId=id, output=None)
         if (data := readable(activity)) is None or FORBIDDEN_KEYS.search(data):
             return ""
         return f'{self._end_text()}data: {{"type": "data-activity", "data": {data}}}\n\n'

@@ -305,7 +305,7 @@ class AdkChat(Chat):
             response = {"result": PRIVATE}
             if each.name == "adk_request_confirmation":
                 response = {"confirmed": self.random.random() < 0.7}
-                self.world.approved |= {subject(each)} if response["confirmed"] else set()
+                (self.world.approved if response["confirmed"] else self.world.denied).add(subject(each))
             parts.append(Part(function_response=FunctionResponse(id=each.id, name=each.name, response=response)))
         return Content(role="user", parts=parts)
 

@@ -59,6 +59,7 @@ class ClaudeChat(Chat):
         self.store = RaftdSessionStore(client) if client else claude.InMemorySessionStore()
         self.decided = set()
         self.has_broken = False
+        world.denied |= {"mcp__shop__denied", "mcp__shop__rejected"}
         if plan is None:
             sample_writes(world, seed)
 

@@ -284,6 +284,7 @@ class OpenAIChat(Chat):
         ids = sorted(each.call_id for each in calls)[: None if self.decides_all else 1]
         decisions = {id: Random(f"{self.seed} {name_in(id)}").random() < 0.75 for id in ids}
         self.world.approved |= {name_in(id) for id in ids if decisions[id]}
+        self.world.denied |= {name_in(id) for id in ids if not decisions[id]}
         return decisions or None
 
     async def history(self):

@@ -266,3 +266,25 @@ def test_a_feed_omits_the_records_of_a_run(node):
                         break
 
     with_node(node, test)
+
+
+def test_readers_learn_which_tools_have_failed(node):
+    """The SDK marks a failure only by its text."""
+
+    async def raises(input: str):
+        raise KeyError
+
+    async def hangs(input: str):
+        await asyncio.Event().wait()
+
+    async def mistyped(input: int):
+        pass
+
+    async def test(client):
+        desk = Desk(client)
+        desk.agent.tools += [function_tool(raises), function_tool(hangs, timeout=0.01), function_tool(mistyped)]
+        await desk.ask("mail raises hangs mistyped")
+        results = (await shown(desk.reply))[0][4:8]
+        assert [each.get("is_error") for each in results] == [None, True, True, True]
+
+    with_node(node, test)

@@ -236,6 +236,7 @@ class GraphChat(Chat):
         self.answered.add(pending[0].id)
         verdicts = {name: Random(f"{self.seed} {name}").random() < 0.8 for name in names_in(pending[0])}
         self.world.approved |= {name for name in verdicts if verdicts[name]}
+        self.world.denied |= {name for name in verdicts if not verdicts[name] and name != pending[0].value}
         decisions = [{"type": "approve" if each else "reject"} for each in verdicts.values()]
         value = all(verdicts.values()) if isinstance(pending[0].value, str) else {"decisions": decisions}
         bound = Command(resume={pending[0].id: value})

@@ -160,11 +160,17 @@ def draw(random):
             parts.append({"data": pieces[-1]})
         else:
             pieces.append({"type": kind, "call_id": id, "name": f"f{len(pieces)}", "arguments": SECRET})
+            if kind == "approval" and random.random() < 0.5:
+                request = {"call_id": f"request {len(pieces)}", "confirms": id}
+                pieces[-1:] = [{"type": "tool_call", "name": "confirm"} | request, pieces[-1] | request]
             if kind == "tool_call" or id not in tools:
                 tools[id] = {"tool": pieces[-1]["name"]}
                 parts.append(tools[id])
             states = {"tool_call": "input-available", "tool_result": "output-available"}
             tools[id]["state"] = states.get(kind, "approval-requested")
+            if kind == "tool_result" and random.random() < 0.5:
+                pieces[-1]["is_error"] = True
+                tools[id]["state"] = "output-error"
         is_in_text = False
     return pieces, parts
 

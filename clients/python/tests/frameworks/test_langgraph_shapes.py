@@ -21,7 +21,7 @@ from langgraph.types import Command, RetryPolicy, interrupt
 from raftd import AsyncClient, LeaseLost
 from raftd._leases import release
 from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
-from replies import LONG, crash
+from replies import LONG, crash, shown
 
 pytestmark = pytest.mark.ci
 
@@ -79,6 +79,25 @@ async def check_plain_dicts_and_a_blocking_node(thread):
 
     thread.compile(answer, thread.stall_once, state=Plain)
     assert [await thread.ask("an echo", crashes=True), await thread.ask("an echo")] == ["an echo"] * 2
+
+
+async def check_a_repeated_call_id(thread):
+    def calls(text):
+        return AIMessage(text, tool_calls=[{"name": "f", "args": {}, "id": "call_0"}])
+
+    def f(fails: bool):
+        """The calls lack its argument."""
+
+    model = says(calls("One"), calls("Two"), "Done").model_copy(update={"disable_streaming": True})
+    object.__setattr__(model, "bind_tools", lambda *_, **__: model)
+    thread.graph = create_agent(model, [f], checkpointer=thread.saver)
+    await (reply := thread.replies.reply("r")).start(append=["Go"])
+    await thread.job("r", None)
+    pair = [
+        {"type": "tool_call", "name": "f", "call_id": "call_0"},
+        {"type": "tool_result", "call_id": "call_0", "is_error": True},
+    ]
+    assert (await shown(reply))[0] == ["One", *pair, "\n\nTwo", *pair, "\n\nDone"]
 
 
 async def check_an_answer_in_another_field(thread):

@@ -152,7 +152,7 @@ class Process:
                 for block in blocks:
                     if isinstance(block, claude.ToolResultBlock):
                         await self._mirror.wait_for(message.uuid or "", MIRROR_SECONDS)
-                        await self._run.add(tool_result(block.tool_use_id))
+                        await self._run.add(tool_result(block.tool_use_id, bool(block.is_error)))
 
     async def _end_block(self, text: str) -> None:
         await self._run.complete(self._block, text)

@@ -132,7 +132,7 @@ def _items(entry: Entry, subagents: Mapping[str, Sequence[Entry]]) -> Iterator[I
             others = {id: each for id, each in subagents.items() if id != block["id"]}
             yield from public_items(subagents.get(block["id"], []), others)
         elif block.get("type") == "tool_result":
-            yield tool_result(block["tool_use_id"])
+            yield tool_result(block["tool_use_id"], bool(block.get("is_error")))
 
 
 def _splits_at_citation(first: Entry, second: Entry) -> bool:

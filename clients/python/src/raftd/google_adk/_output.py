@@ -6,11 +6,15 @@ from collections.abc import Iterable, Iterator
 from google.adk.agents.invocation_context import InvocationContext
 from google.adk.events import Event
 from google.adk.plugins.base_plugin import BasePlugin
+from google.genai.types import FunctionCall
 
 from .._conversations.output import Activity, Item
 from .._conversations.run import Run
 from .._replies import approval, tool_call, tool_result
 from ._calls import CONFIRMATION, Calls, Source, confirmed_call, parts_of
+
+ERROR_KEYS = ("error", "isError", "is_error")
+"""By which ADK recognizes the response of a failed function or MCP tool."""
 
 
 class Transcript:
@@ -83,14 +87,21 @@ class Stream(BasePlugin):
 
 
 def _tool_activities(event: Event) -> Iterator[Activity]:
-    yield from (tool_call(call.name, call.id) for call in event.get_function_calls())
-    yield from (tool_result(response.id) for response in event.get_function_responses())
+    yield from (tool_call(call.name, call.id) | _confirms(call) for call in event.get_function_calls())
+    for each in event.get_function_responses():
+        # A call that waits for the user gets a placeholder.
+        if each.id not in (*event.actions.requested_tool_confirmations, *event.actions.requested_auth_configs):
+            yield tool_result(each.id, any(map((each.response or {}).get, ERROR_KEYS)))
+
+
+def _confirms(call: FunctionCall) -> Activity:
+    return {"confirms": id} if (id := confirmed_call(call).get("id")) else {}
 
 
 def _pauses(event: Event) -> Iterator[Activity]:
     for call in event.get_function_calls():
         if call.name == CONFIRMATION:
-            yield approval(confirmed_call(call).get("name"), call.id)
+            yield approval(confirmed_call(call).get("name"), call.id) | _confirms(call)
         elif call.id in (event.long_running_tool_ids or ()):
             yield {"type": "interrupt", "name": call.name, "call_id": call.id}
 

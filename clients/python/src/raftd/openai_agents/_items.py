@@ -1,6 +1,7 @@
 """The SDK's items as questions, and as what readers may see."""
 
 import json
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
@@ -21,6 +22,11 @@ INPUT_PARTS = {
 }
 """Each type of content, and the fields of which it needs one."""
 OUTPUT_PARTS = {"output_text": ("text",), "refusal": ("refusal",)}
+FAILURE = re.compile(
+    r"An error occurred while running the tool\.|Tool '.*' (timed out after|not found)|Tool execution was not approved"
+    r"|The call was (rejected\.|approved and then interrupted)"
+)
+"""The SDK marks a failed function only by its output. These are its default texts, and those of `decide`."""
 
 
 def as_dict(item: Any) -> Any:
@@ -74,5 +80,6 @@ def public(items: Iterable[Any]) -> list[Item]:
         elif kind.endswith("_call"):
             found.append(tool_call(item.get("name") or kind.removesuffix("_call"), call_id))
         elif kind.endswith("_call_output"):
-            found.append(tool_result(call_id))
+            is_error = item.get("status") == "failed" or FAILURE.match(str(item.get("output")))
+            found.append(tool_result(call_id, bool(is_error)))
     return found

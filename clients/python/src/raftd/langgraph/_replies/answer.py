@@ -54,7 +54,7 @@ class Answer:
         elif is_from_node:
             # A node may return old messages, or a copy of what its model has said.
             added = messages.without([event.message], self._known)
-            items = [item for each in added for item in messages.public(each) if item not in self._items()]
+            items = [item for each in added for item in messages.public(each) if self._is_new(item)]
         else:
             items = list(messages.public(event.message))
         for item in items:
@@ -65,7 +65,7 @@ class Answer:
                 if not self._only_stored:
                     said = [messages.digest(each) for each in self._items() if isinstance(each, str)]
                     await self._run.remember(said=said[-MAX_REMEMBERED:])
-            elif item not in self._items():
+            elif is_from_node or (item, event.id) not in ((each.item, each.model_call) for each in self._shown):
                 self._shown.append(shown)
                 await self._run.add(item)
 
@@ -86,6 +86,14 @@ class Answer:
         if self._only_stored or not isinstance(item, str) or item in self._items():
             return False
         return any(text in item if len(text) >= MIN_QUOTED else text == item.strip() for text in private)
+
+    def _is_new(self, item: Item) -> bool:
+        """Some providers repeat call ids, so a result is new if a call waits for it."""
+        items = self._items()
+        if isinstance(item, dict) and item["type"] == "tool_result":
+            types = [each["type"] for each in items if isinstance(each, dict) and each["call_id"] == item["call_id"]]
+            return types[-1:] != ["tool_result"]
+        return item not in items
 
     def _items(self) -> list[Item]:
         return [each.item for each in self._shown]

@@ -115,7 +115,7 @@ def with_all_results(messages: list[Any]) -> list[Any]:
 def public(data: Any) -> Iterator[Item]:
     message = parsed(data)
     if isinstance(message, ToolMessage) and message.content != INTERRUPTED:
-        yield tool_result(message.tool_call_id)
+        yield tool_result(message.tool_call_id, message.status == "error")
     elif isinstance(message, AIMessage):
         if text := str(message.text):
             yield text
