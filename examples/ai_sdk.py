@@ -22,7 +22,7 @@ Id = Annotated[str, Path(pattern=ID)]
 client = raftd.AsyncClient(*os.environ["CHAT_NODES"].split(","))
 
 
-async def model(messages: list[dict[str, Any]]) -> AsyncGenerator[Any, None]:
+async def model(messages: list[dict[str, str]]) -> AsyncGenerator[Any, None]:
     """Replace it with your model. This one calls a tool, and repeats the question."""
     yield {"type": "tool_call", "name": "echo", "call_id": "call-1"}
     await asyncio.sleep(0.5)
@@ -58,8 +58,11 @@ async def run_job(job: str) -> None:
     try:
         with suppress(raftd.ReplyEnded):
             async with chat.reply(reply_id) as reply:
+                # Providers reject other fields, and the empty answer that an early stop leaves.
+                stored = [entry.data async for entry in chat.entries() if entry.data["content"].strip()]
+                messages = [{"role": each["role"], "content": each["content"]} for each in stored]
                 parts: list[dict[str, Any]] = []
-                async with aclosing(model([entry.data async for entry in chat.entries()])) as pieces:
+                async with aclosing(model(messages)) as pieces:
                     async for piece in pieces:
                         await reply.write(piece)
                         add_part(parts, piece)

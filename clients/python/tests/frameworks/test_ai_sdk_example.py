@@ -102,6 +102,23 @@ def test_send_resume_stop_and_edit():
     asyncio.run(main())
 
 
+def test_the_model_gets_no_empty_answer_and_no_other_fields():
+    prompts = []
+
+    async def model(messages):
+        prompts.append(messages)
+        yield "Yes" if len(prompts) > 1 else 1 / 0
+
+    async def main():
+        async with asyncio.timeout(LONG), serving(model) as server:
+            for id in "abc":
+                await server.http.post("/api/chat", json=request("prompts", id, id))
+
+    asyncio.run(main())
+    expected = [("user", "a"), ("user", "b"), ("assistant", "Yes"), ("user", "c")]
+    assert prompts[-1] == [{"role": role, "content": content} for role, content in expected]
+
+
 def test_a_shutdown_breaks_the_response_and_another_server_takes_over():
     async def successor(_):
         yield "Second"
