@@ -43,7 +43,7 @@ class Plan:
     ending: str = "plain"
     passes_question: bool = False
     moves: bool = False
-    """Whether each job runs on another machine."""
+    """Whether each job runs on another machine, in another directory."""
 
 
 class ClaudeChat(Chat):
@@ -124,8 +124,10 @@ class ClaudeChat(Chat):
         tools = list(map(self.tool, ["plain", "parallel", "allowed", "denied", "deferred", "rejected"]))
         schema = {"type": "json_schema", "schema": {"type": "object", "properties": {"done": {"type": "boolean"}}}}
         machine = os.path.abspath(uuid4().hex if self.plan.moves else "machine")
+        os.makedirs(machine, exist_ok=True)
         async with mock_api(self.model, self.world.step) as env:
             yield claude.ClaudeAgentOptions(
+                cwd=machine if self.plan.moves and self.client else None,
                 env=env | {"CLAUDE_CONFIG_DIR": machine},
                 system_prompt=PRIVATE,
                 setting_sources=[],

@@ -300,3 +300,12 @@ async def test_a_prompt_may_be_empty_or_a_stream(client, is_stream):
     async with mock_api(count_answers) as env, reply, store.exclusive(key, lease_ttl=LONG) as held:
         await stream_reply(reply, held, key, stream() if is_stream else "", claude.ClaudeAgentOptions(env=env))
     assert (await reply.read()).text == "I remember 0 answers."
+
+
+@with_client
+async def test_a_session_continues_in_another_directory(client):
+    agent = Agent(client, ["subagent"])
+    agent.plan.moves = True
+    await agent.ask(QUESTION)
+    await agent.ask(FOLLOW_UP)
+    assert "All done." in agent.world.prompts[-1] and await agent.stored_results() == {"within_subagent_0_0"}

@@ -14,24 +14,26 @@ from ._transcript import Entry, blocks, is_outcome
 class Mirror:
     """Tracks what is stored, and leaves no gap: after a failed batch it accepts only that batch."""
 
-    def __init__(self, store: RaftdSessionStore, transcript: list[Entry], only_results: bool):
-        """Extends `transcript`. With `only_results`, the main transcript gets nothing but the outcomes of calls."""
+    def __init__(self, store: RaftdSessionStore, project: str, transcript: list[Entry], only_results: bool):
+        """Extends `transcript`. With `only_results`, the main transcript gets nothing but the outcomes of calls.
+        `project` replaces the key that the SDK derives from the working directory."""
         self.stored = _ids(transcript)
         """The uuids of entries, and the ids of calls."""
         self.unstored: list[Any] | None = None
         """The batch that is in flight or has failed."""
         self.is_closed = False
         self._store = store
+        self._project = project
         self._transcript = transcript
         self._only_results = only_results
         self._changed = asyncio.Event()
 
     async def load(self, key: SessionKey) -> list[SessionStoreEntry] | None:
-        entries: list[Any] | None = await self._store.load(key)
+        entries: list[Any] | None = await self._store.load({**key, "project_key": self._project})
         return _with_current_leaf(entries) if entries and "subpath" not in key else entries
 
     async def list_subkeys(self, key: SessionListSubkeysKey) -> list[str]:
-        return await self._store.list_subkeys(key)
+        return await self._store.list_subkeys({**key, "project_key": self._project})
 
     async def append(self, key: SessionKey, entries: list[Any]) -> None:
         if self._only_results and "subpath" not in key:
@@ -41,7 +43,7 @@ class Mirror:
         if self.unstored not in (None, entries):
             raise RuntimeError("earlier entries were not stored")
         self.unstored = entries
-        await self._store.append(key, entries)
+        await self._store.append({**key, "project_key": self._project}, entries)
         self.unstored = None
         if "subpath" not in key:
             self._transcript += [each for each in entries if each.get("uuid") not in self.stored]

@@ -40,8 +40,6 @@ async def stream_reply(
     if not isinstance(held, RaftdSessionStore):
         raise TypeError(f"pass the store that exclusive() yields, not {type(held).__name__}")
     options = options or claude.ClaudeAgentOptions()
-    if key["project_key"] != claude.project_key_for_directory(options.cwd):
-        raise ValueError(f"session {key['session_id']}: its project_key must be project_key_for_directory(options.cwd)")
     given = await _messages(prompt)
     entries: list[Any] = await held.load(key) or []
     async with framework_run(reply, held.lease, len(entries)) as run:
@@ -206,7 +204,8 @@ class _Turn:
         return replace(self.options, session_id=None, resume=id, resume_session_at=None, resume_drops_turn=None)
 
     def _process(self, earlier: list[Call], only_results: bool = False) -> Process:
-        return Process(self.run, Mirror(self.store, self.entries, only_results), self.inner, earlier)
+        mirror = Mirror(self.store, self.key["project_key"], self.entries, only_results)
+        return Process(self.run, mirror, self.inner, earlier)
 
     # The transcripts
 
