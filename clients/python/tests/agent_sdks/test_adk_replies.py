@@ -153,6 +153,18 @@ async def test_a_stopped_text_keeps_the_transfer(node):
 
 
 @in_loop
+async def test_a_rewind_discards_a_stopped_text(node):
+    async with chat_with(node, agent(STALL, "Yes")) as chat:
+        job = await chat.stalled_job(reply := await chat.start("Go", keep_partial=True))
+        await reply.stop()
+        await status_of(job)
+        turn = (await chat.session()).events[0].invocation_id
+        runner = Runner(app=chat.app, session_service=chat.service)
+        await runner.rewind_async(user_id="user", session_id="chat", rewind_before_invocation_id=turn)
+        assert await chat.ask("Again") == ["Yes"] and "Wait" not in str((await chat.session()).events)
+
+
+@in_loop
 async def test_a_confirmation_covers_one_call_until_the_next_question(node):
     paid, pay = payments()
     async with chat_with(node, agent(call("pay", amount=5), call("pay", amount=5000), "Fine", tools=[pay])) as chat:

@@ -288,3 +288,23 @@ def test_readers_learn_which_tools_have_failed(node):
         assert [each.get("is_error") for each in results] == [None, True, True, True]
 
     with_node(node, test)
+
+
+def test_a_stopped_text_is_discarded_with_its_popped_question(node):
+    async def test(client):
+        desk = Desk(client)
+        for earlier in [], ["Again", "Re: Again"]:
+            await desk.start("Go", keep_partial=True)
+            with pytest.raises(KeyError):
+                async with desk.reply as reply, desk.held() as held:
+                    desk.fail_at = "before the text"
+                    with pytest.raises(ConnectionError):
+                        await desk.run(reply, held)
+                    await reply.write("Half")
+                    raise KeyError
+            desk.fail_at = None
+            await desk.session.pop_item()
+            await desk.ask("Again")
+            assert await desk.texts() == [*earlier, "Again", "Re: Again"]
+
+    with_node(node, test)

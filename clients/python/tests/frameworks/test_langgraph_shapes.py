@@ -12,7 +12,7 @@ import pytest
 from guide import REPOSITORY, framework_example
 from langchain.agents import create_agent
 from langchain_core.language_models import GenericFakeChatModel
-from langchain_core.messages import AIMessage, AIMessageChunk, ToolMessage
+from langchain_core.messages import AIMessage, AIMessageChunk, RemoveMessage, ToolMessage
 from langchain_core.tools import tool
 from langgraph.func import entrypoint, task
 from langgraph.graph import START, MessagesState, StateGraph
@@ -21,7 +21,7 @@ from langgraph.types import Command, RetryPolicy, interrupt
 from raftd import AsyncClient, LeaseLost
 from raftd._leases import release
 from raftd.langgraph import RaftdSaver, stream_reply, thread_replies
-from replies import LONG, crash, shown
+from replies import LONG, crash, shown, status_of, until_text
 
 pytestmark = pytest.mark.ci
 
@@ -68,6 +68,10 @@ class Thread:
         return await self.graph.aget_state(self.config)
 
 
+class Titled(MessagesState):
+    title: str
+
+
 class Plain(TypedDict, total=False):
     messages: Annotated[list[object], add]
     answer: str
@@ -98,6 +102,27 @@ async def check_a_repeated_call_id(thread):
         {"type": "tool_result", "call_id": "call_0", "is_error": True},
     ]
     assert (await shown(reply))[0] == ["One", *pair, "\n\nTwo", *pair, "\n\nDone"]
+
+
+async def check_a_stopped_text_is_discarded_with_its_question(thread):
+    async def write(_):
+        message = await says("Half").ainvoke("")
+        await thread.stall_once()
+        return {"messages": [message]}
+
+    thread.compile(write, state=Titled)
+    for id, expected in ("removed", ["Again", "Half"]), ("kept", ["Again", "Half", "Go", "Half", "Again", "Half"]):
+        thread.has_stalled.clear()
+        await (reply := thread.replies.reply(id)).start(append=["Go"], keep_partial=True)
+        job = asyncio.create_task(thread.job(id, None))
+        await thread.has_stalled.wait()
+        await until_text(reply, "Half")
+        await reply.stop()
+        await status_of(job)
+        removal = RemoveMessage((await thread.state()).values["messages"][-1].id)
+        await thread.graph.aupdate_state(thread.config, {"title": "T"} if id == "kept" else {"messages": [removal]})
+        await thread.ask("Again")
+        assert [each.text for each in (await thread.state()).values["messages"]] == expected
 
 
 async def check_an_answer_in_another_field(thread):

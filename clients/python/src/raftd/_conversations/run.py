@@ -41,12 +41,13 @@ class Run:
     async def pending(
         self,
         count_stored: Callable[[Any, list[Pending]], Awaitable[int]],
-        last_answers: Callable[[], Awaitable[Iterable[str]]],
+        last_answers: Callable[[], Awaitable[Iterable[str] | None]],
     ) -> list[Pending]:
         """Returns the messages that the framework lacks, oldest first.
 
         `count_stored` gets the arguments of an unconfirmed `deliver`, and returns how many of its messages are stored.
-        `last_answers` returns the public texts after the last stored question, which a partial text must not repeat."""
+        `last_answers` returns the public texts after the last stored question, which a partial text must not repeat,
+        or None if the application has removed the turn to which that text belongs."""
         if self._log.framework is None:
             return []
         contents = await self._log.chat.read(empty_if_absent=True)
@@ -56,7 +57,8 @@ class Run:
             count = await count_stored(delivery["position"], messages[: delivery["count"]])
         rest = messages[count:]
         if rest and rest[0].is_partial:
-            text = unstored_text(rest[0].message["content"], await last_answers())
+            answers = await last_answers()
+            text = "" if answers is None else unstored_text(rest[0].message["content"], answers)
             rest[:1] = [replace(rest[0], message=rest[0].message | {"content": text})] if text else []
         if delivery or rest != messages:
             await self._store_pending(rest)

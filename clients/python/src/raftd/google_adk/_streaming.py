@@ -132,8 +132,10 @@ async def _pending(run: Run, log: Conversation, history: list[Event], inner: boo
         view = await log.load()
         return len(messages) if view and any(row.get("id") == input_id for row in view.rows) else 0
 
-    async def last_answers() -> list[str]:
+    async def last_answers() -> list[str] | None:
         start = max((index for index, e in enumerate(history) if e.author == "user" and e.content), default=0)
+        if any(event.actions.rewind_before_invocation_id for event in history[start:]):
+            return None
         items = Transcript(history[:start], history[start:], inner).final_items()
         return [item for item in items if isinstance(item, str)]
 

@@ -136,8 +136,11 @@ class Job:
         """A delivery directly precedes the one write that stores all its messages."""
         return 0 if position in (None, await self._store.position()) else len(messages)
 
-    async def _last_answers(self) -> list[str]:
-        return [each for each in public(after_question(await self._store.session.get_items())) if isinstance(each, str)]
+    async def _last_answers(self) -> list[str] | None:
+        """An unfinished turn never ends with a message of the model."""
+        if not (items := await self._store.session.get_items()) or items[-1].get("role") == "assistant":
+            return None
+        return [each for each in public(after_question(items)) if isinstance(each, str)]
 
 
 def _item_of(pending: Pending) -> dict[str, Any]:

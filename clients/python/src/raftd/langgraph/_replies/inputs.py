@@ -143,7 +143,11 @@ class Inputs:
         found = self._graph.checkpointer.alist(address(self._thread), filter={REPLY: reply}, limit=1)
         return len(delivered) if [each async for each in found] else 0
 
-    async def _last_answers(self) -> list[str]:
+    async def _last_answers(self) -> list[str] | None:
+        if (self._state.metadata or {}).get("source") == "update" and (parent := self._state.parent_config):
+            before = await self._messages_at(parent["configurable"]["checkpoint_id"])
+            if before and before[-1] not in messages.listed(self._state.values):
+                return None
         turn = messages.after_last_question(messages.of_state(self._state, only_shared=True))
         return [item for each in turn for item in messages.public(each) if isinstance(item, str)]
 
