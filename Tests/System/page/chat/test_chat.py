@@ -35,6 +35,8 @@ def example(model, tmp_path_factory):
 @pytest.fixture
 def visit(example, browser):
     with browser.new_context() as context:
+        # A page lacks this over plain HTTP, unless its host is localhost.
+        context.add_init_script("delete Crypto.prototype.randomUUID")
         yield lambda user: Tab(context.new_page(), f"{example.url}/?{urlencode({'user': user})}")
 
 
