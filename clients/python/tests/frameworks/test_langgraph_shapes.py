@@ -89,7 +89,7 @@ async def check_a_repeated_call_id(thread):
     def calls(text):
         return AIMessage(text, tool_calls=[{"name": "f", "args": {}, "id": "call_0"}])
 
-    def f(fails: bool):
+    def f(value: int) -> None:
         """The calls lack its argument."""
 
     model = says(calls("One"), calls("Two"), "Done").model_copy(update={"disable_streaming": True})
