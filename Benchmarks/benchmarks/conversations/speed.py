@@ -58,7 +58,7 @@ async def compare(
                 workload = f"{title}, {count} worker{'s' * (count > 1)}"
                 print(f"| {workload} | {' | '.join(map(_cell, row))} |", flush=True)
                 rates = [round(sample.rate) for sample in row]
-                peers = {postgres.name: rates[2], redis.name: rates[3]}
+                peers: dict[str, float] = {postgres.name: rates[2], redis.name: rates[3]}
                 rows.append(Comparison(workload, "/s", min(rates[:2]), peers))
     if cluster.wait_leader() is not leader:
         raise SystemExit("the leader changed during the measurement: run it again on a quiet machine")
