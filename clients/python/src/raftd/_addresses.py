@@ -53,7 +53,7 @@ def problem_with(node: Node, request: Request, answer: Answer) -> str | None:
         return f"it redirects to {location}, and raftd never redirects. {_ADVICE}"
     if _is_marked_absent(request, answer):
         return None
-    if is_unknown_route(answer) and "%2F" in request.path and "is written %2F" in answer.error["error"]:
+    if _is_name_decoded(request, answer):
         return "a proxy has decoded the %2F in a name. Make it pass on the path unchanged"
     is_verified = node.identity is Identity.RAFTD
     if answer.status == 404 and request.reads is not None:
@@ -91,6 +91,13 @@ def cluster_port_problem(url: str, members: Answer) -> str | None:
     if host in ("0.0.0.0", "[::]"):
         host = urlsplit(url).netloc.rpartition(":")[0]
     return f"it is a cluster port. Use the client port of that node, {scheme or 'http'}://{host}:{port}"
+
+
+def _is_name_decoded(request: Request, answer: Answer) -> bool:
+    """A node before 0.6 gives the same response for the routes that it lacks."""
+    path = request.path.partition("?")[0]
+    is_suspect = "%2F" in path and not path.endswith(("/stream", "/stage"))
+    return is_suspect and is_unknown_route(answer) and "is written %2F" in answer.error["error"]
 
 
 def _is_raftd_error(request: Request, answer: Answer) -> bool:
