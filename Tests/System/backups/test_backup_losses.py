@@ -120,12 +120,8 @@ def test_the_backup_after_a_disk_rollback_is_the_newest(raftctl, source, tmp_pat
     assert current["revision"] < abandoned["revision"]
     assert raftctl.listed("repo") == ids([abandoned, current])
     assert raftctl.json("restore", "--repo", "repo", "new", "--cluster-port", 1)["source"].items() <= current.items()
-    # The node may also be a copy, so the other history stays until it is old or removed.
-    pruning = raftctl("backup", "--repo", "repo", "--keep-last", 1, "--output", "json")
-    assert raftctl.listed("repo") == ids([abandoned, pruning.json()])
-    remedy = pruning.errors.partition("If none is: raftctl ")[2].splitlines()[0]
-    raftctl(*remedy.split(), "--repo", "repo")
-    assert raftctl.listed("repo") == ids([pruning.json()])
+    last = raftctl.json("backup", "--repo", "repo", "--keep-last", 1)
+    assert raftctl.listed("repo") == ids([last])
 
 
 def test_a_scheduled_run_replaces_a_last_backup_that_has_vanished(raftctl, source, tmp_path):
