@@ -130,7 +130,8 @@ def test_who_does_not_read_is_not_read_from(stdio):
 
     def stands_still():
         samples.append(node.bytes_read)
-        return samples[-1] > 1 << 20 and samples[-20:] == samples[-1:] * 20
+        # Twice a second, the check of the data directory wakes the event loop, which reads 8 bytes for that.
+        return samples[-1] > 1 << 20 and len(samples) >= 20 and samples[-1] - samples[-20] < 1024
 
     Thread(target=ask, daemon=True).start()
     eventually("the node to stop reading", stands_still)
