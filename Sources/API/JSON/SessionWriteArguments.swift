@@ -2,6 +2,9 @@ import Bytes
 public import StateMachine
 
 extension SessionWrite {
+    /// For an import, which sets a whole state. Applying this many takes about 70 ms, far below an election timeout.
+    private static let maximumStagedStateChanges: Int = 50_000
+
     /// The range of a TTL, in seconds.
     public static let ttlSeconds: ClosedRange<UInt64> = 1...maximumTTL / 1000
 
@@ -15,8 +18,7 @@ extension SessionWrite {
         for (place, value) in try arguments.list("append", maximum: Self.maximumMessages).enumerated() {
             messages.append(try SessionMessage(value, at: "append[\(place)]"))
         }
-        // A staged write may replace a whole state, each of whose names takes at least 4 bytes.
-        let maximumNames: Int = staged == nil ? Self.maximumStateChanges : SessionState.maximumBytes / 2
+        let maximumNames: Int = staged == nil ? Self.maximumStateChanges : Self.maximumStagedStateChanges
         stateChanges = try Self.stateChanges(arguments, maximum: maximumNames)
         binds = try arguments.boolean("writer")
         closure = try Self.closure(arguments.value("close"))

@@ -95,6 +95,8 @@ def test_a_state_with_more_names_than_one_write_sets_is_imported_and_replaced(ra
         records = log("chat", "hello", state={f"{letter}{number}": 0 for number in range(10_001)})
         raftctl.load(records, "--overwrite")
         assert raftctl.records() == records
+    too_many = log("other", state=dict.fromkeys(map(str, range(50_001)), 0))
+    assert "limit of 50000 names" in raftctl.load(too_many, status=1).errors
 
 
 @pytest.mark.extended
