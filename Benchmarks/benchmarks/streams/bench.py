@@ -36,7 +36,9 @@ class RedisSystem(System):
         for number, port in enumerate(self.client_ports):
             (folder := self.folder / str(number)).mkdir()
             role = ["--replicaof", LOOPBACK, str(self.client_ports[0])] if number else []
-            flags = ["--maxclients", "100000", "--repl-diskless-sync-delay", "0", *role]
+            # With the default backlog, some readers would connect only after a retransmission.
+            flags = ["--maxclients", "100000", "--tcp-backlog", "4096"]
+            flags += ["--repl-diskless-sync-delay", "0", *role]
             self.processes.append(databases.start_redis(port, folder, *flags, binary=self.binary))
 
     def find_leader(self) -> int | None:
