@@ -19,7 +19,7 @@ from benchmarks.comparisons import FOLDER, Comparison, recorded
 IMAGE = REPOSITORY / "docs" / "images" / "performance.svg"
 PEER_NAMES = {"etcd": "etcd", "nats": "NATS"}
 
-WIDTH = 920
+WIDTH = 950
 LINE = 21
 """The height of a row, in pixels."""
 PLOT = (300, 620)
