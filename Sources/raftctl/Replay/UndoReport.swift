@@ -92,8 +92,8 @@ extension Undo.Result {
     fileprivate var label: String {
         switch self {
         case .restored: "restored"
-        case .unchanged: "unchanged"
-        case .copied, .alreadyCopied: "copied"
+        case .unchanged, .alreadyCopied: "unchanged"
+        case .copied: "copied"
         case .writtenAgain: "written_again"
         case .deletedAgain: "deleted_again"
         case .expired: "expired"
@@ -123,7 +123,6 @@ extension Undo.Result {
         switch self {
         case .copied(let name), .alreadyCopied(let name):
             fields["copy"] = .string(String(decoding: name, as: UTF8.self))
-            fields["existed"] = .bool(self == .alreadyCopied(to: name))
         case .deletedAgain(let revision): fields["revision"] = JSONValue(revision)
         case .failed(let reason): fields["error"] = .string(reason)
         default: break

@@ -109,8 +109,8 @@ def test_an_item_that_was_written_again_is_kept(raftctl, data):
     current = raftctl.contents()
     assert undo(raftctl, *accident, status=3) == {"p-chat": "written_again", "p-key": "written_again"}
     assert raftctl.contents() == current
-    for _ in range(2):
-        assert undo(raftctl, *accident, "--prefix=p-", "--to-prefix=q-") == {"p-chat": "copied", "p-key": "copied"}
+    for result in ("copied", "unchanged"):
+        assert undo(raftctl, *accident, "--prefix=p-", "--to-prefix=q-") == {"p-chat": result, "p-key": result}
         assert raftctl.contents() == current | {"sessions/q-chat": ["old"], "kv/q-key": "old"}
 
 
