@@ -77,7 +77,7 @@ struct BenchReport {
         return lines
     }
 
-    /// Why the run has ended early; null if it has not.
+    /// The reason for an early end of the run; otherwise null.
     private var stopReason: JSONValue {
         if result.spaceError != nil { return .string("full") }
         if result.isAbandoned { return .string("failing") }
