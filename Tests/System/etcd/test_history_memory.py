@@ -44,11 +44,16 @@ def test_a_large_history_is_reported_until_it_is_compacted(programs, member):
         outputs = [run(programs.raftctl, *words, f"--endpoints={member.url}").output for words in commands]
         return ["no client compacts" in output and "max-history-size" in output for output in outputs]
 
+    def expect(is_reported):
+        """`usage` reads the state. `health` reads /v1/cluster, whose response a node reuses for 500 ms."""
+        assert warnings()[0] == is_reported
+        eventually("both commands to agree", lambda: warnings() == [is_reported, is_reported])
+
     assert call(api(member), "kv/put", key=b"hello").status == 200
     assert warnings() == [False, False]
     for _ in range(70):
         assert api(member).ask("PUT", "/v1/kv/large", "x" * MIB).status in (200, 201)
-    assert warnings() == [True, True]
+    expect(is_reported=True)
     revision = call(api(member), "kv/put", key=b"hello").json()["header"]["revision"]
     assert call(api(member), "kv/compaction", revision=revision).status == 200
-    assert warnings() == [False, False]
+    expect(is_reported=False)
