@@ -1,8 +1,10 @@
 """RaftdSession behind the constructors of the stores that the SDK's tests use."""
 
 import os
+from copy import copy
 from pathlib import Path
 from typing import Any
+from unittest.mock import AsyncMock
 from uuid import NAMESPACE_URL, uuid4, uuid5
 
 from raftd import AsyncClient, Client
@@ -25,6 +27,15 @@ class AsSQLite(RaftdSession):
 
     def close(self) -> None:
         pass
+
+    @property
+    def _is_customized(self) -> bool:
+        """A patched method turns off the adapter's hooks. Some tests count reads with a mock that changes nothing."""
+        unspied = copy(self)
+        spy = vars(self).get("get_items")
+        if isinstance(spy, AsyncMock) and spy._mock_wraps is not None:
+            del unspied.get_items
+        return super(AsSQLite, unspied)._is_customized
 
 
 class AsList(AsSQLite):
