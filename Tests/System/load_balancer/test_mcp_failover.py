@@ -40,6 +40,8 @@ def test_no_session_entry_or_notification_is_lost(
 
     assert nginx.resent_posts() == []
     for failure in load.endpoint.failures:
+        if not is_untimed and any(fault.met_start(failure) for fault in faults):
+            continue
         concurrent = [fault for fault in faults if fault.overlaps(failure.began, failure.ended)]
         assert any(fault.explains(failure.kind, failure.node) for fault in concurrent), f"{failure} during {concurrent}"
     for fault in faults:
@@ -91,6 +93,6 @@ def test_only_a_kill_of_its_node_excuses_a_lost_stream_or_notification():
     writes = [Write("uri", 1, began=10), Write("uri", 2, began=20)]
     listener = Listener("listener", "auto", [Sight(21, "uri", 2)], [stream])
     for victim, lost, missed in [("a", [], []), ("b", [stream], writes[:1])]:
-        kills = [Fault(SIGKILL, victim, began=9, gone=10, ready=12, volley=None)]
+        kills = [Fault(SIGKILL, victim, began=9, gone=10, restarted=11, ready=12, volley=None)]
         assert list(lost_streams(listener, kills, is_untimed=False)) == lost
         assert list(missed_writes(listener, writes, kills)) == missed

@@ -51,8 +51,8 @@ class Nginx:
         children.stop(self._process)
 
     def start_node(self, cluster: Cluster, node: Node) -> None:
-        """A node responds with 503 while it reads its log, and nginx skips it only for `fail_timeout`. With
-        `is_untimed`, nginx is paused meanwhile, so that the node need not win this race."""
+        """A node responds with 503 while it reads its log, and nginx may try it then. With `is_untimed`, nginx is
+        paused meanwhile."""
         if self._is_untimed:
             self._process.send_signal(signal.SIGSTOP)
         try:
