@@ -59,5 +59,10 @@ import Testing
             outline.chunks() == [Source.chunk(1), Source.chunk(2)] && outline.heapCount == 3 && outline.keyCount == 1)
         #expect(
             outline.revision == source.state.lastApplied && outline.clusterID == source.state.configuration.clusterID)
+        // By reflection, so that a new field is compared too.
+        func fields(_ outline: SnapshotOutline) -> [String] {
+            Mirror(reflecting: outline).children.filter { $0.label != "archive" }.map { "\($0)" }
+        }
+        #expect(outline.lastTimestamp > 0 && fields(outline) == fields(SnapshotOutline(source.state)))
     }
 }

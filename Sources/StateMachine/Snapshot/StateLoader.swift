@@ -78,6 +78,7 @@ struct StateLoader: Sendable {
     mutating func reduceToOutline() {
         var reduced = StateLoader(StateMachine())
         reduced.state.position = state.position
+        reduced.state.lastTimestamp = state.lastTimestamp
         reduced.state.configuration = state.configuration
         reduced.state.contents = state.contents
         reduced.state.backups = state.backups
