@@ -15,8 +15,17 @@ from .expectations import Expectation
 RELEASES = list(dropwhile(lambda release: release != "0.5", releases()))
 CLIENT_SOURCES = ["clients/python/src", "clients/javascript/src", "clients/javascript/types"]
 SHORT = {"current": ["test_client.py", "test_replace.py", "client.test.js"], "own": ["test_feed.py"]}
-MOVED_MODULES = {"raftd.langgraph._reading": "raftd.langgraph._keyed.reading"}
-"""Private modules that released fixtures patch, and their names in the current client."""
+FIXTURE_EDITS = {
+    # A private module that has moved.
+    "raftd.langgraph._reading": "raftd.langgraph._keyed.reading",
+    # The saver's fake transport has only keys. Like the real one, it must raise when a listing gets 404.
+    "            self.bytes_read += len(answer.body)\n": """\
+            self.bytes_read += len(answer.body)
+            if (path, answer.status) == ("/v1/sessions", 404) and not call.accepts(answer):
+                raise refusal(call.request, answer, False)
+""",
+}
+"""Replacements that fit the fixtures of a release to the internals of the current client."""
 NIGHTLY = pytest.mark.nightly(job="released-clients")
 CASES = [
     pytest.param(release, clients, files, id=f"short-{release}-{clients}", marks=pytest.mark.extended)
@@ -40,7 +49,7 @@ def prepare(release, clients, folder):
             shutil.rmtree(checkout / path)
             shutil.copytree(REPOSITORY / path, checkout / path)
         for file in checkout.glob("clients/python/tests/**/*.py"):
-            for old, new in MOVED_MODULES.items():
+            for old, new in FIXTURE_EDITS.items():
                 file.write_text(file.read_text().replace(old, new))
     return checkout
 
