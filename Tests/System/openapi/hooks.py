@@ -27,6 +27,12 @@ def before_call(context: HookContext, case: Case, kwargs: dict) -> None:
     for first, second in (("If-Lease", "End-Lease"), ("If-Match", "If-None-Match")):
         if first in case.headers and second in case.headers:
             del case.headers[second]
+    # Released programs may send other values with this request, so they are ignored.
+    if (case.method, case.path) == ("DELETE", "/v1/sessions/{name}") and case.headers.get("If-None-Match") != "*":
+        case.headers.pop("If-None-Match", None)
+    # A repeated tag counts once toward the limit.
+    if isinstance(tags := case.query.get("tag"), list):
+        case.query["tag"] = [tag for place, tag in enumerate(tags) if tag not in tags[:place]]
     # A digest must be that of the body, and an event ID one that the server has sent.
     case.headers.pop("Repr-Digest", None)
     if "Last-Event-ID" in case.headers:
