@@ -132,7 +132,9 @@ extension Replica {
         if let reason = discovery.suspension ?? removal { return reason }
         if raft.isLeader, let corruptionReason { return corruptionReason }
         if let progress = discovery.progress(hasMembers: !raft.configuration.isEmpty) { return progress }
-        let others = raft.configuration.members.filter { $0.instance != identity.instance }
+        var others = raft.configuration.members.filter { $0.instance != identity.instance }
+        // Followers do not contact each other while they have a leader, so their silence means nothing.
+        if let leader = others.first(where: { $0.instance == raft.leader?.instance }) { others = [leader] }
         let leader = raft.leader.map { "leader \($0) has not confirmed its leadership" } ?? "no leader"
         let peers = others.isEmpty ? "no other members" : states(of: others, now: now)
         let needed = raft.leader == nil ? missingMajority(now: now) : nil

@@ -1,10 +1,11 @@
 import Bytes
 import Raft
-import Replica
 import Simulation
 import StateMachine
 import Testing
 import Tiers
+
+@testable import Replica
 
 /// What an operator is told when something does not work.
 @Suite struct OperatorReasonTests {
@@ -38,6 +39,17 @@ import Tiers
         #expect(Set(told).isSuperset(of: simulation.nodes.map(\.address)) == isExplicit, "\(told)")
         let reason = moved.status(now: simulation.now).reason
         #expect(reason.contains("expect this node at \(node.address), but it is at elsewhere:7000") == isExplicit)
+    }
+
+    @Test func aTimeoutAtAFollowerBlamesNoHealthyMember() throws {
+        let simulation = try Simulation.formed()
+        simulation.run(forMilliseconds: 5000)
+        let (leader, followers) = try simulation.roles()
+        for place in followers {
+            let reason = try simulation.replica(place).unavailability(now: simulation.now)
+            #expect(reason.hasSuffix("; \(simulation.nodes[leader].nodeID) reachable"), "\(reason)")
+            #expect(!reason.contains("unreachable"), "\(reason)")
+        }
     }
 
     @Test func messagesOfManyOtherClustersDoNotFillTheLog() throws {
