@@ -1,18 +1,24 @@
 import API
 import EtcdAPI
 import HTTP
+import Reactor
 import Transport
 
 // `GET /metrics`.
 extension APIServer {
-    var metrics: HTTPResponse {
+    /// The requests of one turn share the response: it takes a millisecond or two, and a client may pipeline hundreds.
+    func metrics(on loop: EventLoop) -> HTTPResponse {
+        if let metricsOfTurn { return metricsOfTurn }
         var document = MetricsDocument()
         replica.addMetrics(to: &document)
         certificates?.addMetrics(to: &document)
         if let clientPort { addRequests(of: clientPort, to: &document) }
         etcd.addMetrics(to: &document)
         document.addFormerMetrics()
-        return document.response
+        let response: HTTPResponse = document.response
+        metricsOfTurn = response
+        loop.defer { [self] in metricsOfTurn = nil }
+        return response
     }
 
     private func addRequests(of port: HTTPServer, to document: inout MetricsDocument) {

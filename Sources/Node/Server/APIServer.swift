@@ -43,6 +43,8 @@ final class APIServer {
     var certificates: CertificateReload?
     /// Called with the host of a shipper that reads the log.
     var onShipper: ((String) -> Void)?
+    /// See ``metrics(on:)``.
+    var metricsOfTurn: HTTPResponse?
     /// Present with `--http-port`.
     private var mcp: StreamableHTTPTransport?
     /// Present with `--sse-port`.
@@ -329,7 +331,7 @@ final class APIServer {
         case .etcd: GatewayChannel.serve(request, handle, by: etcd)
         case .upload: try transfers.upload(request, handle)
         case .download: try transfers.download(request, handle)
-        case .metrics: handle.respond(metrics)
+        case .metrics: handle.respond(metrics(on: loop))
         // The first request builds the page.
         case .page: workers.run(.short, while: { handle.isConnected }, { Self.page.response }) { handle.respond($0) }
         case .cluster: replica.survey(replica.nodeState(clientAddress: clientAddress)) { handle.respond($1) }

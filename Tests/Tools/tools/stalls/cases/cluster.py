@@ -46,6 +46,13 @@ async def http_status(bench: Bench, count: int) -> None:
     await bench.client.http([get("/.well-known/oauth-authorization-server"), get("/unknown")] * count, "^404 ")
 
 
+@case(sizes=(1024, 1024))
+async def deepest_pipelines(bench: Bench, count: int) -> None:
+    """A node handles the pipelined requests of a connection in one turn."""
+    for path in [*STATUS_ROWS, "/v1/cluster"]:
+        await bench.client.http([get(path.removesuffix("[/]"))] * count, connections=1, depth=count)
+
+
 @case(
     *(f"etcd {method}" for method in STATUS_METHODS + UNIMPLEMENTED),
     "etcd grpc.health.v1.Health/Watch",
