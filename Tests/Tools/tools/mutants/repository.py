@@ -5,6 +5,8 @@ import subprocess
 from testbed.programs import REPOSITORY
 
 PATCHES = REPOSITORY / "Tests" / "Mutants"
+INPUTS = ("Package.swift", "Sources", "Tests", "deploy/prometheus")
+"""What is compiled, and what the catchers' tests read."""
 
 
 def git(*arguments: str) -> bytes:
@@ -16,6 +18,6 @@ def full_name(commit: str) -> str:
 
 
 def code(commit: str) -> str:
-    """Names what is compiled: commits that differ only beside it have the same."""
-    trees = git("rev-parse", *(f"{commit}:{path}" for path in ("Package.swift", "Sources", "Tests")))
+    """Identifies the `INPUTS` of a commit."""
+    trees = git("rev-parse", *(f"{commit}:{path}" for path in INPUTS))
     return "-".join(line[:10] for line in trees.decode().split())

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from testbed.children import LOW_PRIORITY
 
-from tools.mutants.repository import REPOSITORY, git
+from tools.mutants.repository import INPUTS, REPOSITORY, git
 
 BUILD_SECONDS = 3600
 CHOSEN_TARGETS = 'Context.environment["RAFTD_TARGETS"]'
@@ -52,7 +52,7 @@ class Workshop:
         """Makes the tree that of `commit`, reduced to the simulator and some test targets."""
         names = " ".join(sorted({"raftsim", *test_targets}))
         wanted = {}
-        with tarfile.open(fileobj=io.BytesIO(git("archive", commit, "Package.swift", "Sources", "Tests"))) as archive:
+        with tarfile.open(fileobj=io.BytesIO(git("archive", commit, *INPUTS))) as archive:
             for member in archive:
                 if member.isfile() and (file := archive.extractfile(member)):
                     wanted[member.name] = file.read()
