@@ -8,6 +8,8 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from pathlib import Path
 
+from testbed import orphans
+
 from tools.mutants.repository import REPOSITORY
 from tools.mutants.workshop import Workshop
 
@@ -125,6 +127,7 @@ def catcher(line: str, path: Path) -> Catcher:
 
 def failure(command: list, limit: float, must_match: str = "") -> str | None:
     """The first line that says why a command failed; `None` when it did not."""
+    orphans.adopt()
     try:
         done = subprocess.run(
             command,
@@ -136,6 +139,8 @@ def failure(command: list, limit: float, must_match: str = "") -> str | None:
             preexec_fn=limit_memory,
         )
     except subprocess.TimeoutExpired:
+        # The timeout kills only `swift test`, not the test program that it started.
+        orphans.kill(grace_seconds=0)
         return f"has not ended in {limit:.0f} s"
     if done.returncode == 64:
         raise SystemExit(f"{' '.join(map(str, command))}: {done.stdout.strip()}")
