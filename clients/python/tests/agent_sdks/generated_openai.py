@@ -99,6 +99,15 @@ def size_of(plan):
     return len(plan.turns) + calls + size_of(plan.successor)
 
 
+def final_tools(plan):
+    """For each public call of an agent that ends with a tool, the names of both."""
+    while plan:
+        for call in (call for turn in plan.turns for call in turn.calls):
+            if call.inner and call.inner.ending == "tool":
+                yield call.name, call.inner.turns[-1].calls[-1].name
+        plan = plan.successor
+
+
 def ids_of(items, kind):
     return sorted(each["call_id"] for each in items if each.get("type") == kind)
 
@@ -166,8 +175,8 @@ class Planned(Model):
 
 
 async def check_question(context, agent, items):
-    """Like most input guardrails, it expects a question last."""
-    return GuardrailFunctionOutput(None, items[-1].get("role") != "user")
+    """Like most input guardrails, it expects a question last. An inner agent gets only its text."""
+    return GuardrailFunctionOutput(None, not isinstance(items, str) and items[-1].get("role") != "user")
 
 
 async def check_answer(*_):
@@ -285,6 +294,8 @@ class OpenAIChat(Chat):
         decisions = {id: Random(f"{self.seed} {name_in(id)}").random() < 0.75 for id in ids}
         self.world.approved |= {name_in(id) for id in ids if decisions[id]}
         self.world.denied |= {name_in(id) for id in ids if not decisions[id]}
+        # An inner agent that ends with a denied tool returns the denial as its own result.
+        self.world.denied |= {name for name, final in final_tools(self.plan) if final in self.world.denied}
         return decisions or None
 
     async def history(self):
