@@ -138,6 +138,27 @@ def test_a_stop_keeps_the_result_of_a_parallel_tool_encrypted(node):
     with_node(node, test)
 
 
+def test_a_cancelled_job_completes_the_record_of_a_result(node):
+    async def test(client):
+        send = client._transport.send
+
+        async def cancel_at_the_result(step):
+            if step.request.path.endswith("calls") and b"receipt" in (step.request.body or b""):
+                job.cancel()
+                await asyncio.wait([job], timeout=0.5)
+            return await send(step)
+
+        desk = Desk(client)
+        client._transport.send = cancel_at_the_result
+        job = asyncio.create_task(desk.job(await desk.start("mail")))
+        await asyncio.wait([job])
+        assert job.cancelled()
+        await desk.ask("And?")
+        assert [item["output"] for item in desk.agent.model.calls[-1].input if "output" in item] == ["secret receipt"]
+
+    with_node(node, test)
+
+
 @pytest.mark.parametrize("is_parallel", [False, True])
 def test_a_rejected_question_fails_only_its_reply(node, is_parallel):
     def check(context, agent, items):

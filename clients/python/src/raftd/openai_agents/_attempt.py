@@ -21,6 +21,7 @@ from agents import (
 )
 
 from .. import InvalidRequest, RaftdError
+from .._async.holding import despite_cancellation
 from .._conversations.output import Item
 from .._conversations.run import Run
 from .._pending import Pending
@@ -84,6 +85,7 @@ class Attempt(RunHooks[Any]):
             raise
         finally:
             self._store.held._around_append = None
+            await despite_cancellation(self._calls.wait_saved())
         await self._end_turn([])
         if self._result.interruptions:
             # Only now does it include the state of a sandbox.

@@ -43,6 +43,11 @@ class Calls:
         self._calls[call_id]["output"] = PAUSED
         await self._save()
 
+    async def wait_saved(self) -> None:
+        """The SDK does not wait for a cancelled tool, whose write would then lose the lease or the client."""
+        async with self._saving:
+            pass
+
     async def clear(self) -> None:
         if self._calls:
             self._calls = {}
