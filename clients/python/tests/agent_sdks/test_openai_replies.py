@@ -17,7 +17,9 @@ from agents import (
     RunConfig,
     RunHooks,
     function_tool,
+    handoff,
 )
+from agents.extensions.handoff_filters import remove_all_tools
 from agents.extensions.memory import EncryptedSession
 from agents.testing import ModelStep, ScriptedModel, assistant_message, function_call
 from framework_replies import Framework
@@ -327,5 +329,32 @@ def test_a_stopped_text_is_discarded_with_its_popped_question(node):
             await desk.session.pop_item()
             await desk.ask("Again")
             assert await desk.texts() == [*earlier, "Again", "Re: Again"]
+
+    with_node(node, test)
+
+
+@pytest.mark.parametrize("is_popped", [False, True])
+def test_a_stopped_text_is_kept_after_a_filtered_handoff(node, is_popped):
+    async def test(client):
+        desk = Desk(client)
+        await desk.ask("Hi")
+        turn = [assistant_message("One moment", item_id="a"), function_call("transfer_to_desk", {}, call_id="b")]
+        successor = handoff(desk.agent, input_filter=remove_all_tools)
+        front = Agent(name="front", handoffs=[successor], model=ScriptedModel([turn]))
+        await desk.start("Go", keep_partial=True)
+        with pytest.raises(KeyError):
+            async with desk.reply as reply, desk.held() as held:
+                desk.fail_at = "before the text"
+                with pytest.raises(ConnectionError):
+                    await stream_reply(reply, held, front)
+                await reply.write("\n\nHalf")
+                raise KeyError
+        desk.fail_at = None
+        assert (await desk.session.get_items())[-1].get("role") == "assistant"
+        for _ in range(2 * is_popped):
+            await desk.session.pop_item()
+        await desk.ask("Again")
+        kept = [] if is_popped else ["Go", "One moment", "Half"]
+        assert await desk.texts() == ["Hi", "Re: Hi", *kept, "Again", "Re: Again"]
 
     with_node(node, test)

@@ -15,7 +15,7 @@ from . import _state as states
 from ._attempt import Attempt
 from ._calls import Calls
 from ._items import after_question, identity, public
-from ._progress import Progress
+from ._progress import Progress, ends_within_a_run
 from ._records import Store
 
 
@@ -137,8 +137,10 @@ class Job:
         return 0 if position in (None, await self._store.position()) else len(messages)
 
     async def _last_answers(self) -> list[str] | None:
-        """An unfinished turn never ends with a message of the model."""
-        if not (items := await self._store.session.get_items()) or items[-1].get("role") == "assistant":
+        """An unfinished run ends with a message of the model only if a handoff's filter has removed what follows."""
+        if not (items := await self._store.session.get_items()):
+            return None
+        if items[-1].get("role") == "assistant" and not await ends_within_a_run(self._store):
             return None
         return [each for each in public(after_question(items)) if isinstance(each, str)]
 

@@ -53,3 +53,12 @@ class Progress:
         if all("role" in each and isinstance(each.get("content"), str) for each in items):
             return cls(reply)
         return cls(reply, "finished" if items[-1].get("role") == "assistant" else "running", public(items))
+
+
+async def ends_within_a_run(store: Store) -> bool:
+    """True if the conversation ends with the turn that was recorded last, and the run had not ended there."""
+    record = await store.load(RECORD)
+    if not record or record["progress"]["status"] != "running":
+        return False
+    epoch, index = record["position"]
+    return await store.position() == [epoch, index + len(record["items"])]
