@@ -196,7 +196,7 @@ import Tiers
     private func send(
         told cluster: String?, servesClients: Bool = false, endpoints count: Int = 1
     ) throws -> (result: Result<HTTPClientResponse, ToolFailure>, named: FakeNode, told: FakeNode) {
-        var system = SystemRandomNumberGenerator()
+        var system: any RandomNumberGenerator = SystemRandomNumberGenerator()
         let token = FoundToken(token: BearerToken(from: &system), source: "a test")
         let nodes = try NodeClients(Access(token: token))
         let (named, told) = (try FakeNode(on: nodes.loop, [.written]), try FakeNode(on: nodes.loop, [.written]))

@@ -7,7 +7,7 @@ import Transport
 /// What a token is, where it is looked for, and where it may go.
 @Suite struct TokenTests {
     private static func random() -> BearerToken {
-        var system = SystemRandomNumberGenerator()
+        var system: any RandomNumberGenerator = SystemRandomNumberGenerator()
         return BearerToken(from: &system)
     }
 

@@ -13,7 +13,8 @@ struct OperatorToken {
 
     /// Makes a token and writes it into the data directory.
     init(directory: String) throws(DiskFailure) {
-        var random = SystemRandomNumberGenerator()
+        // Boxed: the thread sanitizer crashes on an empty struct that is passed as a generic `inout`.
+        var random: any RandomNumberGenerator = SystemRandomNumberGenerator()
         let token = BearerToken(from: &random)
         id = token.id
         digest = SHA256.digest(token.text)

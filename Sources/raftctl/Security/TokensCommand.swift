@@ -135,7 +135,8 @@ struct OpenClusterCommand: ClusterCommand {
 
 extension BearerToken {
     fileprivate static func random() -> BearerToken {
-        var system = SystemRandomNumberGenerator()
+        // Boxed for the thread sanitizer, as in `OperatorToken`.
+        var system: any RandomNumberGenerator = SystemRandomNumberGenerator()
         return BearerToken(from: &system)
     }
 }
