@@ -36,9 +36,9 @@ extension Replica {
         for (place, command) in commands.enumerated() where command.count > settings.smallWriteBytes {
             let name: CommandName = CommandName(encoded: command)
             if awaitsFirstAttempt(name, since: since, now: now) { return nil }
-            let outcome = stateMachine.recordedOutcome(of: name, wallClock: wallClock) {
+            let outcome: Outcome? = state.read {
                 // discarded: a malformed command ends no lease
-                (try? Command.decode(command))?.operation
+                $0.recordedOutcome(of: name, wallClock: wallClock) { (try? Command.decode(command))?.operation }
             }
             if let outcome { outcomes.append((place, outcome)) } else { largeBytes += command.count }
         }

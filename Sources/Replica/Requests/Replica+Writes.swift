@@ -213,9 +213,7 @@ extension Replica {
                 write.mayBeLogged = true
                 return false
             }
-            if let outcome = stateMachine.recordedOutcome(
-                of: name, wallClock: wallClock, operation: { write.operation })
-            {
+            if let outcome = state.read({ $0.recordedOutcome(of: name, wallClock: wallClock) { write.operation } }) {
                 finishWrite(number, outcome, now: now)
                 return false
             }
