@@ -174,7 +174,7 @@ import Tiers
 }
 
 extension SeededRandom {
-    fileprivate mutating func choose<Element>(_ elements: [Element]) -> Element {
+    mutating func choose<Element>(_ elements: [Element]) -> Element {
         elements[Int.random(in: elements.indices, using: &self)]
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import Etcd
 import Testing
 import Tiers
@@ -99,6 +100,28 @@ import Tiers
         if afterSnapshot { try store.reload() }
         #expect(store.command(.revoke(.with { $0.id = 7 })).revision == 5)
         #expect(store.listing() == "a=@3 b=@4")
+    }
+
+    @Test(arguments: 1...3 as ClosedRange<UInt64>) func aLimitReturnsTheFirstKeysOfTheSortedRange(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
+        func key() -> String { "k\(1000 + random.next() % 400)" }
+        for _ in 0..<100 {
+            let keys = Set((0...random.next() % 6).map { _ in key() })
+            store.write(.together(keys.sorted().map { .set($0) }))
+        }
+        for _ in 0..<100 {
+            var request = RangeRequest()
+            request.keys = KeyRange(bytes(key()), random.choose([[0], [], bytes(key())]))
+            request.sortTarget = random.choose([.create, .create, .mod, .version])
+            request.sortOrder = random.choose([.ascend, .descend])
+            request.maxCreateRevision = random.choose([0, 3, 50])
+            request.minModRevision = random.choose([0, 0, 60])
+            let all = store.state.keyspace.range(request)
+            request.limit = random.choose([1, 2, 3])
+            let page = store.state.keyspace.range(request)
+            #expect(page.kvs == Array(all.kvs.prefix(Int(request.limit))), "\(request)")
+            #expect(page.more == (all.kvs.count > request.limit) && page.count == all.count, "\(request)")
+        }
     }
 
     @Test func withoutAnOrderOnlyTheFirstKeysAreSorted() {

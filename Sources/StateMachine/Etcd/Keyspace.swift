@@ -50,12 +50,43 @@ public struct Keyspace: Sendable {
             forEachEarlier(in: request, before: later, visit)
         } else if request.isInReverseKeyOrder {
             keys.map.forEachDescending(before: request.keys.isOpenEnded ? nil : request.rangeEnd, visit)
+        } else if request.selectsFewByCreation {
+            forEachCandidate(of: request, count: count, visit)
         } else {
             keys.map.forEach(from: request.key, visit)
         }
         (response.kvs, response.more) = selection.finish()
         if request.keysOnly { for place in response.kvs.indices { response.kvs[place].value = [] } }
         return response
+    }
+
+    /// Visits only the first `limit + 1` keys by create revision and their ties, in the order of the keys.
+    /// It retains no other key or value, since every contender for a lock scans the whole queue.
+    /// - Parameter count: the number of keys in the range.
+    @inline(never)
+    private func forEachCandidate(of request: RangeRequest, count: Int, _ body: ([UInt8], KeyEntry) -> Bool) {
+        let sign: Int64 = request.sortOrder == .descend ? -1 : 1
+        var ranks: [Int64] = Array(repeating: .max, count: Int(request.limit) + 1)
+        var bound: Int64 = .max
+        var left: Int = count
+        keys.map.forEachLeaf(from: request.key) { _, entries, places in
+            for place in places.prefix(left) {
+                var rank: Int64 = sign * entries[place].created
+                guard rank < bound, request.admits(entries[place]) else { continue }
+                for slot in ranks.indices where rank < ranks[slot] { swap(&rank, &ranks[slot]) }
+                bound = ranks[ranks.count - 1]
+            }
+            left -= places.count
+            return left > 0
+        }
+        left = count
+        keys.map.forEachLeaf(from: request.key) { names, entries, places in
+            for place in places.prefix(left) where sign * entries[place].created <= bound {
+                if request.admits(entries[place]), !body(names[place], entries[place]) { return false }
+            }
+            left -= places.count
+            return left > 0
+        }
     }
 
     // MARK: Comparisons
@@ -98,6 +129,10 @@ extension RangeRequest {
     /// Without an order etcd sorts only the first `limit + 1` keys, whatever the target is.
     var stopsAtLimit: Bool { sortTarget == .key || sortOrder == .none && !isFiltered }
 
+    /// True for the reads of locks and elections: the oldest contender, or a contender with its predecessor.
+    fileprivate var selectsFewByCreation: Bool { sortTarget == .create && (1...2).contains(limit) && !stopsAtLimit }
+
+    @inline(__always)
     fileprivate func admits(_ entry: KeyEntry) -> Bool {
         entry.modified >= minModRevision && (maxModRevision == 0 || entry.modified <= maxModRevision)
             && entry.created >= minCreateRevision && (maxCreateRevision == 0 || entry.created <= maxCreateRevision)
