@@ -199,6 +199,7 @@ public final class Replica {
         noteProposed(ready.proposed, now: now)
         emit(disk.add(ready))
         apply(ready.committed, now: now)
+        if !unapplied.heldAcknowledgements.isEmpty { releaseAcknowledgements() }
         if !forwards.unapplied.isEmpty { answerAppliedForwards(now: now) }
         settleReconfiguration(ready.reconfiguration, now: now)
         settleChange(now: now)
@@ -268,7 +269,12 @@ public final class Replica {
         for message in messages {
             switch message {
             case .request(let request, let number): emit(request, to: number)
-            case .reply(let response, let token): effects.append(.reply(raft.current(response), token: token))
+            case .reply(let response, let token):
+                if isApplyQueueFull, case .appendEntries = response.body {
+                    unapplied.heldAcknowledgements.append(message)
+                } else {
+                    effects.append(.reply(raft.current(response), token: token))
+                }
             }
         }
     }

@@ -22,6 +22,8 @@ struct ApplyQueue {
     var graceEnd: Instant = .zero
     /// True if a session log has changed in this turn. Followers with readers learn of that at once.
     var hasChangedSession: Bool = false
+    /// Responses to AppendEntries that wait while the queue is full, so that the leader sends no more than its window.
+    var heldAcknowledgements: [Outbound] = []
 
     /// True while a worker applies the first entry, and until its result is taken.
     var isOnWorker: Bool { if case .idle = worker { false } else { true } }
@@ -43,6 +45,13 @@ struct ApplyQueue {
         byteCount -= entry.payload.count
         return entry
     }
+
+    /// Drops the entries, since a snapshot replaces them. The leader still waits for the held responses.
+    mutating func removeAll() {
+        let held: [Outbound] = heldAcknowledgements
+        self = ApplyQueue()
+        heldAcknowledgements = held
+    }
 }
 
 extension Replica {
@@ -57,10 +66,7 @@ extension Replica {
             stateMachine = result.state
             finishApplying(unapplied.removeFirst(), result.outcome, now: now)
         }
-        // A queue that outgrows its limit takes precedence over the turn's.
-        while !unapplied.isOnWorker, let entry = unapplied.first,
-            allows(.applying) || unapplied.byteCount > settings.maxPendingBytes
-        {
+        while !unapplied.isOnWorker, let entry = unapplied.first, allows(.applying) {
             guard apply(entry, now: now) else { return }
             if !unapplied.isOnWorker { unapplied.removeFirst() }
         }
@@ -82,6 +88,14 @@ extension Replica {
         if !flowControl.window.isEmpty { flowControl.window.advance(to: stateMachine.lastApplied, links, now: now) }
         freshness.applied(stateMachine.lastApplied)
         answerReads()
+    }
+
+    var isApplyQueueFull: Bool { unapplied.byteCount > settings.maxPendingBytes }
+
+    func releaseAcknowledgements() {
+        guard !isApplyQueueFull else { return }
+        emit(unapplied.heldAcknowledgements)
+        unapplied.heldAcknowledgements = []
     }
 
     func announceCommit(to instance: InstanceID, now: Instant) {

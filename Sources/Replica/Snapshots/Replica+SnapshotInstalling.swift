@@ -31,7 +31,7 @@ extension Replica {
         snapshots.abandonWaiting()
         chunks.install(prepared.ledger, rebasedOn: state)
         stateMachine = state
-        unapplied = ApplyQueue()
+        unapplied.removeAll()
         history.release = nil
         raft.step(
             .snapshotInstalled(

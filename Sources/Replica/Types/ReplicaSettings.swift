@@ -23,7 +23,7 @@ public struct ReplicaSettings: Sendable {
     public var sealDelayMilliseconds: UInt64 = 100
     /// The interval at which an empty node asks peers that it has not heard.
     public var helloIntervalMilliseconds: UInt64 = 100
-    /// The limits for writes that wait here: queued, or appended but not committed, or not yet on disk.
+    /// The limits for writes that wait here: queued, or appended but not applied, or not yet on disk.
     public var maxPendingBytes = 64 << 20
     public var maxPendingRequests = 65_536
     /// The bytes of the log that a member may lack before large writes wait for it, and twice as many before it counts as lagging.

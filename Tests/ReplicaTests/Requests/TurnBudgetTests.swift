@@ -53,6 +53,28 @@ import Tiers
         #expect(simulation.answers[write]?.isOutcomeUnknown == !isApplied)
     }
 
+    @Test(arguments: [10, 300, 1000]) func aFollowerReceivesNoFasterThanItApplies(valueBytes: Int) throws {
+        var settings = SimulationSettings()
+        settings.replica.maxPendingBytes = 20 * valueBytes + 1000
+        settings.replica.raft.maxBytesPerAppend = valueBytes
+        settings.replica.raft.maxBytesPerProbe = valueBytes
+        let simulation = try Simulation.formed(settings)
+        let (leader, followers) = try simulation.roles()
+        let follower = try simulation.replica(followers[0])
+        _ = try simulation.get("key", at: followers[0])
+        let budget = Budget()
+        follower.budget = budget
+        let applied = follower.stateMachine.lastApplied
+        let value = String(repeating: "x", count: valueBytes)
+        for number in 0..<100 { try simulation.put("key-\(number)", value, at: leader) }
+        simulation.run(forMilliseconds: 500)
+        #expect(follower.stateMachine.lastApplied == applied)
+        #expect(follower.raft.log.lastIndex < applied + 80)
+        #expect(follower.raft.leader != nil)
+        budget.mayApply = true
+        #expect(try simulation.get("key-99", at: followers[0]) == value)
+    }
+
     @Test func writesAndReadsCompleteInShortTurns() throws {
         var settings = SimulationSettings()
         settings.hasShortTurns = true
