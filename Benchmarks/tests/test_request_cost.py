@@ -5,6 +5,7 @@ The workload is deterministic, so the load of the machine does not matter. RAFTD
 
 import json
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from benchmarks.instructions import callgrind
@@ -40,8 +41,10 @@ BATCHES = {
 REQUESTS = 500
 
 
-def count(folder, *batches):
+def count(folder, batch):
     (folder / "setup").write_text(PUT + APPEND * 50)
+    (folder / "batch").write_text("".join(batch))
+    batches = ["batch"] * (REQUESTS // len(batch)) if batch else []
     options = ["--tool=callgrind", "--callgrind-out-file=counts", "--toggle-collect=*countedByCallgrind*"]
     command = ["valgrind", "--quiet", *options, find_simulator(), "requests", "setup", *batches]
     output_of("env", "SWIFT_DETERMINISTIC_HASHING=1", *command, cwd=folder, seconds=600)
@@ -49,15 +52,19 @@ def count(folder, *batches):
 
 
 @pytest.fixture(scope="module")
-def baseline(tmp_path_factory):
-    return count(tmp_path_factory.mktemp("baseline"))
+def counts(request, tmp_path_factory):
+    """A future for the baseline and for each selected test. One after another, they would outlast all other tests."""
+    selected = [item.callspec.params["name"] for item in request.session.items if item.module is request.module]
+    batches = {"baseline": []} | {name: BATCHES[name] for name in selected}
+    with ThreadPoolExecutor(min(os.cpu_count(), 4)) as pool:
+        yield {name: pool.submit(count, tmp_path_factory.mktemp("counts"), batch) for name, batch in batches.items()}
+        pool.shutdown(cancel_futures=True)
 
 
 @pytest.mark.parametrize("name", BATCHES)
-def test_a_request_costs_what_is_recorded(name, baseline, tmp_path):
+def test_a_request_costs_what_is_recorded(name, counts):
     """A lower count fails too, so that an improvement is recorded and cannot be lost unnoticed."""
-    (tmp_path / "batch").write_text("".join(BATCHES[name]))
-    total = count(tmp_path, *["batch"] * (REQUESTS // len(BATCHES[name])))
+    baseline, total = counts["baseline"].result(), counts[name].result()
     counted = {
         name: (total.instructions - baseline.instructions) // REQUESTS,
         name + ALLOCATIONS: round((total.allocations - baseline.allocations) / REQUESTS, 1),

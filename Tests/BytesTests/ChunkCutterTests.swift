@@ -33,6 +33,8 @@ import Tiers
     }
 
     @Test func bytesWithoutACutEndAtTheLargestSize() {
-        #expect(cut(Array(repeating: 0, count: 5 << 20)).map(\.count) == [2 << 20, 2 << 20, 1 << 20])
+        let mebibyte = 1 << 20
+        let sizes = cut(Array(repeating: 0, count: 5 * mebibyte)).map(\.count)
+        #expect(sizes == [2 * mebibyte, 2 * mebibyte, mebibyte])
     }
 }

@@ -14,7 +14,7 @@ import Tiers
         }
     }
 
-    @Test(arguments: [512, 4096, 65536]) func theNewerValidMetaPageCounts(pageSize: Int) throws {
+    @Test(.slow, arguments: [512, 4096, 65536]) func theNewerValidMetaPageCounts(pageSize: Int) throws {
         var model = EtcdModel.sample
         let older = (transaction: 8 as UInt64, buckets: model.buckets)
         model.write(["last": "1"])
@@ -32,7 +32,7 @@ import Tiers
         }
     }
 
-    @Test func everyTruncationIsRejected() {
+    @Test(.slow) func everyTruncationIsRejected() {
         let file = EtcdModel.sample.file
         for size in file.indices { #expect(throws: ImportFailure.self) { try imported(Array(file[..<size])) } }
     }

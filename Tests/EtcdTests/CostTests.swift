@@ -30,7 +30,7 @@ import Tiers
         return range
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>) func aSelectionIsTheBeginningOfAFullSort(seed: UInt64) {
+    @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>) func aSelectionIsTheBeginningOfAFullSort(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         fill(700)
         for _ in 0..<200 {
@@ -58,7 +58,7 @@ import Tiers
         }
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>) func aReadInSlicesEqualsOneInOnePiece(seed: UInt64) {
+    @Test(.slow, arguments: 1...3 as ClosedRange<UInt64>) func aReadInSlicesEqualsOneInOnePiece(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         fill(700)
         func tree(depth: Int) -> RequestOp {

@@ -1,11 +1,12 @@
 import Etcd
 import Testing
+import Tiers
 
 @testable import EtcdAPI
 
 /// gRPC messages that arrive in pieces.
 @Suite struct FramingTests {
-    @Test func aStreamOfRequestsMayBeSplitAnywhere() {
+    @Test(.slow) func aStreamOfRequestsMayBeSplitAnywhere() {
         let watches = ["a", "bb", "ccc"].map { key in WatchRequest.create(.with { $0.key = bytes(key) }) }
         let body = watches.flatMap { GRPC.frame(Encoding.protobuf.encode($0)) }
         for first in 0...body.count {

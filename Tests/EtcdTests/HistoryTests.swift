@@ -67,7 +67,7 @@ import Tiers
         }
     }
 
-    @Test func costsAndHashesDoNotDependOnWhatANodeHasReleased() throws {
+    @Test(.slow) func costsAndHashesDoNotDependOnWhatANodeHasReleased() throws {
         for prefix in ["a", "b", "c", "d"] { fill(3000, prefix: prefix) }
         store.write(.remove("b"))
         store.compact(3)

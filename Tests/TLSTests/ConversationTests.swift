@@ -23,7 +23,7 @@ import Tiers
         try talk(conversation, count: 100_000)
     }
 
-    @Test func muchDataTakesManyRecords() throws {
+    @Test(.slow) func muchDataTakesManyRecords() throws {
         try talk(try Identities.conversation(), count: 3_000_001)
     }
 

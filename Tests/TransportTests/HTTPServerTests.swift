@@ -2,6 +2,7 @@ import Glibc
 import HTTP
 import Reactor
 import Testing
+import Tiers
 import Transport
 
 @Suite("HTTP server", .serialized)
@@ -287,7 +288,7 @@ struct HTTPServerTests {
     }
 
     @Test(
-        "responses that nobody reads stay within the budget, and one that is read waits for room",
+        "responses that nobody reads stay within the budget, and one that is read waits for room", .slow,
         arguments: [false, true])
     func manySlowReaders(isLate: Bool) throws {
         let bench = try TestBench()

@@ -2,6 +2,7 @@ import HTTP
 import Reactor
 import TLS
 import Testing
+import Tiers
 import Transport
 
 /// HTTP over TLS on real sockets.
@@ -77,7 +78,7 @@ import Transport
         #expect(summary(withoutCertificate) == "200 ")
     }
 
-    @Test func largeBodiesArriveWhole() throws {
+    @Test(.slow) func largeBodiesArriveWhole() throws {
         let authority = try Authority()
         let body = (0..<3_000_000).map { UInt8(truncatingIfNeeded: $0 &* 7 ^ $0 >> 8) }
         let result = try exchange(

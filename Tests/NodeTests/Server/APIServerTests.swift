@@ -5,6 +5,7 @@ import Replica
 import StateMachine
 import Requests
 import Testing
+import Tiers
 import Transport
 
 @testable import Node
@@ -57,7 +58,7 @@ import Transport
         #expect(resumed.status == 410 && resumed.text.contains("never_reached"))
     }
 
-    @Test func aWatchBelowTheFloorIsGoneAndTheOneThatFallsBelowItEnds() throws {
+    @Test(.slow) func aWatchBelowTheFloorIsGoneAndTheOneThatFallsBelowItEnds() throws {
         let world = try PortWorld()
         world.put("a")
         let value = [UInt8](repeating: 0x61, count: 1 << 20)

@@ -7,6 +7,7 @@ import StateMachine
 import Requests
 import Startup
 import Testing
+import Tiers
 
 @testable import Node
 
@@ -53,7 +54,7 @@ import Testing
         #"{"method":"\#(method)","params":{},"jsonrpc":"2.0","id":7}"#
     }
 
-    @Test func aRefusalNamesTheRequest() throws {
+    @Test(.slow) func aRefusalNamesTheRequest() throws {
         let world = try PortWorld()
         let replies = Self.refused.map { refused in
             let fields = refused.headers.map { $0.split(separator: ":", maxSplits: 1).map(String.init) }
@@ -81,7 +82,7 @@ import Testing
         #expect(try id(reply) == 7)
     }
 
-    @Test func aCallThatIsTooLargeFailsAndTheClientGoesOn() throws {
+    @Test(.slow) func aCallThatIsTooLargeFailsAndTheClientGoesOn() throws {
         let world = try PortWorld()
         let value = String(repeating: "a", count: 5 << 20)
         let call =
@@ -104,7 +105,7 @@ import Testing
         #expect(passing.status == 200 && withBody.status == 200 && unknown.status == 400)
     }
 
-    @Test func whatIsNotTakenOverSSENamesTheRequest() throws {
+    @Test(.slow) func whatIsNotTakenOverSSENamesTheRequest() throws {
         let world = try PortWorld(transport: .serverSentEvents)
         let stream = world.get("/sse/")
         var posts: [Reply] = []

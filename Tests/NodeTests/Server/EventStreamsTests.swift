@@ -3,6 +3,7 @@ import Reactor
 import Requests
 import StateMachine
 import Testing
+import Tiers
 
 @testable import Node
 
@@ -54,7 +55,7 @@ import Testing
     }
 
     /// The history is longer than a page, and holds nothing for the client.
-    @Test func anOldPositionIsReachedAPageAtATime() throws {
+    @Test(.slow) func anOldPositionIsReachedAPageAtATime() throws {
         let world = try PortWorld()
         let streams = try #require(world.server?.streams)
         for place in 0..<20_000 { world.state.put("other/\(place)", []) }

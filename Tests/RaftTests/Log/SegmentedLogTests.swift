@@ -164,7 +164,8 @@ struct SegmentedLogTests {
         var next = LogHarness(continuing: recovered, in: harness.directory)
         next.run(.append([20]))
         #expect(next.log.segmentCount == 2)
-        #expect(next.directory.files[path]?.count == 72 + 40 + 48, "what does not count is given back")
+        let size = 72 + 40 + 48
+        #expect(next.directory.files[path]?.count == size, "what does not count is given back")
         #expect(try recover(next.directory).entries == next.entries)
     }
 

@@ -82,7 +82,7 @@ struct SnapshotRecoveryTests {
         #expect(corruption(in: harness.directory, snapshot: own(11, 2)) != nil)
     }
 
-    @Test("A log with another term where the snapshot ends: a crash if it was received, else damage")
+    @Test("A log with another term where the snapshot ends: a crash if it was received, else damage", .slow)
     func otherTerm() throws {
         let harness = try log()
         for index in 1...10 as ClosedRange<LogIndex> {

@@ -204,7 +204,7 @@ struct ArchiverTests {
         try simulation.wait { !simulation.packs.isEmpty }
     }
 
-    @Test("The space of a deleted log returns, but not before a streamed backup has its pack")
+    @Test("The space of a deleted log returns, but not before a streamed backup has its pack", .slow)
     func backup() throws {
         let simulation = try cluster()
         let pack = try simulation.archive("a")

@@ -3,9 +3,10 @@ import Replica
 import Simulation
 import StateMachine
 import Testing
+import Tiers
 
 @Suite struct ReadersTests {
-    @Test func onlyFollowersWithReadersLearnOfACommitAtOnce() throws {
+    @Test(.slow) func onlyFollowersWithReadersLearnOfACommitAtOnce() throws {
         var settings = SimulationSettings()
         settings.publishesAttributes = true
         settings.network.delayMicroseconds = 50...50

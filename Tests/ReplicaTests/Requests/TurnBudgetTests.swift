@@ -53,7 +53,7 @@ import Tiers
         #expect(simulation.answers[write]?.isOutcomeUnknown == !isApplied)
     }
 
-    @Test(arguments: [10, 300, 1000]) func aFollowerReceivesNoFasterThanItApplies(valueBytes: Int) throws {
+    @Test(.slow, arguments: [10, 300, 1000]) func aFollowerReceivesNoFasterThanItApplies(valueBytes: Int) throws {
         var settings = SimulationSettings()
         settings.replica.maxPendingBytes = 20 * valueBytes + 1000
         settings.replica.raft.maxBytesPerAppend = valueBytes

@@ -46,9 +46,10 @@ PLAIN = Build([], REPOSITORY / ".build/debug")
 DEBUG = _separate(
     "tests",
     "debug",
-    "-wmo -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo -index-ignore-system-modules",
+    "-wmo -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo -index-ignore-system-modules "
+    "-Xfrontend -disable-llvm-verify -Xfrontend -sil-verify-none",
 )
-"""Unoptimized like PLAIN, but built sooner: one compiler run per target, and no debug information."""
+"""Unoptimized like PLAIN, but built sooner: one compiler run per target, no debug information and no IR verifiers."""
 OPTIMIZED = _separate(
     "optimized",
     "release",
