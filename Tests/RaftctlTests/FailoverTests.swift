@@ -51,13 +51,13 @@ import Tiers
         #expect(asked == [1, 1])
     }
 
-    @Test func aSilentNodeMakesAWriteUnknown() throws {
+    @Test(.slow) func aSilentNodeMakesAWriteUnknown() throws {
         let (result, asked) = try send(write, effect: .eachTime, timeoutSeconds: 1, to: [.silence], [.written])
         #expect(status(result) == ToolExit.outcomeUnknown)
         #expect(asked == [1, 0])
     }
 
-    @Test func aWriteThatWasOnceUnknownStaysSoWhenNobodyAnswersLater() throws {
+    @Test(.slow) func aWriteThatWasOnceUnknownStaysSoWhenNobodyAnswersLater() throws {
         let (result, _) = try send(
             write, effect: .once, timeoutSeconds: 1,
             to: [.refusal(.gatewayTimeout, "outcome_unknown"), .refusal(.serviceUnavailable, "unavailable")])
@@ -83,7 +83,7 @@ import Tiers
         #expect(asked[0] > 1, "it looks again until time is over")
     }
 
-    @Test func aRefusalThatComesAfterTheTimeIsHeard() throws {
+    @Test(.slow) func aRefusalThatComesAfterTheTimeIsHeard() throws {
         let late = FakeNode.Reaction.late(.error(.serviceUnavailable, code: "unavailable", message: "because"), 1_200)
         let (result, _) = try send(write, effect: .once, timeoutSeconds: 1, to: [late])
         #expect(status(result) == ToolExit.unavailable)
@@ -97,7 +97,7 @@ import Tiers
     }
 
     /// Its election time-out may be long, and so its search for a leader.
-    @Test func aNodeThatTakesItsTimeIsHeard() throws {
+    @Test(.slow) func aNodeThatTakesItsTimeIsHeard() throws {
         let late = FakeNode.Reaction.late(.error(.serviceUnavailable, code: "unavailable", message: "because"), 600)
         let (result, asked) = try send(write, effect: .once, timeoutSeconds: 1, patienceMilliseconds: 50, to: [late])
         #expect(status(result) == ToolExit.unavailable, "nothing has happened")
@@ -105,7 +105,7 @@ import Tiers
         #expect(asked[0] <= 2, "it is not asked again before it has answered")
     }
 
-    @Test func aNodeThatIsDownDoesNotHideTheReasonOfAnother() throws {
+    @Test(.slow) func aNodeThatIsDownDoesNotHideTheReasonOfAnother() throws {
         let nodes = try NodeClients(Access())
         let up = try FakeNode(on: nodes.loop, [.refusal(.serviceUnavailable, "unavailable")])
         let down = try FakeNode(on: nodes.loop, [.silence])
@@ -240,7 +240,7 @@ import Tiers
         #expect(named.requests.isEmpty && told.requests.isEmpty)
     }
 
-    @Test func aReadIsNeverOfUnknownOutcome() throws {
+    @Test(.slow) func aReadIsNeverOfUnknownOutcome() throws {
         let (result, _) = try send(
             HTTPClientRequest(.get, "/v1/kv/k"), effect: .none, timeoutSeconds: 1,
             to: [.refusal(.gatewayTimeout, "timeout")])

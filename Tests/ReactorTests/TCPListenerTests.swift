@@ -1,5 +1,6 @@
 import Glibc
 import Testing
+import Tiers
 
 @testable import Reactor
 
@@ -37,7 +38,7 @@ extension ReactorTests {
             #expect(accepted == 1)
         }
 
-        @Test(.enabled(if: geteuid() == 0, "some kernels let only root attach a filter to a TCP socket"))
+        @Test(.slow, .enabled(if: geteuid() == 0, "some kernels let only root attach a filter to a TCP socket"))
         func aListenerThatRefusesNewConnectionsCompletesAHandshakeThatHasBegun() throws {
             var events: [String] = []
             try onLoop { loop in

@@ -88,7 +88,7 @@ import Tiers
             failure.complaint == "entries are lost" || failure.complaint == "it changes what is found", "\(failure)")
     }
 
-    @Test(.slow) func oneSelectionIsTheSameEveryTime() throws {
+    @Test func oneSelectionIsTheSameEveryTime() throws {
         let counts = try run("vote", try trace("vote"), .init(every: 20_000))
         let again = try run("vote", try trace("vote"), .init(every: 20_000))
         #expect(counts.description == again.description)

@@ -1,12 +1,13 @@
 import HTTP
 import Reactor
 import Testing
+import Tiers
 import Transport
 
 @Suite("HTTP client: timeouts that follow progress", .serialized)
 struct ProgressTimeoutTests {
     /// The server sends a byte every 10 ms, until the client has found the transfer slow for longer than its timeout.
-    @Test func aResponseThatAdvancesOutlastsTheTimeout() throws {
+    @Test(.slow) func aResponseThatAdvancesOutlastsTheTimeout() throws {
         let bench = try TestBench()
         var (connection, sent, reports, result): (TCPConnection?, Int, Int, String) = (nil, 0, 0, "")
         let server = try RawServer(on: bench.loop) {

@@ -7,6 +7,7 @@ import StateMachine
 import Requests
 import Startup
 import Testing
+import Tiers
 import Transport
 
 @testable import Node
@@ -71,7 +72,7 @@ import Transport
         #expect(address.hasPrefix("/message?sessionId=\(PortWorld.instance)"), "relative, and it names its holder")
     }
 
-    @Test func changesComeDownTheStreamToo() throws {
+    @Test(.slow) func changesComeDownTheStreamToo() throws {
         let world = try world()
         let stream = world.get("/sse")
         func tag(_ heap: String) {

@@ -40,7 +40,7 @@ import Tiers
     }
 
     /// Each operator writes his own addresses, and everybody stands in each list.
-    @Test(.slow) func threeNodesFormByThreeListsWithThemselves() {
+    @Test func threeNodesFormByThreeListsWithThemselves() {
         let places = Self.places.merging(["10.1:7": 0, "10.2:7": 1, "10.3:7": 2, "x:1": 0, "x:2": 1, "x:3": 2]) { $1 }
         let world = Self.world(["A:7 B:7 C:7", "10.1:7 10.2:7 10.3:7", "x:1 x:2 x:3"], places: places)
         for seed in 0..<200 as Range<UInt64> {

@@ -41,7 +41,7 @@ import Tiers
         #expect(reason.contains("expect this node at \(node.address), but it is at elsewhere:7000") == isExplicit)
     }
 
-    @Test func aTimeoutAtAFollowerBlamesNoHealthyMember() throws {
+    @Test(.slow) func aTimeoutAtAFollowerBlamesNoHealthyMember() throws {
         let simulation = try Simulation.formed()
         simulation.run(forMilliseconds: 5000)
         let (leader, followers) = try simulation.roles()

@@ -5,6 +5,7 @@ import Reactor
 import Replica
 import Storage
 import Testing
+import Tiers
 
 @testable import Fixtures
 @testable import Startup
@@ -235,7 +236,7 @@ import Testing
         #expect(healing.joinsPeers && set.formation(Identity(nodeID: "a", instance: .none)).needsEverybody)
     }
 
-    @Test(arguments: ["replace-after", "expire-learners-after", "purge-after", "archive-after"])
+    @Test(.slow, arguments: ["replace-after", "expire-learners-after", "purge-after", "archive-after"])
     func aLongDelayWithoutAUnitDrawsAWarning(flag: String) throws {
         let warning = "--\(flag) 86400 has no unit, so it means milliseconds: write 86400ms, or 86400s for seconds"
         #expect(try options("--http-port 1 --\(flag) 86400").warnings == [warning])

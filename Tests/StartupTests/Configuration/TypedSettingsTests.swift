@@ -21,7 +21,7 @@ import Tiers
         #expect(old.warnings.contains { $0.contains("move the directory to /home/a/d") })
     }
 
-    @Test(arguments: ["$HOME/d", "~other/d", "C:\\data", "%APPDATA%/d"])
+    @Test(.slow, arguments: ["$HOME/d", "~other/d", "C:\\data", "%APPDATA%/d"])
     func anUnexpandedDataPathIsRejectedUnlessItHasData(_ value: String) throws {
         let launch = parse("--http-port 1 --session-db-path \(value)")
         #expect("\(launch)".contains("was not expanded"))

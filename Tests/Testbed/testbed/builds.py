@@ -50,6 +50,8 @@ DEBUG = _separate(
     "-Xfrontend -disable-llvm-verify -Xfrontend -sil-verify-none",
 )
 """Unoptimized like PLAIN, but built sooner: one compiler run per target, no debug information and no IR verifiers."""
+# With one job per core, the last large target compiles alone.
+DEBUG.options += ["--jobs", str((os.cpu_count() or 1) + 2)]
 OPTIMIZED = _separate(
     "optimized",
     "release",
