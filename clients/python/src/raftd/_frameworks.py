@@ -1,0 +1,21 @@
+"""The releases of the agent frameworks that the adapters were tested with."""
+
+from importlib import metadata
+
+from ._errors import RaftdError
+
+TESTED = {
+    "claude-agent-sdk": ("0.2.205", "0.2.205"),
+    "google-adk": ("2.17.1", "2.17.1"),
+    "langgraph": ("0.6.11", "1.3.6"),
+    "langgraph-checkpoint": ("3.0.0", "4.4.2"),
+    "openai-agents": ("0.28.0", "0.30.0"),
+}
+
+
+def unsupported(package: str, problem: object) -> RaftdError:
+    """The error for a framework that does not behave as its adapter expects."""
+    installed = next((each.version for each in metadata.distributions(name=package)), "(unknown version)")
+    oldest, newest = TESTED[package]
+    advice = f"raftd was tested with {oldest} to {newest}. Install one of those, or upgrade raftd."
+    return RaftdError(f"{package} {installed}: {problem}. {advice}")
