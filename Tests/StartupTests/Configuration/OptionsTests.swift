@@ -312,7 +312,7 @@ import Tiers
     }
 
     @Test func theVersionIsPrinted() {
-        #expect(parse("--version") == .print("raftd 0.8.0"))
+        #expect(parse("--version") == .print("raftd 0.9.0"))
     }
 
     @Test func whatTheDescriptorsAllowLimitsTheConnections() throws {
