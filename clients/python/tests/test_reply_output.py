@@ -3,7 +3,7 @@
 from collections import Counter
 from itertools import count, pairwise
 
-from raftd._conversations.output import MAX_PIECE_CHARACTERS, Output
+from raftd._conversations.output import Output
 from raftd._pending import merged, unstored_text
 
 ROUNDS = 1000
@@ -17,7 +17,7 @@ class Reader:
 
     def take(self):
         needs_reset, pieces = self.output.take()
-        assert all(0 < len(each) <= MAX_PIECE_CHARACTERS for each in pieces)
+        assert all(pieces)
         self.resets += needs_reset and bool(self.pieces)
         self.pieces = pieces if needs_reset else self.pieces + pieces
 

@@ -1,6 +1,7 @@
 """The pieces of a reply as JSON that a browser can parse. A log accepts more: NaN, and any depth or integer."""
 
 import json
+from contextvars import ContextVar
 from typing import Any
 
 from ._json import members
@@ -8,6 +9,8 @@ from ._session_writes import Message, encoded, message_of
 
 UNCHECKED_BYTES = 32 << 10
 """A piece up to this size is assumed to fit one write."""
+RUN: ContextVar[Any] = ContextVar("raftd_run", default=None)
+"""The framework's run whose output is on its way through a reply's `write`, which the application may have wrapped."""
 
 
 def entry_of(data: Any) -> bytes:

@@ -1,6 +1,6 @@
 """One reply of a conversation: its start, its job, its readers and its end."""
 
-from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Iterable, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -53,6 +53,7 @@ class AsyncReply:
         self._open_writer: AsyncWriter | None = None
         self._fenced: list[tuple[str, int]] = []
         self._run: Literal["begun", "finished"] | None = None
+        self._before_completion: list[Callable[[], Any]] = []
         self._order = CallOrder()
         self._checked_bytes = pieces.UNCHECKED_BYTES
         self.id = log.id
@@ -184,6 +185,9 @@ class AsyncReply:
         Raises TypeError or ValueError for what is not JSON, such as bytes, and InvalidRequest for a piece above
         the cluster's `--max-append-size`. The job may catch these and continue."""
         writer = self._writer
+        if (run := pieces.RUN.get()) and run.writer is writer:
+            await run.store(data)
+            return
         entry = pieces.entry_of(data)
         async with self._order:
             if len(entry) > self._checked_bytes:
@@ -252,6 +256,7 @@ class AsyncReply:
         self._open_writer = writer
         self._fenced = []
         self._run = None
+        self._before_completion = []
         self._order = CallOrder()
         self.message = None
         try:
@@ -262,6 +267,8 @@ class AsyncReply:
                     # Other tasks may still be in `write`.
                     async with self._order:
                         await let_others_run()
+                    for callback in self._before_completion:
+                        await callback()
             writer.check()
             if self.message is not None:
                 await writer.write(Message(self.message, replies.MESSAGE_ID))

@@ -93,7 +93,7 @@ class Output:
             text = SEPARATOR + text
         message.sent = len(message.text)
         self._needs_separator = not text[-1].isspace()
-        return [text[start : start + MAX_PIECE_CHARACTERS] for start in range(0, len(text), MAX_PIECE_CHARACTERS)]
+        return [text]
 
     def _begin(self, id: Hashable) -> _Message:
         message = self._messages[id] = _Message()

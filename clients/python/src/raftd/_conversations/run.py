@@ -4,26 +4,33 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from typing import Any
+from functools import partial
+from typing import Any, Literal, get_args
 
 from .._async.reply import AsyncReply
 from .._lease import Lease
 from .._pending import DELIVERY, Pending, unstored_text
+from .._pieces import RUN
+from .._replies import text_of
 from .._session_writes import Message, Write
-from .output import Activity, Item, Output
+from .output import MAX_PIECE_CHARACTERS, Activity, Item, Output
+
+ShowResult = Literal["if_empty", "always", "never"]
 
 
 class Run:
-    """An adapter reports its framework's events here, from any task, and last calls `reconcile`."""
+    """An adapter reports its framework's events here, from any task, and last calls `finish`."""
 
-    def __init__(self, reply: AsyncReply, state: Mapping[str, Any], position: Any):
+    def __init__(self, reply: AsyncReply, state: Mapping[str, Any], position: Any, show_result: ShowResult):
         self.id = reply.id
+        self.show_result = show_result
         self.is_rerun = "mark" in state
         self.start = state.get("mark", position)
         """The conversation's position before the first attempt."""
         self.notes: dict[str, Any] = dict(state.get("notes", {}))
+        self.writer = reply._writer
+        self._reply = reply
         self._log = reply._log
-        self._writer = reply._writer
         self._output = Output()
         self._writing = asyncio.Lock()
         self._written: set[int] = set()
@@ -34,7 +41,7 @@ class Run:
     async def remember(self, **notes: Any) -> None:
         """Stores small JSON values for a rerun, unencrypted. Raises if the reply has ended or was taken over."""
         self.notes |= notes
-        await self._writer._set({"notes": dict(self.notes)})
+        await self.writer._set({"notes": dict(self.notes)})
 
     # Input
 
@@ -72,7 +79,7 @@ class Run:
         if self._pending:
             # A write of its own, since a question may fill one.
             delivery = {"position": position, "count": len(messages)}
-            await self._log.write_if_current(Write(set={DELIVERY: delivery}), self._writer.lease)
+            await self._log.write_if_current(Write(set={DELIVERY: delivery}), self.writer.lease)
             self._is_delivering = True
 
     async def confirm_delivery(self) -> None:
@@ -83,7 +90,7 @@ class Run:
     async def _store_pending(self, messages: Sequence[Pending]) -> None:
         """Others append only after they have released the job's lease, so this loses none of their messages."""
         write = Write(0, [Message(vars(each)) for each in messages], unset=[DELIVERY])
-        await self._log.write_if_current(write, self._writer.lease)
+        await self._log.write_if_current(write, self.writer.lease)
         self._pending = list(messages)
         self._is_delivering = False
 
@@ -112,31 +119,57 @@ class Run:
         self._output.reconcile(stored)
         await self._write()
 
+    async def finish(self, items: Sequence[Item], *result: str) -> None:
+        """Like `reconcile`. `result` is an answer that no model has addressed to the user, such as a tool's."""
+        await self.reconcile([*items, *result] if self.show_result == "always" else items)
+        if self.show_result == "if_empty" and any(result):
+            # The job may still write its own version of the result.
+            self._reply._before_completion.append(partial(self._show_if_empty, [*items, *result]))
+
+    async def _show_if_empty(self, items: list[Item]) -> None:
+        await self.writer.flush()
+        if not text_of((await self._log.log.read(empty_if_absent=True)).entries).strip():
+            await self.reconcile(items)
+
     async def _write(self) -> None:
         async with self._writing:
             needs_reset, pieces = self._output.take()
             if needs_reset and self._written:
                 await self._remove_output()
-            for piece in pieces:
-                await self._writer.write(piece)
-                self._written.add(self._writer.next_index - 1)
+            token = RUN.set(self)
+            try:
+                for piece in pieces:
+                    await self._reply.write(piece)
+            finally:
+                RUN.reset(token)
+
+    async def store(self, data: Any) -> None:
+        """Takes the output back from the reply's `write`. Text is split only here, so a wrapper sees it whole."""
+        size = MAX_PIECE_CHARACTERS
+        for piece in [data[at : at + size] for at in range(0, len(data), size)] if isinstance(data, str) else [data]:
+            await self.writer.write(piece)
+            self._written.add(self.writer.next_index - 1)
 
     async def _remove_output(self) -> None:
         first, others = min(self._written), []
-        if len(self._written) < self._writer.next_index - first:
-            await self._writer.flush()
+        if len(self._written) < self.writer.next_index - first:
+            await self.writer.flush()
             entries = (await self._log.log.read(empty_if_absent=True)).entries
             others = [each.data for each in entries if each.index > first and each.index not in self._written]
-        await self._writer.truncate(first)
+        await self.writer.truncate(first)
         self._written.clear()
         for data in others:
-            await self._writer.write(data)
+            await self.writer.write(data)
 
 
 @asynccontextmanager
-async def framework_run(reply: AsyncReply, lease: Lease | None, position: Any) -> AsyncIterator[Run]:
+async def framework_run(
+    reply: AsyncReply, lease: Lease | None, position: Any, show_result: ShowResult = "if_empty"
+) -> AsyncIterator[Run]:
     """Makes a stop release the lease. `position` is a JSON value that says where the conversation ends."""
+    if show_result not in get_args(ShowResult):
+        raise ValueError(f'show_result must be "if_empty", "always" or "never", not {show_result!r}')
     async with reply._framework_run(position, lease) as state:
-        run = Run(reply, state, position)
+        run = Run(reply, state, position, show_result)
         yield run
         await run.confirm_delivery()

@@ -2,7 +2,7 @@
 
 """One reply of a conversation: its start, its job, its readers and its end."""
 
-from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -55,6 +55,7 @@ class Reply:
         self._open_writer: Writer | None = None
         self._fenced: list[tuple[str, int]] = []
         self._run: Literal["begun", "finished"] | None = None
+        self._before_completion: list[Callable[[], Any]] = []
         self._order = CallOrder()
         self._checked_bytes = pieces.UNCHECKED_BYTES
         self.id = log.id
@@ -186,6 +187,9 @@ class Reply:
         Raises TypeError or ValueError for what is not JSON, such as bytes, and InvalidRequest for a piece above
         the cluster's `--max-append-size`. The job may catch these and continue."""
         writer = self._writer
+        if (run := pieces.RUN.get()) and run.writer is writer:
+            run.store(data)
+            return
         entry = pieces.entry_of(data)
         with self._order:
             if len(entry) > self._checked_bytes:
@@ -254,6 +258,7 @@ class Reply:
         self._open_writer = writer
         self._fenced = []
         self._run = None
+        self._before_completion = []
         self._order = CallOrder()
         self.message = None
         try:
@@ -264,6 +269,8 @@ class Reply:
                     # Other tasks may still be in `write`.
                     with self._order:
                         let_others_run()
+                    for callback in self._before_completion:
+                        callback()
             writer.check()
             if self.message is not None:
                 writer.write(Message(self.message, replies.MESSAGE_ID))
