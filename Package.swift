@@ -14,10 +14,17 @@ let common: [SwiftSetting] = [
 /// For targets without I/O: unsafe code there must be marked.
 let pure: [SwiftSetting] = [.strictMemorySafety()]
 
+/// An internal option of the compiler, which an untested release may reject.
+#if compiler(>=6.4)
+let inliningLimit: [String] = []
+#else
+let inliningLimit: [String] = ["-Xllvm", "-cmo-function-size-limit=100"]
+#endif
+
 /// For targets off the request path. `scripts/build` passes -Onone for these and for the dependencies.
 let cold: [SwiftSetting] = [
     .unsafeFlags(
-        ["-enforce-exclusivity=unchecked", "-cross-module-optimization", "-Xllvm", "-cmo-function-size-limit=100"],
+        ["-enforce-exclusivity=unchecked", "-cross-module-optimization"] + inliningLimit,
         .when(configuration: .release))
 ]
 
@@ -115,7 +122,7 @@ let package = Package(
             pure + hot),
         .program("raftsim", ["Simulation", "Console"], hot),
 
-        .testTarget(name: "Tiers", path: "Tests/Support/Tiers", swiftSettings: common),
+        .support("Tiers", [], path: "Tests/Support/Tiers"),
         .tests("BytesTests", ["Bytes"]),
         .tests("HistoryTests", ["History", "Bytes"], exclude: ["Histories"]),
         .tests("RaftTests", ["Raft", "Bytes"], exclude: ["Scripts"]),
@@ -127,7 +134,7 @@ let package = Package(
         .tests("EtcdTests", replica + ["EtcdAPI", "Etcd", "HTTP2", "HTTP", "API", "StateMachine", "Raft", "Bytes"]),
         .tests("HTTPTests", ["HTTP", "Bytes"]),
         // HTTP requests and error responses.
-        .tests("Requests", ["API", "HTTP", "StateMachine", "Raft", "Bytes"], path: "Tests/Support/Requests"),
+        .support("Requests", ["API", "HTTP", "StateMachine", "Raft", "Bytes"], path: "Tests/Support/Requests"),
         .tests(
             "APITests",
             replica + ["API", "Export", "Replay", "Etcd", "HTTP", "StateMachine", "Raft", "Bytes", "Requests"]),
@@ -136,7 +143,7 @@ let package = Package(
         .tests("ReactorTests", ["Reactor", "Bytes"]),
         .tests("TransportTests", ["Transport", "HTTP", "Reactor", "TLS", "Bytes"]),
         // Temporary folders and parsed command lines.
-        .tests("Fixtures", ["Startup", "Raft"], path: "Tests/Support/Fixtures"),
+        .support("Fixtures", ["Startup", "Raft"], path: "Tests/Support/Fixtures"),
         .tests("StartupTests", replica + ["Startup", "Fixtures", "StateMachine", "Storage", "Raft", "HTTP", "Bytes"]),
         .tests(
             "NodeTests",
@@ -178,6 +185,12 @@ extension Target {
         .executableTarget(
             name: name, dependencies: dependencies + ["Invariants"], path: path,
             swiftSettings: common + invariants + settings)
+    }
+
+    /// Code that tests share. It is a library, because Swift Build lets no target depend on a test target.
+    @MainActor
+    static func support(_ name: String, _ dependencies: [Dependency], path: String) -> Target {
+        .target(name: name, dependencies: dependencies, path: path, swiftSettings: common)
     }
 
     @MainActor

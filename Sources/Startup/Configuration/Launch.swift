@@ -25,7 +25,7 @@ protocol SettingsCommand: ParsableCommand {
 extension Options {
     /// Reads the command line, the environment and the configuration file.
     /// - Parameter arguments: without the program's name.
-    static func parse(arguments: [String], _ surroundings: Surroundings) -> Launch {
+    public static func parse(arguments: [String], _ surroundings: Surroundings) -> Launch {
         let words = arguments.flatMap(separated)
         let isRecovery = words.first == RecoverFlags.name
         let command: any SettingsCommand.Type = isRecovery ? RecoverFlags.self : DaemonFlags.self

@@ -1,8 +1,7 @@
 import Logging
 import Raft
+import Startup
 import Testing
-
-@testable import Startup
 
 /// Parses one command line, written as it is typed; `''` is an empty word.
 func parse(
