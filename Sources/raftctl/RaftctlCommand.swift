@@ -21,6 +21,7 @@ struct RaftctlCommand: ParsableCommand {
             node or no leader, 75 outcome of a write unknown, 77 token invalid or permission denied.
             """,
         version: "raftctl \(Version.current)",
+        subcommands: [LocalAccessCommand.self],
         groupedSubcommands: [
             CommandGroup(
                 name: "Cluster",

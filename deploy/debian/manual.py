@@ -57,7 +57,7 @@ def below(command: Command, *parents: str) -> list[tuple[str, Command]]:
     """All commands of a command, each with the words that call it."""
     found = []
     for each in command.get("subcommands", []):
-        if each["commandName"] != "help":
+        if each.get("shouldDisplay", True) and each["commandName"] != "help":
             words = [*parents, each["commandName"]]
             found += [(" ".join(words), each), *below(each, *words)]
     return found
