@@ -15,6 +15,10 @@ public struct LoadResult {
     public var sent = 0
     /// The longest time without an acknowledged put, in nanoseconds since the start.
     public var longestGap: Range<UInt64> = 0..<0
+    /// All such times of at least 1 ms; `nil` unless they were requested.
+    public var gaps: [Range<UInt64>]?
+    /// In nanoseconds of `CLOCK_MONOTONIC`, which other processes on this machine can compare with their own times.
+    public var startedAt: UInt64 = 0
     /// The number of acknowledged puts in each 100 ms.
     public var timeline: [Int] = []
     /// The server's message if it has rejected a put for lack of space, which ends the run.
@@ -44,7 +48,6 @@ public final class LoadGenerator {
     private var nextSequence = 0
     private var putCount = 0
     private var outstanding = 0
-    private var startedAt: UInt64 = 0
     private var endsAt: UInt64 = 0
     private var pacer: Timer?
     private var progress: Timer?
@@ -68,9 +71,10 @@ public final class LoadGenerator {
     }
 
     /// Runs the load until all requests are answered.
-    public func run() {
-        startedAt = loop.nowNanoseconds
-        endsAt = startedAt + UInt64(plan.durationSeconds) * 1_000_000_000
+    public func run(recordingGaps: Bool) {
+        result.gaps = recordingGaps ? [] : nil
+        result.startedAt = loop.nowNanoseconds
+        endsAt = result.startedAt + UInt64(plan.durationSeconds) * 1_000_000_000
         let pacer = Timer(on: loop) { [unowned self] in sendDue() }
         pacer.start(afterMilliseconds: 0, repeatingMilliseconds: 1)
         self.pacer = pacer
@@ -101,7 +105,7 @@ public final class LoadGenerator {
 
     private func dueTime(of sequence: Int) -> UInt64 {
         guard plan.rate > 0 else { return loop.nowNanoseconds }
-        return startedAt + UInt64(Double(sequence) * 1_000_000_000 / Double(plan.rate))
+        return result.startedAt + UInt64(Double(sequence) * 1_000_000_000 / Double(plan.rate))
     }
 
     private func send(_ sequence: Int, dueAt due: UInt64, on connection: Int) {
@@ -158,8 +162,9 @@ public final class LoadGenerator {
 
     /// Ends the time without an acknowledged put, and extends the timeline to the present.
     private func endGap() {
-        let now = loop.nowNanoseconds - startedAt
+        let now = loop.nowNanoseconds - result.startedAt
         if now - lastPutAt > result.longestGap.count { result.longestGap = lastPutAt..<now }
+        if now - lastPutAt >= 1_000_000 { result.gaps?.append(lastPutAt..<now) }
         lastPutAt = now
         while result.timeline.count <= now / 100_000_000 { result.timeline.append(0) }
     }
@@ -175,7 +180,7 @@ public final class LoadGenerator {
     }
 
     private func endSecond() {
-        let elapsed = (loop.nowNanoseconds - startedAt) / 1_000_000_000
+        let elapsed = (loop.nowNanoseconds - result.startedAt) / 1_000_000_000
         let errors = result.errors.values.reduce(0, +)
         let answered = Int(result.puts.count + result.reads.count)
         onProgress(
@@ -191,7 +196,7 @@ public final class LoadGenerator {
     }
 
     private func finish() {
-        result.seconds = Double(loop.nowNanoseconds - startedAt) / 1_000_000_000
+        result.seconds = Double(loop.nowNanoseconds - result.startedAt) / 1_000_000_000
         endGap()
         pacer.take()?.close()
         progress?.close()

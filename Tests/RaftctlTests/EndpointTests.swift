@@ -7,14 +7,14 @@ import Testing
     @Test(arguments: [
         ("n1:7001", false, "n1:7001"), ("n1:7001", true, "https://n1:7001"),
         ("https://n1:7001", false, "https://n1:7001"), ("http://n1:7001", true, "n1:7001"),
-        ("https://[::1]:7001", false, "https://[::1]:7001"),
+        ("https://[::1]:7001", false, "https://[::1]:7001"), ("http://n1:7001/", true, "n1:7001"),
     ])
     func aSchemeDecidesAboutTLS(text: String, usesTLS: Bool, expected: String) {
         #expect(Endpoint(text, usesTLS: usesTLS)?.description == expected)
     }
 
     @Test(arguments: [
-        "", "https://", "n1", "ftp://n1:1", "https://n1", "https://n1:1/", "https://http://n1:1", "HTTPS:n1:1",
+        "", "https://", "n1", "ftp://n1:1", "https://n1", "https://n1:1/v1", "https://http://n1:1", "HTTPS:n1:1",
     ])
     func whatIsNoEndpoint(text: String) {
         #expect(Endpoint(text) == nil)

@@ -61,6 +61,10 @@ struct BenchCommand: ClusterCommand {
     @Flag(help: "With --output json, add the number of acknowledged puts in each 100 ms.")
     var timeline: Bool = false
 
+    /// For `scripts/loadtest`: adds ``LoadResult/gaps`` and the start time to the JSON output.
+    @Flag(help: .private)
+    var gaps: Bool = false
+
     func validate() throws {
         guard (1...10_000).contains(connections) else {
             throw ValidationError("--connections must be 1 to 10000")
@@ -82,7 +86,7 @@ struct BenchCommand: ClusterCommand {
     func run(on client: ClusterClient) throws {
         guard count != 0 else { return try cleanUp(on: client) }
         let nodes = client.nodes
-        let found = try client.members()
+        let found = BenchNodes.currentMembers(among: try client.members())
         let members = try BenchNodes(found, nodes)
         let targets = try targets(among: members, nodes.access)
         // The cleanup must survive the loss of the node in --endpoints.
@@ -98,7 +102,7 @@ struct BenchCommand: ClusterCommand {
         defer { interruption.end() }
         let monitor = LeaderMonitor(nodes, addresses: found.filter { $0.status != nil }.map(\.endpoint))
         monitor.start()
-        generator.run()
+        generator.run(recordingGaps: gaps)
         var result = generator.result
         result.leaderChanges = monitor.stop()
 

@@ -13,6 +13,12 @@ struct BenchNodes {
     /// Those of the others that share their address, as that of a load balancer. They get load, but cannot be checked.
     private(set) var balanced: [AdvertisedAddress] = []
 
+    /// Omits removed nodes, and unreachable ones that only a removed node still lists.
+    static func currentMembers(among found: [FoundMember]) -> [FoundMember] {
+        let listed = found.compactMap(\.status).filter { !$0.isRemoved }.flatMap(\.memberAddresses).map(\.id)
+        return found.filter { member in member.status.map { !$0.isRemoved } ?? listed.contains { $0 == member.id } }
+    }
+
     /// - Throws: if an address leads to another cluster.
     init(_ members: [FoundMember], _ nodes: NodeClients) throws(ToolFailure) {
         for member in members {

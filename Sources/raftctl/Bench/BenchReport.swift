@@ -121,6 +121,10 @@ struct BenchReport {
         pair("stopped", stopReason, &writer)
         pair("longest_gap_ms", Double(result.longestGap.count) / 1_000_000, &writer)
         pair("longest_gap_at_ms", Double(result.longestGap.lowerBound) / 1_000_000, &writer)
+        if let gaps = result.gaps {
+            pair("started_at_ns", JSONValue(result.startedAt), &writer)
+            pair("gaps_ns", .array(gaps.map { .array([JSONValue($0.lowerBound), JSONValue($0.upperBound)]) }), &writer)
+        }
         if showsTimeline { pair("timeline", .array(result.timeline.map { JSONValue(UInt64($0)) }), &writer) }
         writer.endObject()
         return String(decoding: writer.bytes, as: UTF8.self)

@@ -5,12 +5,13 @@ struct Endpoint: Hashable, CustomStringConvertible {
     let address: HostPort
     let usesTLS: Bool
 
-    /// Parses `host:port`, `https://host:port` or `http://host:port`; nil for anything else.
+    /// Parses `host:port`, `https://host:port` or `http://host:port`, with an optional final slash; else nil.
     /// - Parameter usesTLS: what holds for text without a scheme.
     init?(_ text: String, usesTLS: Bool = false) {
         let schemes = [("https://", true), ("http://", false)]
         let scheme = schemes.first { text.hasPrefix($0.0) } ?? ("", usesTLS)
-        guard let address = HostPort(String(text.dropFirst(scheme.0.count))) else { return nil }
+        let authority = text.dropFirst(scheme.0.count).dropLast(text.hasSuffix("/") ? 1 : 0)
+        guard let address = HostPort(String(authority)) else { return nil }
         self.address = address
         self.usesTLS = scheme.1
     }

@@ -11,6 +11,7 @@ struct NodeStatus {
     var nodeID: String { document["node_id"]?.string ?? "?" }
     var role: String { document["role"]?.string ?? "?" }
     var leaderID: String? { document["leader_id"]?.string }
+    var isRemoved: Bool { document["removed"] == .bool(true) }
     func number(_ name: String) -> UInt64 { document[name]?.uint64 ?? 0 }
 
     /// The cluster addresses of all members by id, including this node.

@@ -8,6 +8,7 @@ from pathlib import Path
 from signal import SIGHUP, SIGINT, SIGTERM
 
 import pytest
+from load_test.failover import Kill
 from testbed import manual
 from testbed.ports import free_ports
 from testbed.programs import REPOSITORY
@@ -100,7 +101,38 @@ def test_a_killed_leader_shows_as_a_gap():
     assert sorted([failover["killed"], *failover["loaded"]]) == sorted(failover["checked"]) == NODES
     assert failover["leader_changes"] >= 1 and failover["missing"] == 0
     assert charts(report)[-1] == "Failover" and f"longest gap: {failover['longest_gap_ms']:,.0f} ms" in report
+    start, length = failover["kill_gap_at_ms"], failover["kill_gap_ms"]
+    assert 0 < length <= failover["longest_gap_ms"]
+    assert failover["killed_at_ms"] < start + length and start < failover["restarted_at_ms"]
+    # Both processes use the same clock: a third of the puts were due before the kill.
+    assert 1600 < failover["killed_at_ms"] < 1000 * failover["seconds"]
+    assert f"Failover: {length:,.0f} ms" in output and f"failover: {length:,.0f} ms" in report
+    assert f">{failover['killed']} killed<" in report and ">restarted<" in report
     assert_own_nodes_are_gone(output)
+
+
+def test_longer_gaps_before_and_after_are_not_the_failover(random):
+    for _ in range(200):
+        # In milliseconds. Committed puts are acknowledged shortly after the kill at 1,000.
+        start, length = 1000 + random.randint(-3, 3), random.randint(10, 400)
+        restart = start + length + random.randint(-5, 50)
+        before, after = random.randint(0, 490), restart + random.randint(6, 3000)
+        gaps = [(before, before + 500), (start - 5, start), (start, start + length), (after, after + 500)]
+        kill = Kill.locate("node1", 10**9, restart * 10**6, [[10**6 * at for at in gap] for gap in gaps])
+        assert (kill.kill_gap_at_ms, kill.kill_gap_ms) == (start, length)
+
+
+@pytest.mark.extended
+def test_removed_nodes_are_skipped_and_urls_may_end_in_a_slash(steady_cluster):
+    leader, (first, second) = roles(steady_cluster)
+    assert leader.administer("/raft/leave", {"node_id": first.node_id}).status == 200
+    eventually("the removal", lambda: first.status()["removed"])
+    # Only the first removed node still lists this one.
+    assert leader.administer("/raft/leave", {"node_id": second.node_id}).status == 200
+    second.stop()
+    status, output = load("--endpoints", f"{first.url}/,http://{leader.cluster_address}/")
+    assert status == 0, output
+    assert written()[0]["steps"][0]["checked"] == [leader.node_id]
 
 
 @pytest.mark.extended

@@ -1,6 +1,7 @@
 """Line charts as inline SVG. The report's style sheet colours them."""
 
 import math
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 WIDTH = 520
@@ -44,17 +45,32 @@ class Line:
     points: list[tuple[float, float]]
 
 
-def chart(
-    title: str, x: Axis, y: Axis, lines: list[Line], band: tuple[float, float, str] | None = None, columns: int = 1
-) -> str:
-    """`band` shades and labels a range of x. `columns` is the width in the report's grid."""
+@dataclass(frozen=True)
+class Mark:
+    """A shaded range of x, which the legend names, or without `end` a labelled vertical line."""
+
+    name: str
+    style: str
+    """The CSS class of a range, or the text anchor of a line's label."""
+    start: float
+    end: float | None = None
+
+
+def chart(title: str, x: Axis, y: Axis, lines: list[Line], marks: Sequence[Mark] = (), columns: int = 1) -> str:
+    """`columns` is the width in the report's grid."""
     width = WIDTH * columns
     right = width - 24
     parts = []
-    if band:
-        start, end = (x.place(value, LEFT, right) for value in band[:2])
-        parts.append(f'<path class="band" d="M{start} {TOP}H{end}V{BOTTOM}H{start}z"/>')
-        parts.append(_text(min(max((start + end) / 2, LEFT + 80), right - 80), TOP - 10, band[2]))
+    legend = "".join(f'<span class="{line.style}">{line.name}</span>' for line in lines)
+    for mark in marks:
+        start = x.place(mark.start, LEFT, right)
+        if mark.end is None:
+            parts.append(f'<path class="event" d="M{start} {TOP - 20}V{BOTTOM}"/>')
+            parts.append(_text(start + (5 if mark.style == "start" else -5), TOP - 10, mark.name, mark.style))
+        else:
+            end = x.place(mark.end, LEFT, right)
+            parts.append(f'<path class="band {mark.style}" d="M{start} {TOP}H{end}V{BOTTOM}H{start}z"/>')
+            legend += f'<span class="band {mark.style}">{mark.name}</span>'
     for tick in y.ticks:
         at = y.place(tick, BOTTOM, TOP)
         parts += [f'<path class="grid" d="M{LEFT} {at}H{right}"/>', _text(LEFT - 8, at + 4, _short(tick), "end")]
@@ -67,7 +83,6 @@ def chart(
         parts.append(f'<polyline class="{line.style}" points="{" ".join(f"{a},{b}" for a, b in points)}"/>')
         if line.style != "guide" and len(points) <= 100:
             parts += [f'<circle class="{line.style}" cx="{a}" cy="{b}" r="3"/>' for a, b in points]
-    legend = "".join(f'<span class="{line.style}">{line.name}</span>' for line in lines)
     return (
         f'<figure class="columns-{columns}"><figcaption><h2>{title}</h2>{legend}</figcaption>'
         f'<svg viewBox="0 0 {width} {HEIGHT}" role="img" aria-label="{title}">{"".join(parts)}</svg></figure>'

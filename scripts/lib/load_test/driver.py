@@ -11,6 +11,7 @@ from pathlib import Path
 from testbed import children
 from testbed.cluster import Cluster
 
+from .failover import Kill
 from .results import Results
 from .steps import HEAD, Step, bench_command
 
@@ -58,6 +59,7 @@ class Driver:
         rate = max(MIN_FAILOVER_RATE, int(best.offered if best.is_sustained else best.achieved) // 2)
         count = rate * self._options.duration
         kill_index = cluster.wait_caught_up() + count // 3
+        kills: list[tuple[str, int, int]] = []
 
         def kill_leader(bench: children.Child) -> None:
             while bench.poll() is None and (cluster.nodes[0].status() or {}).get("commit_index", 0) < kill_index:
@@ -65,16 +67,21 @@ class Driver:
             if self._signal or bench.poll() is not None:
                 return
             leader = cluster.wait_leader()
+            killed_at = time.monotonic_ns()
             leader.kill()
-            self.results.killed = leader.node_id
             cluster.wait_leader()
+            kills.append((leader.node_id, killed_at, time.monotonic_ns()))
             leader.start()
 
         print("Killing the leader during one more step.", flush=True)
         # With --count, the load outlasts an election of any length.
-        flags = ["--to=followers", "--timeline", f"--count={count}"]
+        flags = ["--to=followers", "--timeline", "--gaps", f"--count={count}"]
         step = self._measure(cluster.endpoints, rate, *flags, meanwhile=kill_leader)
-        if not self.results.killed:
+        began, gaps = step.result.pop("started_at_ns"), step.result.pop("gaps_ns")
+        for node, killed_at, restarted_at in kills:
+            if killed_at - began < step.result["seconds"] * 1e9:
+                self.results.kill = Kill.locate(node, killed_at - began, restarted_at - began, gaps)
+        if not self.results.kill:
             raise Stopped(1, "The load ended before the leader was killed. Raise --duration.")
         self.results.failover = step
         print(step, flush=True)

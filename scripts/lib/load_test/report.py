@@ -2,7 +2,8 @@
 
 from html import escape
 
-from .charts import Axis, Line, chart
+from .charts import Axis, Line, Mark, chart
+from .failover import Kill
 from .results import Results
 from .steps import COLUMNS, Step
 
@@ -25,18 +26,22 @@ polyline { fill: none; stroke: currentColor; stroke-width: 2 }
 .second { color: #c9620a }
 .guide { color: #808080; stroke-dasharray: 5 4 }
 .grid { stroke: #8884 }
-.band { fill: #d333; stroke: #d336 }
+.event { stroke: currentColor; stroke-dasharray: 2 2 }
+.failover { color: #d33 }
+.longest { color: #808080 }
+path.band { fill: currentColor; opacity: .3 }
+figcaption .band::before { border-top-width: 10px; margin-block: 0; opacity: .4 }
 table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; white-space: nowrap }
-th, td { padding: .3rem .7rem; border-bottom: 1px solid #8884; text-align: right }
-tr > :nth-last-child(-n + 3) { text-align: left }
+th, td { padding: .3rem .5rem; border-bottom: 1px solid #8884; text-align: right }
+tr > :nth-last-child(-n + 3) { text-align: left; white-space: normal }
 """
 
 
 def page(results: Results) -> str:
     target = f"The cluster at {results.endpoints}" if results.endpoints else "Three nodes and the load on one machine"
     charts = _load_charts(results.steps) if results.steps else []
-    if results.failover:
-        charts.append(_failover_chart(results.failover))
+    if results.failover and results.kill:
+        charts.append(_failover_chart(results.failover, results.kill))
     return f"""<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -71,21 +76,30 @@ def _load_charts(steps: list[Step]) -> list[str]:
     ]
 
 
-def _failover_chart(step: Step) -> str:
+def _failover_chart(step: Step, kill: Kill) -> str:
     # The last interval is incomplete.
     rates = [count / TIMELINE_SECONDS for count in step.result["timeline"][:-1]]
     seconds = step.result["seconds"]
-    gap_start = step.result["longest_gap_at_ms"] / 1000
-    gap_ms = step.result["longest_gap_ms"]
+    marks = [
+        Mark(f"{name}: {length:,.0f} ms", style, start / 1000, (start + length) / 1000)
+        for name, style, start, length in [
+            ("longest gap", "longest", step.result["longest_gap_at_ms"], step.result["longest_gap_ms"]),
+            ("failover", "failover", kill.kill_gap_at_ms, kill.kill_gap_ms),
+        ]
+    ]
+    marks += [
+        Mark(f"{kill.killed} killed", "end", kill.killed_at_ms / 1000),
+        Mark("restarted", "start", kill.restarted_at_ms / 1000),
+    ]
     return chart(
         "Failover",
-        Axis.linear("seconds since the load began", seconds),
+        Axis.linear("seconds since the load began", max(seconds, kill.restarted_at_ms / 1000)),
         Axis.linear("puts/s, per 100 ms", max([step.offered, *rates])),
         [
             Line("offered", "guide", [(0, step.offered), (seconds, step.offered)]),
             Line("achieved", "first", [((index + 0.5) * TIMELINE_SECONDS, rate) for index, rate in enumerate(rates)]),
         ],
-        band=(gap_start, gap_start + gap_ms / 1000, f"longest gap: {gap_ms:,.0f} ms"),
+        marks,
         columns=2,
     )
 

@@ -1,10 +1,11 @@
 """The measurements of a load test, and the conclusions from them."""
 
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from datetime import datetime
 from itertools import takewhile
 from typing import Any
 
+from .failover import Kill
 from .steps import Step
 
 
@@ -19,8 +20,7 @@ class Results:
     steps: list[Step] = field(default_factory=list)
     """The steps that passed, in order of their rates."""
     failover: Step | None = None
-    killed: str | None = None
-    """The ID of the killed leader."""
+    kill: Kill | None = None
     failed: Step | None = None
     """The step that failed or was interrupted. No conclusion uses it."""
     problems: list[str] = field(default_factory=list)
@@ -58,11 +58,13 @@ class Results:
             lines.append("Not saturated. Raise --from or --steps.")
         if step := self.sustained:
             lines.append(f"Sustains {step.offered:,} puts/s with p50 {step.p50:.2f} ms and p99 {step.p99:.2f} ms.")
-        if step := self.failover:
-            lines.append(
-                f"Killed the leader, {self.killed}, at {step.offered:,} puts/s. Longest gap without an acknowledged "
-                f"put: {step.result['longest_gap_ms']:,.0f} ms. Failed puts: {step.errors:,}."
-            )
+        if (step := self.failover) and (kill := self.kill):
+            lines += [
+                f"Killed the leader, {kill.killed}, after {kill.killed_at_ms / 1000:.1f} s at {step.offered:,} puts/s. "
+                f"Failover: {kill.kill_gap_ms:,.0f} ms without an acknowledged put. Failed puts: {step.errors:,}.",
+                f"Longest gap in that step, from any cause: {step.result['longest_gap_ms']:,.0f} ms, "
+                f"after {step.result['longest_gap_at_ms'] / 1000:.1f} s.",
+            ]
         if not self.problems:
             nodes = set.intersection(*(set(step.result["checked"]) for step in self.passed))
             lines.append(
@@ -84,6 +86,6 @@ class Results:
             "sustained_per_second": self.sustained and self.sustained.offered,
             "verified_writes": self.verified_writes,
             "steps": [step.result for step in self.steps],
-            "failover": self.failover and {"killed": self.killed, **self.failover.result},
+            "failover": self.failover and self.kill and asdict(self.kill) | self.failover.result,
             "failed_step": self.failed and self.failed.result,
         }
