@@ -8,6 +8,13 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/run.yml
+    with:
+      name: quick
+      command: scripts/test
+      minutes: 30
+
   package:
     runs-on: ubuntu-24.04
     container:
@@ -44,7 +51,7 @@ jobs:
 
   # The only job that may write, and it runs no code of the repository.
   publish:
-    needs: package
+    needs: [test, package]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

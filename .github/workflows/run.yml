@@ -1,4 +1,4 @@
-# Runs one of the repository's commands as root on Debian 12. The other workflows call this one.
+# Runs one of the repository's commands as root in a container. The other workflows call this one.
 name: Run
 
 on:
@@ -11,6 +11,13 @@ on:
       command:
         type: string
         required: true
+      system:
+        description: The suffix of the Swift image's tag.
+        type: string
+        default: bookworm
+      runner:
+        type: string
+        default: ubuntu-24.04
       minutes:
         type: number
         required: true
@@ -21,9 +28,9 @@ permissions:
 jobs:
   run:
     name: ${{ inputs.name }}
-    runs-on: ubuntu-24.04
+    runs-on: ${{ inputs.runner }}
     container:
-      image: swift:6.3.1-bookworm
+      image: swift:6.3.1-${{ inputs.system }}
       # Tests mount file systems, create namespaces and orphan processes. Chromium needs shared memory.
       options: --privileged --init --shm-size=2g
     timeout-minutes: ${{ inputs.minutes }}

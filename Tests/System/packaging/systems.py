@@ -23,6 +23,13 @@ def build(kind: str, output: Path, *options: str) -> None:
     subprocess.run([*LOW_PRIORITY, *script, "--only", kind, "--output", output, *options], check=True)
 
 
+def publish(repository: Path) -> str:
+    """Returns the URL of a new repository whose branch `main` is HEAD, which may be detached or shallow."""
+    subprocess.run(["git", "init", "--quiet", "--bare", "--initial-branch=main", repository], check=True)
+    subprocess.run(["git", "fetch", "--quiet", "--update-shallow", REPOSITORY, "HEAD:main"], cwd=repository, check=True)
+    return repository.as_uri()
+
+
 def bootstrap(system: Path, suite: str, packages: Path, preparation: str, *options: str) -> None:
     """A minimal Debian with a copy of `packages` in its root. `preparation` is a hook of mmdebstrap."""
     own = next(path for path in SOURCES if path.exists() and path.read_text().strip())

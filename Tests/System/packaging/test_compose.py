@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -105,7 +106,7 @@ def test_the_defaults_are_the_official_image_and_loopback(clone):
     services = resolve(clone)
     build = services["node1"]["build"]
     assert "args" not in build
-    version = (clone / ".swift-version").read_text().strip()
+    version = re.search(r"swift:([\d.]+)-", (clone / ".github/workflows/run.yml").read_text())[1]
     assert f"ARG SWIFT_IMAGE=docker.io/library/swift:{version}-bookworm\n" in (clone / build["dockerfile"]).read_text()
     for name, port in PORTS.items():
         assert [(each["host_ip"], each["published"]) for each in services[name]["ports"]] == [("127.0.0.1", str(port))]

@@ -4,7 +4,6 @@ in an empty package, and the Python client with pip. Then runs the README's exam
 
 import os
 import signal
-import subprocess
 from contextlib import suppress
 from pathlib import Path
 
@@ -12,7 +11,8 @@ import pytest
 from testbed import children, manual
 from testbed.packages import require_debian
 from testbed.ports import free_base
-from testbed.programs import REPOSITORY
+
+from .systems import publish
 
 PAGE = "docs/operations/install-from-git.md"
 EXAMPLE_URL = "https://example.com/raftd.git"
@@ -36,13 +36,6 @@ def test_the_installed_commit_runs_the_examples_of_the_readme(tmp_path):
         "venv/bin/python agent.py  # You said: My name is Ada.\n",
     ]
     assert run_commands("".join(commands), package) == 0, f"the last command failed. It is from {PAGE} or README.md"
-
-
-def publish(repository: Path) -> str:
-    """Returns the URL of a new repository whose branch `main` is HEAD, which may be detached or shallow."""
-    subprocess.run(["git", "init", "--quiet", "--bare", "--initial-branch=main", repository], check=True)
-    subprocess.run(["git", "fetch", "--quiet", "--update-shallow", REPOSITORY, "HEAD:main"], cwd=repository, check=True)
-    return repository.as_uri()
 
 
 def run_commands(commands: str, folder: Path) -> int:
