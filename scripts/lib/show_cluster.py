@@ -135,7 +135,8 @@ def write_until_taken(node: Node, started_at: float) -> None:
 def stay_up(cluster: Cluster) -> None:
     events = {signal.SIGINT, signal.SIGTERM, signal.SIGCHLD}
     signal.pthread_sigmask(signal.SIG_BLOCK, events)
-    say("\nThe nodes stay up. Ctrl-C stops them.")
+    say(f"\nThe web UI is at {cluster.nodes[0].url}/ui")
+    say("The nodes stay up. Ctrl-C stops them.")
     running = list(cluster.nodes)
     while running and signal.sigwait(events) == signal.SIGCHLD:
         for node in [node for node in running if not node.is_running]:
@@ -144,4 +145,7 @@ def stay_up(cluster: Cluster) -> None:
 
 
 if __name__ == "__main__":
-    run(main)
+    try:
+        run(main)
+    except OSError as error:
+        raise SystemExit(f"scripts/cluster: {error}") from None

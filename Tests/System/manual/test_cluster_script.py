@@ -16,6 +16,7 @@ def test_the_cluster_stays_up_until_control_c(spawn, tmp_path):
     base = free_base(OFFSETS)
     script = spawn(SCRIPT, "--base-port", base, "--data", tmp_path)
     script.wait_for("Ctrl-C stops them.")
+    assert f"http://127.0.0.1:{base + 1001}/ui\n" in script.output
     # With the default election timeouts, a busy machine may be without a leader.
     answer = eventually("a leader", lambda: (read := Caller(base + 1002).get("greeting")).status < 500 and read)
     assert answer.text == "hello"

@@ -1,5 +1,6 @@
 """Nodes on loopback."""
 
+import shutil
 import subprocess
 import time
 from collections.abc import Callable
@@ -84,7 +85,10 @@ class Cluster:
     def __enter__(self) -> "Cluster":
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, _kind: object, error: object, _traceback: object) -> None:
+        # The nodes' logs are on the same disk, and may lack this cause.
+        if isinstance(error, NodeFailure) and self.data.exists() and shutil.disk_usage(self.data).free < 16 << 20:
+            error.args = (f"{error}\nThe disk is full at {self.data}: free some space, or use another folder.",)
         self.stop()
 
     @property

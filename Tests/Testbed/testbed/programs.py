@@ -38,10 +38,8 @@ def find_programs(*names: str) -> list[Path]:
 
 
 def _build(names: tuple[str, ...]) -> str:
-    try:
-        shown = subprocess.run(
-            [REPOSITORY / "scripts" / "build", *names], check=True, stdout=subprocess.PIPE, text=True
-        )
-    except subprocess.CalledProcessError as failure:
-        raise SystemExit(f"the build failed: {failure}") from None
+    shown = subprocess.run([REPOSITORY / "scripts" / "build", *names], stdout=subprocess.PIPE, text=True)
+    if shown.returncode != 0:
+        # The script has named the cause, unless it was killed.
+        raise SystemExit(1 if shown.returncode > 0 else f"scripts/build was killed by signal {-shown.returncode}")
     return shown.stdout.strip()
