@@ -119,7 +119,7 @@ async def despite_cancellation(ending: Coroutine[Any, Any, None]) -> None:
             except asyncio.CancelledError as error:
                 cancellation = error
     if cancellation is not None:
-        raise cancellation
+        raise cancellation from (None if task.cancelled() else task.exception())
     task.result()
 
 
