@@ -2,6 +2,7 @@
 
 import fcntl
 import importlib
+import os
 import re
 import subprocess
 import sys
@@ -24,7 +25,11 @@ def pins(group: str) -> list[str]:
 
 @cache
 def require(group: str) -> Path:
-    """Installs a dependency group into .venv, unless this interpreter has it. Returns the interpreter."""
+    """Installs a dependency group into .venv, unless this interpreter has it. Returns the interpreter.
+
+    TESTBED_UNPINNED marks an environment that has other versions on purpose."""
+    if os.environ.get("TESTBED_UNPINNED"):
+        return Path(sys.executable)
     with open(PROJECT) as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if missing := [pin for pin in pins(group) if not _is_installed(pin)]:

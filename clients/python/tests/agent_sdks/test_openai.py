@@ -178,6 +178,16 @@ async def test_an_approval_continues_only_its_own_conversation(client, chat, is_
     assert await stored.get_items() == others
 
 
+@pytest.mark.filterwarnings("error")
+@with_client
+async def test_close_may_be_awaited_and_leaves_the_client_open(client, chat):
+    session = RaftdSession(client, chat)
+    await session.add_items([said("hi")])
+    session.close()
+    await session.close()
+    assert await RaftdSession(client, chat).get_items() == [said("hi")]
+
+
 @with_client
 async def test_a_run_can_require_its_conversation(client, chat):
     session = RaftdSession(client, chat)

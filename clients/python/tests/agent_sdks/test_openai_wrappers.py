@@ -1,8 +1,10 @@
 """RaftdSession inside the SDK's compaction and encryption."""
 
+import asyncio
 import time
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from dataclasses import make_dataclass
+from importlib.metadata import version
 from types import SimpleNamespace
 from unittest.mock import Mock
 from uuid import uuid4
@@ -56,6 +58,11 @@ async def automatically(session):
 
 async def manually(session):
     await session.run_compaction({"force": True})
+
+
+def skipped_or_rejected():
+    """Since 0.30, the SDK itself skips the compaction of a plain history that has changed."""
+    return pytest.raises(SessionChanged) if version("openai-agents").startswith(("0.28.", "0.29.")) else nullcontext()
 
 
 class Reversing(RaftdSession):
@@ -119,7 +126,8 @@ async def test_a_compaction_replaces_the_history_or_leaves_it_intact(client, com
         with pytest.raises(InvalidRequest, match="max-append-size"):
             await compact(STACKS[stack](held, [SUMMARY, SUMMARY | {"encrypted_content": "x" * 9_000_000}]))
         assert (await session.get_items())[: len(HISTORY)] == HISTORY
-        await compact(session)
+        # Since 0.30, a wrapper skips the compaction if another one has written.
+        await compact(session := STACKS[stack](held))
         await session.add_items(HISTORY[:1])
         assert await session.get_items() == [SUMMARY, HISTORY[0]]
         await manually(STACKS[stack](held, []))
@@ -193,11 +201,55 @@ async def test_a_manual_compaction_keeps_what_another_worker_adds_meanwhile(clie
     other = STACKS[stack](RaftdSession(client, store.session_id))
     await other.add_items(HISTORY[:-1])
     async with store.exclusive(lease_ttl=600) if is_held else nullcontext(store) as own:
-        with pytest.raises(SessionChanged):
+        with pytest.raises(SessionChanged) if stack.startswith("encryption") else skipped_or_rejected():
             await manually(STACKS[stack](own, [SUMMARY], lambda: other.add_items(HISTORY[-1:])))
         assert await other.get_items() == HISTORY
         await manually(STACKS[stack](own, [SUMMARY], lambda: client.session(own.name).write(set={"title": "Trip"})))
         assert await other.get_items() == [SUMMARY]
+
+
+class InOtherTasks(Forwarding):
+    """The store cannot see its callers."""
+
+    async def get_items(self, limit=None):
+        return await asyncio.create_task(super().get_items(limit))
+
+    async def clear_session(self):
+        await asyncio.create_task(super().clear_session())
+
+
+class ReadingTwice(Forwarding):
+    async def get_items(self, limit=None):
+        await super().get_items(1)
+        return await super().get_items(limit)
+
+
+@pytest.mark.parametrize("wrap", [InOtherTasks, ReadingTwice])
+@with_client
+async def test_no_wrapper_makes_a_compaction_lose_a_message(client, wrap):
+    store = RaftdSession(client, str(uuid4()))
+    other = encrypted(wrap(RaftdSession(client, store.session_id)))
+    await other.add_items(HISTORY[:-1])
+    with pytest.raises(SessionChanged):
+        await manually(encrypted(compacting(wrap(store), meanwhile=lambda: other.add_items(HISTORY[-1:]))))
+    assert await other.get_items() == HISTORY
+    await other.add_items(HISTORY)
+    await manually(encrypted(compacting(wrap(store))))
+    assert await other.get_items() == [SUMMARY]
+
+
+@pytest.mark.parametrize("budget", [None, 100])
+@with_client
+async def test_the_summary_of_a_cached_history_replaces_no_newer_message(client, budget):
+    store = RaftdSession(client, str(uuid4()))
+    session = compacting(store)
+    session.max_rollback_items = budget
+    await session.add_items(HISTORY)
+    await manually(session)
+    await RaftdSession(client, store.session_id).add_items(HISTORY[:1])
+    with suppress(SessionChanged):
+        await manually(session)
+    assert await store.get_items() == [SUMMARY, HISTORY[0]]
 
 
 @pytest.mark.parametrize("wrap", [lambda store: store, compacting], ids=["directly", "around compaction"])
@@ -219,7 +271,7 @@ async def test_a_compaction_does_not_revive_a_deleted_conversation(client):
     await automatically(compacting(store, meanwhile=store.clear_session))
     assert await log.info() is None
     await store.add_items(HISTORY)
-    with pytest.raises(SessionChanged):
+    with skipped_or_rejected():
         await manually(compacting(store, meanwhile=log.delete))
     assert await log.info() is None
 

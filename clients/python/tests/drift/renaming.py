@@ -3,6 +3,7 @@
 A test that raises the adapter's error for an untested release is skipped. So a test should assert in a `finally` block
 what must hold even then."""
 
+import codecs
 import re
 from importlib import metadata
 from importlib.machinery import SourceFileLoader
@@ -23,11 +24,12 @@ def pytest_load_initial_conftests(early_config):
     # To move a module, it suffices that raftd looks for it elsewhere.
     packages = ("raftd.",) if "." in name else tuple(f"{each}." for each in options.rename_in.split(","))
     word = re.compile(rf"\b{re.escape(name)}\b".encode())
+    renamed = codecs.encode(name, "rot13").encode()
     original = SourceFileLoader.get_code
 
     def get_code(loader, module):
         if f"{module}.".startswith(packages) and name.encode() in (source := loader.get_data(loader.path)):
-            return loader.source_to_code(word.sub(f"{name}_v2".encode(), source), loader.path)
+            return loader.source_to_code(word.sub(renamed, source), loader.path)
         return original(loader, module)
 
     SourceFileLoader.get_code = get_code

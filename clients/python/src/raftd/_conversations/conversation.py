@@ -70,14 +70,6 @@ class Conversation:
             self._known = KnownIds().after_read(view)
         return view
 
-    async def peek(self, last: int | None) -> View | None:
-        """Like `load`, but another writer's changes still count as unseen."""
-        head = self._head
-        view = await self.load(last)
-        if view is not None and head is not None:
-            self._head = head
-        return view
-
     async def check_not_vanished(self) -> None:
         """Raises SessionChanged if the log was seen and is gone."""
         if self.exists and await logs.read(self._transport, self.name, "index", last=0) is None:
@@ -105,10 +97,11 @@ class Conversation:
         write = Write(start, messages_of("items", entries), ttl=self._ttl)
         await self._apply(write, head or (self._head if self._is_held else None), None, checkpoint)
 
-    async def compact(self, entries: Sequence[Any], checkpoint: Checkpoint) -> None:
-        """Replaces all entries with their summary, unless the log has changed or vanished since it was seen."""
+    async def compact(self, entries: Sequence[Any], checkpoint: Checkpoint, basis: Head | None = None) -> None:
+        """Replaces all entries, unless the log has changed or vanished since `basis`, or else since it was seen."""
         if self._has_vanished:
             raise writes.changed(self._subject, None)
+        self._head = basis or self._head
         await self.replace(entries, checkpoint, head=self._head)
 
     async def replace_if_unchanged(

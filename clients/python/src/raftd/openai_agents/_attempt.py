@@ -1,8 +1,7 @@
 """One call of the runner. Its hooks record each tool call, and the progress at the end of each turn."""
 
 import json
-from collections.abc import AsyncIterator, Sequence
-from contextlib import asynccontextmanager
+from collections.abc import Sequence
 from typing import Any
 
 from agents import (
@@ -20,17 +19,19 @@ from agents import (
     UserError,
 )
 
-from .. import InvalidRequest, RaftdError
+from .. import InvalidRequest, RaftdError, ReplyError
 from .._async.holding import despite_cancellation
 from .._conversations.output import Item
 from .._conversations.run import Run
+from .._frameworks import unsupported
 from .._pending import Pending
 from .._stages import is_too_large
+from . import _internals as internals
 from . import _paused as paused
 from . import _state as states
 from ._calls import Calls
 from ._events import Events
-from ._items import as_dict, output_text, public
+from ._items import as_dict, open_calls, output_text, public
 from ._progress import Progress
 from ._records import Store
 
@@ -40,6 +41,8 @@ HANDOFF_SETTINGS = ("handoff_input_filter", "nest_handoff_history")
 
 class Attempt(RunHooks[Any]):
     _result: RunResultStreaming
+    _responses: int
+    """How many of the result's responses are accounted for."""
 
     def __init__(self, run: Run, store: Store, calls: Calls, progress: Progress, inner: bool, options: dict[str, Any]):
         self._run = run
@@ -58,6 +61,8 @@ class Attempt(RunHooks[Any]):
         self._agent_of_turn: Agent[Any] | None = None
         self._answer: str | None = None
         """Set once the run has its final output. Empty if that is the model's message."""
+        self._needs_guardrails = False
+        """Whether the turn has handed off to an agent whose input guardrails must run next."""
         self._has_own_input = bool(
             progress.decided
             or progress.input is not None
@@ -72,9 +77,11 @@ class Attempt(RunHooks[Any]):
         self._result = Runner.run_streamed(agent, input, **options)
         if isinstance(input, RunState) and input.get_interruptions():
             self._begin_turn(self._result.raw_responses[-1], [])
-        self._store.held._around_append = self._appending
+        self._responses = len(self._result.raw_responses)
+        self._store.held._job_append = self._append
         try:
             await Events(self._run).forward(self._result)
+            await self._end_run()
         except (InputGuardrailTripwireTriggered, OutputGuardrailTripwireTriggered):
             await self._run.reconcile(self._progress.shown)
             raise
@@ -84,12 +91,9 @@ class Attempt(RunHooks[Any]):
                 raise error.__cause__ from None
             raise
         finally:
-            self._store.held._around_append = None
+            self._store.held._job_append = None
+            self._store.held._buffered = []
             await despite_cancellation(self._calls.wait_saved())
-        await self._end_turn([])
-        if self._result.interruptions:
-            # Only now does it include the state of a sandbox.
-            self._progress.paused = paused.serialized(self._result.to_state())
         return self._result
 
     # The runner's hooks
@@ -98,7 +102,7 @@ class Attempt(RunHooks[Any]):
         await self._hooks.on_agent_start(context, agent)
 
     async def on_llm_start(self, context: Any, agent: Agent[Any], system_prompt: str | None, input_items: Any) -> None:
-        await self._end_turn([])
+        await self._record_turn([])
         if self._response:
             await self._calls.clear()
         await self._hooks.on_llm_start(context, agent, system_prompt, input_items)
@@ -108,6 +112,7 @@ class Attempt(RunHooks[Any]):
             # A session_input_callback has dropped them.
             await self._run.deliver(None, [])
             self._undelivered = ()
+        self._responses += 1
         handoffs = [each.tool_name for each in states.handoffs_of(agent)]
         self._begin_turn(
             response, public(each for each in response.output if getattr(each, "name", "") not in handoffs)
@@ -130,7 +135,7 @@ class Attempt(RunHooks[Any]):
                 await self._calls.begin(item["call_id"], name, json.dumps(item, default=str))
 
     async def on_tool_end(self, context: Any, agent: Agent[Any], tool: Tool, result: object) -> None:
-        is_agent = getattr(tool, "_is_agent_tool", False)
+        is_agent = isinstance(tool, FunctionTool) and internals.is_agent(tool)
         if is_agent and result is None:
             await self._calls.pause(context.tool_call_id)
         elif isinstance(tool, FunctionTool):
@@ -149,6 +154,8 @@ class Attempt(RunHooks[Any]):
             taken = handoffs[call["name"]]
             settings = [states.setting(self._options, name) for name in HANDOFF_SETTINGS]
             self._has_own_input |= any([taken.input_filter, taken.nest_handoff_history, *settings])
+        if states.setting(self._options, "run_handoff_input_guardrails"):
+            self._needs_guardrails = bool(to_agent.input_guardrails)
         await self._hooks.on_handoff(context=context, from_agent=from_agent, to_agent=to_agent)
 
     async def on_agent_end(self, context: Any, agent: Agent[Any], output: Any) -> None:
@@ -163,17 +170,22 @@ class Attempt(RunHooks[Any]):
 
     # Turns
 
-    @asynccontextmanager
-    async def _appending(self, items: list[Any]) -> AsyncIterator[None]:
-        """Surrounds each write to the conversation: the run's input, a turn, or what a tool adds by itself."""
+    async def _append(self, items: list[Any]) -> None:
+        """Stores the run's input, a turn, or what a tool adds by itself."""
         pending = self._undelivered
         self._undelivered = ()
         if pending:
             await self._run.deliver(await self._store.position(), pending)
-        elif self._answer is not None or self._items_of_turn() or self._result.current_agent is not self._agent_of_turn:
-            await self._end_turn(items)
+        elif self._answer is not None or self._result.current_agent is not self._agent_of_turn:
+            await self._record_turn(items)
+        elif self._turn is not None and self._items_of_turn():
+            if open_calls(self._response) & open_calls(each.raw_item for each in self._result.new_items):
+                # The record must precede the items, but the SDK provides a paused run's state only when it has ended.
+                self._store.held._buffered = [*self._store.held._buffered, *items]
+                return
+            await self._record_turn(items)
         try:
-            yield
+            await self._store.held._mutate(lambda log: log.write(append=items))
         except InvalidRequest as error:
             if pending and is_too_large(error):
                 # A wrapper may enlarge a message more than `start` allows for. It must not fail every later job.
@@ -185,6 +197,8 @@ class Attempt(RunHooks[Any]):
     def _begin_turn(self, response: ModelResponse, shown: list[Item]) -> None:
         self._response = list(map(as_dict, response.output))
         self._turn = shown
+        self._answer = None
+        self._needs_guardrails = False
         self._items_before_turn = list(self._result.new_items)
         self._agent_of_turn = self._result.current_agent
 
@@ -193,7 +207,20 @@ class Attempt(RunHooks[Any]):
         earlier = set(map(id, self._items_before_turn))
         return [each for each in self._result.new_items if id(each) not in earlier]
 
-    async def _end_turn(self, items: list[Any]) -> None:
+    async def _end_run(self) -> None:
+        """The SDK's result decides, in whatever order it has called the hooks and the session."""
+        result = self._result
+        if self._responses < len(result.raw_responses):
+            raise unsupported(internals.PACKAGE, "the runner has not reported a response of the model")
+        if result.interruptions or self._progress.status != "finished":
+            self._turn = self._turn or []
+        await self._record_turn([])
+        if getattr(result, "checkpoint_reason", None):
+            raise ReplyError("the model has stopped before its answer")
+        if self._progress.status == "running":
+            raise unsupported(internals.PACKAGE, "the run has ended with neither an answer nor a call to approve")
+
+    async def _record_turn(self, items: list[Any]) -> None:
         """Records the progress, once in each turn. `items` are about to be stored."""
         if self._turn is None:
             return
@@ -202,19 +229,23 @@ class Attempt(RunHooks[Any]):
         shown = progress.shown + self._turn
         shown += [each for each in outputs if each not in shown]
         self._turn = progress.input = progress.paused = None
-        if self._answer is not None:
+        if self._result.is_complete and self._result.interruptions:
+            progress.status = "paused"
+            progress.paused = paused.serialized(self._result.to_state())
+        elif self._answer is not None:
             progress.status = "finished" if self._has_passed_guardrails() else "blocked"
             shown = [*shown, self._answer] if progress.status == "finished" else progress.shown
-        elif state := states.after_pause(self._result, len(items)):
-            progress.status = "paused"
-            progress.paused = paused.serialized(state)
         else:
             progress.status = "running"
-            progress.runner = states.counters(self._result)
+            progress.runner = states.counters(self._result, self._needs_guardrails)
             if self._has_own_input and self._store.may_copy_items:
                 progress.input = list(map(as_dict, self._result.to_input_list(mode="normalized")))
         progress.shown = shown
-        await progress.save(self._store, items)
+        held = self._store.held
+        await progress.save(self._store, [*held._buffered, *items])
+        if buffered := held._buffered:
+            held._buffered = []
+            await held._mutate(lambda log: log.write(append=buffered))
 
     def _has_passed_guardrails(self) -> bool:
         shared = states.setting(self._options, "output_guardrails") or []

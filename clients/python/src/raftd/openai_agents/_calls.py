@@ -5,6 +5,7 @@ import json
 from typing import Any
 
 from .._replies import INTERRUPTED
+from ._items import after_question, open_calls
 from ._records import Store
 
 RECORD = "calls"
@@ -62,7 +63,8 @@ class Calls:
             for item in await self._store.items_since(min(each["position"][1] for each in calls.values())):
                 if "output" in item or str(item.get("type")).endswith("_output"):
                     calls.pop(item.get("call_id") or item.get("id"), None)
-            stored = _open_calls(await self._store.session.get_items())
+            turn = after_question(await self._store.session.get_items())
+            stored = open_calls(each for each in turn if str(each.get("type")).startswith("function_call"))
             items = [each["call"] for id, each in calls.items() if id not in stored]
             items += [{"type": "function_call_output", "call_id": id, "output": calls[id]["output"]} for id in calls]
             await self._store.session.add_items(items)
@@ -82,16 +84,3 @@ class Calls:
                 except BaseException:
                     self._is_saved = False
                     raise
-
-
-def _open_calls(history: list[Any]) -> set[str]:
-    """The ids of the calls after the last question that have no output."""
-    ids: set[str] = set()
-    for item in history:
-        if item.get("role") == "user":
-            ids.clear()
-        elif item.get("type") == "function_call":
-            ids.add(item["call_id"])
-        elif item.get("type") == "function_call_output":
-            ids.discard(item["call_id"])
-    return ids

@@ -8,10 +8,8 @@ from .._conversations import Conversation
 from .._copying.parts import Part, Parts
 from .._copying.stores import Stores
 from .._digests import digest
+from ._basis import ALL_ITEMS
 from ._session import RaftdSession
-
-ALL_ITEMS = 2**31 - 1
-"""Without a limit, a session would apply that of its settings."""
 
 
 class OpenAISessions(Stores):

@@ -70,6 +70,25 @@ def after_question(items: Sequence[Any]) -> Sequence[Any]:
     return items[max((place + 1 for place, item in enumerate(items) if item.get("role") == "user"), default=0) :]
 
 
+def open_calls(items: Iterable[Any]) -> set[str]:
+    """The ids of the calls and requests for approval that have no response among the items."""
+    ids: set[str] = set()
+    for item in map(as_dict, items):
+        kind = str(item.get("type"))
+        if kind == "mcp_approval_request" or (kind.endswith("_call") and item.get("call_id")):
+            ids.add(item.get("call_id") or item["id"])
+        else:
+            ids.discard(item.get("call_id") or item.get("approval_request_id"))
+    return ids
+
+
+def orphans(items: Sequence[Any]) -> list[Any]:
+    """The outputs of tools whose calls are not among the items."""
+    linked = [each for each in items if isinstance(each, dict) and "call_id" in each]
+    calls = {each["call_id"] for each in linked if each.get("type") == "function_call"}
+    return [each for each in linked if each.get("type") == "function_call_output" and each["call_id"] not in calls]
+
+
 def public(items: Iterable[Any]) -> list[Item]:
     found: list[Item] = []
     for item in map(as_dict, items):

@@ -1,12 +1,11 @@
 """The SDK's session protocol on one session log."""
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext, suppress
-from copy import copy
+from collections.abc import AsyncIterator, Awaitable, Callable, Generator
+from contextlib import asynccontextmanager, suppress
+from copy import copy, deepcopy
 from itertools import dropwhile
 from math import inf
-from types import FrameType
 from typing import Any, Self, TypeVar
 
 from agents import TResponseInputItem
@@ -18,19 +17,23 @@ from agents.memory import (
     resolve_session_limit,
 )
 
-from .. import AsyncClient, AsyncReplies, Lease, Message
+from .. import AsyncClient, AsyncReplies, Lease, Message, SessionChanged
 from .._conversations import Conversation, Conversations, GuardedAdapter, Layout, LeaseSource, UserData, escaped
 from .._conversations.conversation import Checkpoint
 from .._lease import Claim
 from .._session_writes import changed
 from .._sessions import Entry, data_of, is_message
 from .._stages import StagingUnsupported
-from . import _callers as callers
-from . import _hooks as hooks
-from . import _resuming as resuming
-from ._items import question
+from . import _internals as internals
+from ._basis import Basis
+from ._items import orphans, question
 
 T = TypeVar("T")
+
+
+class _Closed:
+    def __await__(self) -> Generator[Any, None, None]:
+        yield from ()
 
 
 class RaftdSession(GuardedAdapter, SessionABC):
@@ -53,12 +56,15 @@ class RaftdSession(GuardedAdapter, SessionABC):
         self._conversations = Conversations(client, prefix, ttl, lease)
         self.session_id = session_id
         self.session_settings: SessionSettings | None = coerce_session_settings(session_settings or {})
-        self._compaction: FrameType | None = None
+        self._compaction: object = None
         """The compaction that has called `clear_session`, and whose `add_items` will replace the history."""
         self._holder: asyncio.Task[Any] | None = None
         """The task that has entered `exclusive`."""
-        self._around_append: Callable[[list[Any]], AbstractAsyncContextManager[None]] | None = None
+        self._basis = Basis()
+        self._job_append: Callable[[list[Any]], Awaitable[None]] | None = None
         """Set while a reply's job runs an agent."""
+        self._buffered: list[Any] = []
+        """A pausing turn, until the job has recorded the run's state. Reads include it, and any write flushes it."""
 
     def __repr__(self) -> str:
         return f"RaftdSession({self.session_id!r})"
@@ -108,24 +114,33 @@ class RaftdSession(GuardedAdapter, SessionABC):
 
     async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
         """All items, or the last `limit`, oldest first."""
-        limit = resolve_session_limit(limit, self.session_settings)
-        hooks.report_window(self, limit)
-        read = Conversation.peek if callers.is_rollback_read() else Conversation.load
-        view = await self._in_turn(lambda log: read(log, None if limit is None else max(limit, 0)))
-        return [] if view is None else view.data()
+        last = resolve_session_limit(limit, self.session_settings)
+        is_reported = internals.report_window(self, last)
+
+        async def read(log: Conversation) -> list[Any]:
+            self._basis = self._basis.before_read(
+                log._head, None if self._job_append else internals.compaction(), limit
+            )
+            view = await log.load(None if last is None else max(last, 0))
+            items = (view.data() if view else []) + deepcopy(self._buffered)
+            return items if last is None else items[max(len(items) - last, 0) :]
+
+        items = await self._in_turn(read)
+        dropped = [] if is_reported or last == limit else orphans(items)
+        return [each for each in items if each not in dropped] if dropped else items
 
     async def add_items(self, items: list[TResponseInputItem]) -> None:
         """Appends all of them or none. Raises SessionChanged if the log has vanished since it was read, or since the
         run paused."""
-        if self._compaction is not None and callers.is_called_by(self._compaction):
+        if self._compaction is not None and self._compaction is internals.compaction():
             self._compaction = None
-            await self._replace(lambda log, checkpoint: log.compact(items, checkpoint))
+            await self._compact(items)
+        elif items and self._job_append:
+            await self._job_append(items)
+        elif items and internals.is_resumed_run():
+            await self._mutate(lambda log: _append_resumed(log, items))
         elif items:
-            async with self._around_append(items) if self._around_append else nullcontext():
-                if callers.is_resumed_run():
-                    await await_session_mutation(self._in_turn(lambda log: resuming.append(log, items)))
-                else:
-                    await await_session_mutation(self._in_turn(lambda log: log.write(append=items)))
+            await self._mutate(lambda log: log.write(append=items))
 
     async def replace_items(self, items: list[TResponseInputItem]) -> None:
         """Replaces the history atomically at any size, and keeps its state and TTL. A failure leaves it intact."""
@@ -133,43 +148,51 @@ class RaftdSession(GuardedAdapter, SessionABC):
 
     async def pop_item(self) -> TResponseInputItem | None:
         """Removes and returns the newest item. Under an EncryptedSession with a wrong key, raises InvalidToken."""
-        authenticate = callers.key_check()
+        cipher = internals.calling_cipher()
 
         async def check(entry: Entry) -> None:
-            if authenticate is not None:
-                await asyncio.to_thread(authenticate, entry.data)
+            if cipher and isinstance(entry.data, dict) and entry.data.keys() >= {"__enc__", "payload"}:
+                await asyncio.to_thread(cipher.extract_timestamp, str(entry.data["payload"]).encode(errors="replace"))
 
-        entry = await await_session_mutation(self._in_turn(lambda log: log.pop(check)))
+        entry = await self._mutate(lambda log: log.pop(check))
         return None if entry is None else entry.data
 
     async def clear_session(self) -> None:
         """Deletes the log, with its replies and its paused run."""
-        compaction = callers.replacing_compaction()
-        if compaction is None:
-            await await_session_mutation(self._in_turn(Conversation.delete))
-        elif callers.is_result_empty():
-            await self._replace(lambda log, checkpoint: log.compact([], checkpoint))
+        if not internals.is_replacing():
+            await self._mutate(self._delete_log)
+        elif internals.is_result_empty():
+            await self._compact([])
         else:
-            # A compaction that cannot use the hooks below clears and then adds. That becomes one write.
-            self._compaction = compaction
+            # A compaction that cannot use the hooks clears and then adds. That becomes one write.
+            self._compaction = internals.compaction()
 
-    # The SDK's private hooks
+    def close(self) -> Awaitable[None]:
+        """Does nothing, since the client owns the connections. Awaiting it is optional, as the SDK's stores differ."""
+        return _Closed()
 
-    _windowed_get_items = get_items
+    async def _delete_log(self, log: Conversation) -> None:
+        basis, self._basis = self._basis, Basis()
+        if basis.may_hide_items(log._head):
+            raise changed(f"clear session {log.name}", log._head and log._head[0])
+        await log.delete()
 
-    async def _atomic_replace_items(self, items: list[TResponseInputItem]) -> bool:
+    async def _compact(self, items: list[TResponseInputItem]) -> None:
+        basis = None if self._buffered else self._basis.head
+        await self._replace(lambda log, checkpoint: log.compact(items, checkpoint, basis))
+
+    async def _compact_directly(self, items: list[TResponseInputItem]) -> bool:
         """False makes the SDK use the public methods."""
-        if self._is_customized:
-            return False
-        await self._replace(lambda log, checkpoint: log.compact(items, checkpoint))
-        return True
+        if not self._is_customized:
+            await self._compact(items)
+        return not self._is_customized
 
-    async def _get_compaction_snapshot(
+    async def _suffix_to_compact(
         self, limit: int, *, prune_prefix: Callable[[TResponseInputItem], bool] | None = None, **unknown: object
     ) -> Any:
         """The last `limit` items, and a function that replaces those from a position on unless the log has changed.
         It also drops the oldest items while `prune_prefix` is true of them."""
-        if unknown or self._is_customized or callers.is_behind_proxy(self):
+        if unknown or self._is_customized or self._buffered or not internals.is_compacted_directly(self):
             return None
         view = await self._in_turn(lambda log: log.load(limit + 1))
         if view is None:
@@ -196,7 +219,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
             index = rows[start]["index"]
             return await self._replace(lambda log, checkpoint: replace(log, index, items, checkpoint), run)
 
-        return hooks.snapshot(list(map(data_of, rows)), is_complete, replace_suffix)
+        return internals.snapshot(items=list(map(data_of, rows)), complete=is_complete, replace_suffix=replace_suffix)
 
     @property
     def _claim(self) -> Claim | str | None:
@@ -220,9 +243,35 @@ class RaftdSession(GuardedAdapter, SessionABC):
             if any(task.cancelling() > count for task, count in requests.items()):
                 raise asyncio.CancelledError
 
-        return await await_session_mutation(self._in_turn(lambda log: operation(log, checkpoint)))
+        return await self._mutate(lambda log: operation(log, checkpoint))
+
+    async def _mutate(self, operation: Callable[[Conversation], Awaitable[T]]) -> T:
+        async def flush_and_run(log: Conversation) -> T:
+            if self._buffered:
+                await log.write(append=self._buffered)
+                self._buffered = []
+            result = await operation(log)
+            self._basis = Basis(self._basis.head)
+            return result
+
+        return await await_session_mutation(self._in_turn(flush_and_run))
 
     async def _in_turn(self, operation: Callable[[Conversation], Awaitable[T]]) -> T:
         name = self.name
         async with self._conversations.turn(name):
             return await operation(self._conversations.log(name, self.session_id))
+
+
+internals.install_hooks(RaftdSession)
+
+
+async def _append_resumed(log: Conversation, items: list[Any]) -> None:
+    """Raises SessionChanged if the log is gone, or lacks a tool call whose output is among the items."""
+    view = await log.load(None if orphans(items) else 0)
+    if view is None or any(each in items for each in orphans([*view.data(), *items])):
+        raise SessionChanged(
+            f"write to session {log.name}: the conversation in which this run paused was deleted, has expired or was "
+            "replaced. Nothing was changed: discard the run's state, and start a new run.",
+            revision=None if view is None else view.revision,
+        )
+    await log.write(append=items)
