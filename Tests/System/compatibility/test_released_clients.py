@@ -2,11 +2,13 @@
 release's own. Tests/Released/VERSION/client-tests.toml lists the tests that must fail."""
 
 import shutil
+import subprocess
 import warnings
 from itertools import dropwhile
 
 import pytest
 from testbed.history import check_out, releases
+from testbed.packages import require
 from testbed.programs import REPOSITORY
 
 from . import expectations, suites
@@ -26,6 +28,8 @@ FIXTURE_EDITS = {
 """,
 }
 """Replacements that fit the fixtures of a release to the internals of the current client."""
+OPENAI_SDKS = {"0.7": "0.28.0", "0.8": "0.28.0"}
+"""As these releases pin it. Their tests expect compactions that SDK 0.30 skips before it calls the store."""
 NIGHTLY = pytest.mark.nightly(job="released-clients")
 CASES = [
     pytest.param(release, clients, files, id=f"short-{release}-{clients}", marks=pytest.mark.extended)
@@ -44,6 +48,9 @@ def prepare(release, clients, folder):
     if (packages := checkout / "Tests/Testbed/testbed/packages.py").exists():
         # It would reject .venv as soon as a pinned version has changed.
         packages.write_text(f"{packages.read_text()}\nrequire = lambda group: Path(sys.executable)\n")
+    if sdk := OPENAI_SDKS.get(release):
+        pip = [require("dev"), "-m", "uv", "pip", "install", "--quiet", "--python", require("dev"), "--no-deps"]
+        subprocess.run([*pip, "--target", checkout / suites.PACKAGES, f"openai-agents=={sdk}"], check=True)
     if clients == "current":
         for path in CLIENT_SOURCES:
             shutil.rmtree(checkout / path)

@@ -1,6 +1,7 @@
 """A lease ends with its holder, however the holder ends."""
 
 import asyncio
+import gc
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import AsyncExitStack, suppress
 from threading import Event
@@ -8,11 +9,27 @@ from threading import Event
 import anyio
 import pytest
 from raftd import AsyncClient, Client, Lease, LeaseLost
+from raftd._async.holding import despite_cancellation
 from servers import Request, Response, forward, serving
 from testbed.node import Node
 
 TTL = 600.0
 """Longer than any test."""
+
+
+def test_an_ending_that_fails_after_a_cancellation_logs_nothing(caplog: pytest.LogCaptureFixture) -> None:
+    async def main() -> None:
+        async def end() -> None:
+            task.cancel()
+            raise LeaseLost("stopped")
+
+        task = asyncio.create_task(despite_cancellation(end()))
+        await asyncio.wait([task])
+        assert task.cancelled()
+
+    asyncio.run(main())
+    gc.collect()
+    assert "never retrieved" not in caplog.text
 
 
 def is_free(node: Node, name: str) -> bool:

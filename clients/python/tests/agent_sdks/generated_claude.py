@@ -156,9 +156,9 @@ class ClaudeChat(Chat):
         assert not result.is_error, result
         said = [each for each in messages if isinstance(each, claude.AssistantMessage) and not each.parent_tool_use_id]
         texts = [block.text for each in said for block in each.content if isinstance(block, claude.TextBlock)]
-        return texts + [result.result] * bool(result.structured_output)
+        return texts + [result.result] * bool(result.structured_output and not texts)
 
-    async def job(self, client, id, input, inner=False):
+    async def job(self, client, id, input, **display):
         store = RaftdSessionStore(client)
         prompt = input if self.plan.passes_question and input != RESUME else None
         async with (
@@ -166,7 +166,7 @@ class ClaudeChat(Chat):
             store.replies(self.key).reply(id, lease_ttl=LONG) as reply,
             store.exclusive(self.key, lease_ttl=LONG) as held,
         ):
-            return await stream_reply(reply, held, self.key, prompt, options, inner=inner)
+            return await stream_reply(reply, held, self.key, prompt, options, **display)
 
     async def decide(self):
         blocks = await self.stored_blocks()

@@ -193,6 +193,7 @@ class OpenAIChat(Chat):
         self.repeats_ids, self.passes_input, self.decides_all, self.gives_reason, self.guards_in_parallel = (
             random.random() < 0.4 for _ in range(5)
         )
+        self.show_result = random.choice(["if_empty", "always", "never"])
         self.id = f"{self.name}/chat"
         self.session = openai_agents.RaftdSession(client, self.id) if client else SQLiteSession(self.id)
         self.result = None
@@ -254,7 +255,8 @@ class OpenAIChat(Chat):
         async for _ in result.stream_events():
             pass
         texts = [ItemHelpers.extract_last_text(item) for each in result.raw_responses[earlier:] for item in each.output]
-        return [each for each in [*texts, None if result.final_output in texts else result.final_output] if each]
+        is_shown = {"always": result.final_output not in texts, "if_empty": not any(texts)}.get(self.show_result)
+        return [each for each in [*texts, is_shown and result.final_output] if each]
 
     async def decided_state(self, agent, decisions):
         state = await RunState.from_string(agent, self.result.to_state().to_string())
@@ -279,12 +281,13 @@ class OpenAIChat(Chat):
     async def job(self, client, id, input):
         session, agent = openai_agents.RaftdSession(client, self.id), self.agent(self.plan)
         async with session.replies().reply(id, lease_ttl=LONG) as reply, session.exclusive(lease_ttl=LONG) as held:
+            options = {"session": self.wrapped(held), "show_result": self.show_result}
             if self.passes_input and input not in QUESTIONS:
                 reason = {"reason": REASON} if self.gives_reason else {}
-                await openai_agents.resume_reply(reply, held, agent, input, session=self.wrapped(held), **reason)
+                await openai_agents.resume_reply(reply, held, agent, input, **options, **reason)
             else:
                 input = input if self.passes_input else None
-                await openai_agents.stream_reply(reply, held, agent, input, session=self.wrapped(held))
+                await openai_agents.stream_reply(reply, held, agent, input, **options)
 
     async def decide(self):
         calls = (

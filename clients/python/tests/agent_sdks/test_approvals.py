@@ -27,6 +27,7 @@ from raftd.openai_agents import (
 )
 from replies import crash, shown
 
+from .test_openai_wrappers import Proxy
 from .test_replies import with_node
 
 
@@ -106,6 +107,25 @@ def test_an_approval_survives_a_crash_at_any_place(node, guardrails):
             kinds = [item.get("role") or item["type"] for item in await shop.session.get_items()]
             assert kinds == ["user", "function_call", "function_call_output", "assistant"] * turn
         assert guardrails or shop.mails == 4
+
+    with_node(node, test)
+
+
+@pytest.mark.parametrize("rewrites", [False, True])
+def test_a_wrapper_reads_the_pausing_turn_that_it_has_added(node, rewrites):
+    class Checking(Proxy):
+        async def add_items(self, items):
+            await self._inner.add_items(items)
+            assert await self.get_items(len(items)) == items
+            if rewrites:
+                await self._inner.add_items([await self.pop_item()])
+
+    async def test(client):
+        shop = Shop(client)
+        shop.wrap = Checking
+        await shop.complete("ask")
+        await shop.approve_all()
+        assert shop.mails == 1 and len(await shop.session.get_items()) == 4
 
     with_node(node, test)
 

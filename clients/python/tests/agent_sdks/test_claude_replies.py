@@ -2,8 +2,9 @@
 
 import asyncio
 import re
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, nullcontext
 from dataclasses import replace
+from unittest.mock import patch
 from uuid import uuid4
 
 import claude_agent_sdk as claude
@@ -28,8 +29,8 @@ class Agent(ClaudeChat):
         self.overrides = overrides
 
     @asynccontextmanager
-    async def options(self):
-        async with super().options() as options:
+    async def options(self, **more):
+        async with super().options(**more) as options:
             yield replace(options, **self.overrides)
 
     async def ask(self, input, **options):
@@ -83,7 +84,8 @@ async def test_a_rerun_shows_a_stored_turn_without_the_cli(client, ending):
     reply, task = await agent.stalled("after the run", job=job)
     await crash(task)
     agent.overrides = {"cli_path": "./missing"}
-    assert (await agent.finish(reply))[0] == ["Round 0.", "All done." if ending == "plain" else '{"done":true}']
+    texts, _ = await agent.finish(reply, show_result="always")
+    assert texts == ["Round 0.", "All done." if ending == "plain" else '{"done":true}']
     id = next(each["id"] for each in await agent.stored_blocks() if "id" in each)
     activity = [
         {"type": "tool_call", "name": "mcp__shop__plain", "call_id": id},
@@ -118,11 +120,41 @@ async def test_a_reply_that_release_0_7_has_interrupted_continues(client, step):
 
 
 @with_client
-async def test_a_first_turn_ignores_the_file_of_an_earlier_attempt(client):
+async def test_a_first_turn_ignores_and_keeps_a_file_of_another_program(client, claude_home):
     agent = Agent(client)
-    await agent.ask(GREETING)
+    await agent.run_alone(GREETING)
     await agent.store.delete(agent.key)
     assert await agent.ask(QUESTION) == (["All done."], []) and GREETING not in agent.world.prompts[-1]
+    assert files_with(GREETING, claude_home) and not files_with(QUESTION, claude_home)
+
+
+def files_with(text, folder):
+    return [each for each in folder.rglob("*") if each.is_file() and text.encode() in each.read_bytes()]
+
+
+@pytest.mark.parametrize("fault", [None, "stop", "kill"])
+@with_client
+async def test_a_first_turn_leaves_nothing_on_the_worker(client, claude_home, fault):
+    agent = Agent(client, ["subagent"])
+    if fault is None:
+        await agent.ask(QUESTION)
+    elif fault == "stop":
+        reply, job = await agent.stalled("All")
+        await reply.stop()
+        assert await status_of(job) == "stopped"
+    else:
+        with patch("raftd.claude_agent._streaming.removing_local_copy", lambda *_: nullcontext()):
+            reply, job = await agent.stalled("All")
+            await crash(job)
+        assert files_with(QUESTION, claude_home)
+        await agent.finish(reply)
+    assert not files_with(QUESTION, claude_home) + files_with("secret", claude_home)
+
+
+@with_client
+async def test_a_structured_output_is_not_shown_after_a_text(client):
+    agent = Agent(client, ["plain"], ending="structured")
+    assert (await agent.ask(QUESTION))[0] == ["Round 0."] and agent.result.structured_output == {"done": True}
 
 
 @with_client

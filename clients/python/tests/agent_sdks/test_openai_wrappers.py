@@ -140,6 +140,18 @@ async def test_a_compaction_replaces_the_history_or_leaves_it_intact(client, com
         assert await log.info() is None
 
 
+@pytest.mark.parametrize("stack", STACKS)
+@with_client
+async def test_a_compaction_keeps_the_title(client, stack):
+    store = RaftdSession(client, str(uuid4()))
+    await client.session(store.name).write(set={"title": "Trip"})
+    for compact in (automatically, manually):
+        await STACKS[stack](store).add_items(HISTORY)
+        await compact(session := STACKS[stack](store))
+        assert await session.get_items() == [SUMMARY]
+    assert (await client.session(store.name).info()).state == {"title": "Trip"}
+
+
 @with_client
 async def test_a_compaction_does_not_bypass_a_subclass(client):
     store = Reversing(client, str(uuid4()))

@@ -23,7 +23,7 @@ def pytest_load_initial_conftests(early_config):
     name = options.rename
     # To move a module, it suffices that raftd looks for it elsewhere.
     packages = ("raftd.",) if "." in name else tuple(f"{each}." for each in options.rename_in.split(","))
-    word = re.compile(rf"\b{re.escape(name)}\b".encode())
+    word = re.compile(rf"(?<!\w){re.escape(name)}(?!\w)".encode())
     renamed = codecs.encode(name, "rot13").encode()
     original = SourceFileLoader.get_code
 

@@ -13,6 +13,8 @@ from .skipped import SKIPPED
 
 def pytest_configure() -> None:
     """Only the public names change, so the SDK itself does not take the adapter for SQLite."""
+    # It must inherit from the real store.
+    import_module("agents.extensions.memory.advanced_sqlite_session")
     for module in ("agents", "agents.memory"):
         vars(import_module(module))["SQLiteSession"] = stores.AsSQLite
     vars(import_module("tests.utils.simple_session"))["SimpleListSession"] = stores.AsList

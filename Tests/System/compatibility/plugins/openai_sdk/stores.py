@@ -25,9 +25,6 @@ class AsSQLite(RaftdSession):
         super().__init__(CLIENT, session_id, prefix=f"{database}/", session_settings=session_settings)
         users.add(os.environ["PYTEST_CURRENT_TEST"].rpartition(" ")[0])
 
-    def close(self) -> None:
-        pass
-
     @property
     def _is_customized(self) -> bool:
         """A patched method turns off the adapter's hooks. Some tests count reads with a mock that changes nothing."""

@@ -6,9 +6,8 @@ from typing import Any
 
 from claude_agent_sdk import SessionKey, SessionListSubkeysKey, SessionStoreEntry
 
-from ._entries import last_uuid
 from ._store import RaftdSessionStore
-from ._transcript import Entry, blocks, is_outcome
+from ._transcript import Entry, ids_of, outcomes, with_current_leaf
 
 
 class Mirror:
@@ -17,8 +16,7 @@ class Mirror:
     def __init__(self, store: RaftdSessionStore, project: str, transcript: list[Entry], only_results: bool):
         """Extends `transcript`. With `only_results`, the main transcript gets nothing but the outcomes of calls.
         `project` replaces the key that the SDK derives from the working directory."""
-        self.stored = _ids(transcript)
-        """The uuids of entries, and the ids of calls."""
+        self.stored = ids_of(transcript)
         self.unstored: list[Any] | None = None
         """The batch that is in flight or has failed."""
         self.is_closed = False
@@ -30,14 +28,14 @@ class Mirror:
 
     async def load(self, key: SessionKey) -> list[SessionStoreEntry] | None:
         entries: list[Any] | None = await self._store.load({**key, "project_key": self._project})
-        return _with_current_leaf(entries) if entries and "subpath" not in key else entries
+        return with_current_leaf(entries) if entries and "subpath" not in key else entries
 
     async def list_subkeys(self, key: SessionListSubkeysKey) -> list[str]:
         return await self._store.list_subkeys({**key, "project_key": self._project})
 
     async def append(self, key: SessionKey, entries: list[Any]) -> None:
         if self._only_results and "subpath" not in key:
-            entries = self._outcomes(entries)
+            entries = outcomes(entries, self._transcript)
         if self.is_closed or not entries:
             return
         if self.unstored not in (None, entries):
@@ -47,7 +45,7 @@ class Mirror:
         self.unstored = None
         if "subpath" not in key:
             self._transcript += [each for each in entries if each.get("uuid") not in self.stored]
-        self.stored |= _ids(entries)
+        self.stored |= ids_of(entries)
         self._changed.set()
 
     async def wait_for(self, id: str, seconds: float) -> bool:
@@ -63,27 +61,3 @@ class Mirror:
         """Drops all later entries."""
         self.is_closed = True
         self._changed.set()
-
-    def _outcomes(self, entries: list[Entry]) -> list[Entry]:
-        """An entry whose parent is omitted gets another, or the history before it would be lost."""
-        kept: list[Entry] = []
-        for entry in filter(is_outcome, entries):
-            has_parent = entry.get("parentUuid") in self.stored | _ids(kept)
-            kept.append(entry if has_parent else entry | {"parentUuid": last_uuid(kept or self._transcript)})
-        return kept
-
-
-def _with_current_leaf(entries: list[Any]) -> list[Any]:
-    """The CLI resumes the branch that its last marker names. The result of a deferred call begins another branch, and
-    a process that was stopped there has stored no new marker."""
-    for place, entry in reversed(list(enumerate(entries))):
-        if entry.get("type") == "last-prompt" and "leafUuid" in entry:
-            later = [each for each in entries[place:] if each.get("uuid")]
-            known = {entry["leafUuid"], *(each["uuid"] for each in later)}
-            has_branched = any(each.get("parentUuid") not in known for each in later)
-            return [*entries, entry | {"leafUuid": last_uuid(entries)}] if has_branched else entries
-    return entries
-
-
-def _ids(entries: list[Entry]) -> set[str]:
-    return {each["uuid"] for each in entries if each.get("uuid")} | {each["id"] for each in blocks(entries, "tool_use")}

@@ -5,7 +5,6 @@ from collections.abc import AsyncIterator
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any, cast
-from uuid import uuid4
 
 import claude_agent_sdk as claude
 
@@ -15,7 +14,7 @@ from .._conversations.run import Run
 from .._replies import tool_call, tool_result
 from ._mirror import Mirror
 from ._subagents import Call, report
-from ._transcript import Entry
+from ._transcript import Entry, hidden_prompt
 
 INTERRUPT_SECONDS = 2.0
 MIRROR_SECONDS = 1.0
@@ -157,10 +156,6 @@ class Process:
     async def _end_block(self, text: str) -> None:
         await self._run.complete(self._block, text)
         self._block = object()
-
-
-def hidden_prompt(text: str) -> Entry:
-    return {"type": "user", "uuid": str(uuid4()), "isSynthetic": True, "message": {"role": "user", "content": text}}
 
 
 def with_hook(options: claude.ClaudeAgentOptions, event: Any, hook: claude.HookCallback) -> claude.ClaudeAgentOptions:

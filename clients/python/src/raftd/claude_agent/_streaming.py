@@ -1,19 +1,22 @@
 """Streams a turn into a reply. The stored transcript decides what the CLI does next."""
 
-from collections.abc import AsyncIterable
+from collections.abc import AsyncIterable, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from typing import Any
 
 import claude_agent_sdk as claude
 
 from .. import AsyncReply, ReplyError
-from .._conversations.run import Run, framework_run
+from .._conversations.output import Item
+from .._conversations.run import Run, ShowResult, framework_run
+from .._frameworks import unsupported
 from .._pending import Pending, merged
 from .._replies import INTERRUPTED, approval
-from . import _entries as new
 from . import _transcript as transcript
+from ._files import removing_local_copy
 from ._mirror import Mirror
-from ._process import Process, hidden_prompt, with_hook
+from ._process import Process, with_hook
 from ._questions import question
 from ._store import RaftdSessionStore
 from ._subagents import Call, Subagents, report
@@ -31,10 +34,12 @@ async def stream_reply(
     options: "claude.ClaudeAgentOptions | None" = None,
     *,
     inner: bool = False,
+    show_result: ShowResult = "if_empty",
 ) -> claude.ResultMessage | None:
     """Starts or resumes the session with `ClaudeSDKClient`, and writes the text and tool activity of one turn to the
     reply, with `inner` also those of subagents. `held` is what `exclusive` yields. Omit `prompt` if `start` took the
     question, or to resume a deferred call. A turn that is not stored, or that ends with an error, raises ReplyError.
+    Readers get a structured output if the reply would otherwise have no text, or as `show_result` says.
 
     A rerun of the job continues after the stored entries, and returns None if they end the turn."""
     if not isinstance(held, RaftdSessionStore):
@@ -42,8 +47,9 @@ async def stream_reply(
     options = options or claude.ClaudeAgentOptions()
     given = await _messages(prompt)
     entries: list[Any] = await held.load(key) or []
-    async with framework_run(reply, held.lease, len(entries)) as run:
-        return await _Turn(run, held, key, options, inner, entries).stream(given)
+    async with framework_run(reply, held.lease, len(entries), show_result) as run:
+        with nullcontext() if run.start else removing_local_copy(key["session_id"], options, entries):
+            return await _Turn(run, held, key, options, inner, entries).stream(given)
 
 
 async def _messages(prompt: str | AsyncIterable[dict[str, Any]] | None) -> list[dict[str, Any]]:
@@ -81,7 +87,7 @@ class _Turn:
         if not messages and not self._can_continue():
             raise ValueError(f"reply {self.run.id}: it has no question. Pass one to start(append=) or as `prompt`.")
         if self.added:
-            await self._reconcile()
+            await self.run.reconcile(await self._shown(self.added))
         if messages and all(each.is_partial for each in pending):
             # As in the SDK, a prompt leaves the decision about a deferred call to the hook.
             was_deferred = transcript.deferred_calls(self.entries[: self.run.start])
@@ -89,9 +95,10 @@ class _Turn:
                 await self._run_call(call, continues=False)
         await self.run.deliver(len(self.entries), messages)
         result = await (self._ask(messages) if messages else self._continue())
-        await self._reconcile()
-        for call in transcript.deferred_calls(self.entries):
-            await self.run.add(approval(call["name"], call["id"]))
+        if result and not self._agrees_with(result):
+            raise unsupported("claude-agent-sdk", "the stored transcript differs from the result of the turn")
+        approvals = [approval(call["name"], call["id"]) for call in transcript.deferred_calls(self.entries)]
+        await self.run.finish([*await self._shown(self.added), *approvals], *transcript.structured_output(self.added))
         if result and not result.deferred_tool_use and not (self._is_asked() and transcript.is_finished(self.added)):
             # For example, a hook has blocked the question.
             await self.run.remember(is_finished=True)
@@ -101,11 +108,11 @@ class _Turn:
 
     async def _count_stored(self, position: int, messages: list[Pending]) -> int:
         stored = {each.get("uuid") for each in self.entries}
-        return max((count for count, each in enumerate(messages, 1) if new.uuid_of(each) in stored), default=0)
+        return max((count for count, each in enumerate(messages, 1) if transcript.uuid_of(each) in stored), default=0)
 
     async def _last_answers(self) -> list[str]:
-        items = transcript.public_items(transcript.last_turn(self.entries), await self._shown_subagents())
-        return [each for each in items if isinstance(each, str)]
+        turn = transcript.last_turn(self.entries)
+        return [each for each in await self._shown(turn) if isinstance(each, str)] + transcript.structured_output(turn)
 
     def _with_prompt(self, pending: list[Pending], prompt: list[dict[str, Any]]) -> list[Pending]:
         if self.run.notes.get("is_finished"):
@@ -123,15 +130,14 @@ class _Turn:
 
     def _can_continue(self) -> bool:
         before = transcript.last_turn(self.entries[: self.run.start])
-        deferred = {each["attachment"]["toolUseID"] for each in transcript.attachments(before, transcript.DEFERRAL)}
-        is_resume = any(each["id"] in deferred for each in transcript.open_calls(before))
+        is_resume = any(each["id"] in transcript.deferrals(before) for each in transcript.open_calls(before))
         return is_resume or self._is_asked() or "is_finished" in self.run.notes
 
     # Running
 
     async def _ask(self, messages: list[Pending]) -> claude.ResultMessage:
         """The CLI would merge or answer the earlier messages, so they are written directly."""
-        *earlier, last = map(new.message, messages)
+        *earlier, last = map(transcript.message, messages)
         await self._add(*await self._end_of_last_turn(), *earlier)
         if not self.entries:
             process = self._process([])
@@ -141,8 +147,8 @@ class _Turn:
                 # The CLI rejects an id whose file an earlier attempt has left. A resumed session has its own folder.
                 if process.has_connected:
                     raise
-        if new.last_uuid(self.entries) is None:
-            await self._add(new.root())
+        if transcript.last_uuid(self.entries) is None:
+            await self._add(transcript.root())
         return await self._process([]).stream(
             replace(self.options, session_id=None, resume=self.key["session_id"]), last
         )
@@ -153,14 +159,14 @@ class _Turn:
         deferred = transcript.deferred_calls(self.entries)
         for call in transcript.open_calls(self.entries):
             text = WITHDRAWN if call in deferred else f"{INTERRUPTED}\n{report(await self._calls_within([call['id']]))}"
-            entries.append(new.failure(call, text.strip(), self.entries))
+            entries.append(transcript.failure(call, text.strip(), self.entries))
         lost = await self._calls_within(transcript.lost_background_calls(transcript.last_turn(self.entries)))
-        return entries + ([new.note(report(lost))] if lost else [])
+        return entries + ([transcript.note(report(lost))] if lost else [])
 
     async def _continue(self) -> claude.ResultMessage | None:
         if self.run.notes.get("is_finished"):
             return None
-        if transcript.attachments(self.added, "max_turns_reached"):
+        if transcript.attachments(self.added, transcript.MAX_TURNS):
             raise ReplyError("the agent failed") from RuntimeError("error_max_turns")
         paused = None
         for call in self._runnable_calls():
@@ -175,14 +181,14 @@ class _Turn:
             return None
         if lost:
             earlier = await self._calls_within(lost)
-            notice = hidden_prompt(f"{LOST}\n{report(earlier)}".strip())
+            notice = transcript.hidden_prompt(f"{LOST}\n{report(earlier)}".strip())
             return await self._process(earlier).stream(self._continuing_options(), notice)
-        env = {**self.options.env, "CLAUDE_CODE_RESUME_INTERRUPTED_TURN": "1"}
+        env = self.options.env | transcript.CONTINUE_TURN
         return await self._process([]).stream(replace(self._continuing_options(), env=env), None)
 
     def _runnable_calls(self) -> list[Block]:
         """A call that was deferred in this reply waits for the next."""
-        marked = {each["attachment"]["toolUseID"] for each in transcript.attachments(self.added, transcript.DEFERRAL)}
+        marked = transcript.deferrals(self.added)
         paused = [each for each in transcript.deferred_calls(self.entries) if each["id"] in marked]
         return [each for each in transcript.open_calls(self.entries) if each not in paused]
 
@@ -194,10 +200,14 @@ class _Turn:
     async def _run_call(self, call: Block, continues: bool) -> claude.ResultMessage:
         """The CLI resumes only one call, and hides the other open ones from the model. So each gets a process, and only
         the last may call the model."""
-        await self._add(new.deferral(call, self.options.permission_mode or "default"))
+        await self._add(transcript.deferral(call, self.options.permission_mode or "default"))
         options = self._continuing_options()
         process = self._process(await self._calls_within([call["id"]]), only_results=not continues)
-        return await process.stream(options if continues else with_hook(options, "UserPromptSubmit", _end_turn), None)
+        result = await process.stream(options if continues else with_hook(options, "UserPromptSubmit", _end_turn), None)
+        answered = [each["tool_use_id"] for each in transcript.blocks(self.added, "tool_result")]
+        if call["id"] not in answered and not transcript.deferrals(self.added).get(call["id"]):
+            raise unsupported("claude-agent-sdk", f"the CLI has not resumed the call {call['id']}")
+        return result
 
     def _continuing_options(self) -> claude.ClaudeAgentOptions:
         id = self.key["session_id"]
@@ -210,18 +220,26 @@ class _Turn:
     # The transcripts
 
     async def _add(self, *entries: Entry) -> None:
-        chained: list[Any] = list(new.chained(entries, self.entries, self.key["session_id"]))
+        chained: list[Any] = list(transcript.chained(entries, self.entries, self.key["session_id"]))
         await self.store.append(self.key, chained)
         self.entries += chained
 
     async def _calls_within(self, ids: list[str]) -> list[Call]:
         return (await Subagents.load(self.store, self.key)).calls_within(ids) if ids else []
 
-    async def _shown_subagents(self) -> dict[str, list[Entry]]:
-        return dict((await Subagents.load(self.store, self.key)).attempts) if self.inner else {}
+    async def _shown(self, entries: Sequence[Entry]) -> list[Item]:
+        subagents = dict((await Subagents.load(self.store, self.key)).attempts) if self.inner else {}
+        return transcript.public_items(entries, subagents)
 
-    async def _reconcile(self) -> None:
-        await self.run.reconcile(transcript.public_items(self.added, await self._shown_subagents()))
+    def _agrees_with(self, result: claude.ResultMessage) -> bool:
+        if call := result.deferred_tool_use:
+            is_stored = call.id in [each["id"] for each in transcript.deferred_calls(self.entries)]
+        elif result.structured_output is not None:
+            is_stored = bool(transcript.structured_output(self.added))
+        else:
+            has_answered = result.stop_reason == "end_turn" and (result.result or "").strip()
+            is_stored = not has_answered or any(isinstance(it, str) for it in transcript.public_items(self.added, {}))
+        return is_stored and transcript.is_readable(self.added)
 
 
 async def _end_turn(*_: Any) -> Any:

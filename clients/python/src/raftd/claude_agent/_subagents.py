@@ -8,7 +8,7 @@ from typing import Any, Self
 from claude_agent_sdk import SessionKey
 
 from ._store import RaftdSessionStore
-from ._transcript import Entry, blocks, text_of
+from ._transcript import Entry, blocks, starting_call, text_of
 
 MAX_REPORTED_CHARACTERS = 500
 
@@ -31,7 +31,7 @@ class Subagents:
         attempts = []
         for subpath in await store.list_subkeys(key):
             entries: list[Any] = await store.load({**key, "subpath": subpath}) or []
-            if id := next((each.get("toolUseId") for each in entries if each.get("type") == "agent_metadata"), None):
+            if id := starting_call(entries):
                 attempts.append((id, entries))
         return cls(sorted(attempts, key=lambda attempt: max(each.get("timestamp", "") for each in attempt[1])))
 

@@ -1,11 +1,14 @@
-"""Reads the CLI's transcript. Each block of a model's message is an entry of its own."""
+"""The CLI's transcript, whose format is private. Each block of a model's message is an entry of its own."""
 
 import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from datetime import UTC, datetime
 from typing import Any
+from uuid import NAMESPACE_URL, uuid4, uuid5
 
 from .._conversations.output import Item
+from .._pending import Pending
 from .._replies import tool_call, tool_result
 from ._questions import as_blocks
 
@@ -17,6 +20,9 @@ OWN = "writtenByRaftd"
 SYNTHETIC = "<synthetic>"
 """The `model` of errors and placeholders."""
 DEFERRAL = "hook_deferred_tool"
+MAX_TURNS = "max_turns_reached"
+ABORTED = ("user-rejected", "interrupted", "cancelled")
+CONTINUE_TURN = {"CLAUDE_CODE_RESUME_INTERRUPTED_TURN": "1"}
 INTERRUPTION = "[Request interrupted by user"
 
 
@@ -37,11 +43,27 @@ def is_question(entry: Entry) -> bool:
     return entry.get("type") == "user" and not is_injected and not blocks([entry], "tool_result")
 
 
-def is_outcome(entry: Entry) -> bool:
-    """Whether it is a call's result, or what a tool or its hooks have added to that."""
-    attachment = entry.get("attachment", {})
-    is_attached = "toolUseID" in attachment and "ToolUse" in attachment.get("hookEvent", "PostToolUse")
-    return is_attached or "sourceToolUseID" in entry or bool(blocks([entry], "tool_result"))
+def outcomes(entries: list[Entry], transcript: list[Entry]) -> list[Entry]:
+    """The results of calls, and what tools or their hooks have added to those. An entry whose parent is omitted gets
+    another, or the history before it would be lost."""
+    kept: list[Entry] = []
+    for entry in entries:
+        attachment = entry.get("attachment", {})
+        is_attached = "toolUseID" in attachment and "ToolUse" in attachment.get("hookEvent", "PostToolUse")
+        if is_attached or "sourceToolUseID" in entry or blocks([entry], "tool_result"):
+            has_parent = entry.get("parentUuid") in ids_of(transcript + kept)
+            kept.append(entry if has_parent else entry | {"parentUuid": last_uuid(kept or transcript)})
+    return kept
+
+
+def is_readable(entries: Sequence[Entry]) -> bool:
+    """Whether the messages have the fields on which the history depends."""
+    messages = (each for each in entries if each.get("type") in ("user", "assistant"))
+    return all(each.keys() >= {"uuid", "parentUuid", "message"} for each in messages)
+
+
+def starting_call(subagent: Sequence[Entry]) -> str | None:
+    return next((each.get("toolUseId") for each in subagent if each.get("type") == "agent_metadata"), None)
 
 
 def last_turn(entries: Sequence[Entry]) -> Sequence[Entry]:
@@ -58,10 +80,13 @@ def open_calls(entries: Sequence[Entry]) -> list[Block]:
     return [each for each in blocks(last, "tool_use") if each["id"] not in answered]
 
 
+def deferrals(entries: Sequence[Entry]) -> dict[str, bool]:
+    """By call id: true if a hook has deferred it, false if a job has resumed it since."""
+    return {each["attachment"].get("toolUseID"): OWN not in each for each in attachments(entries, DEFERRAL)}
+
+
 def deferred_calls(entries: Sequence[Entry]) -> list[Block]:
-    """The open calls that a hook has deferred, and that no job has resumed since."""
-    is_deferred = {each["attachment"]["toolUseID"]: OWN not in each for each in attachments(entries, DEFERRAL)}
-    return [each for each in open_calls(entries) if is_deferred.get(each["id"])]
+    return [each for each in open_calls(entries) if deferrals(entries).get(each["id"])]
 
 
 def is_finished(turn: Sequence[Entry]) -> bool:
@@ -81,11 +106,7 @@ def continuable_length(turn: Sequence[Entry]) -> int:
     """The CLI continues no turn that ends with an interruption, which release 0.7 stored, or with an API error."""
     length = len(turn)
     for place, entry in reversed(list(enumerate(turn))):
-        was_aborted = length < len(turn) and entry.get("toolDenialKind") in (
-            "user-rejected",
-            "interrupted",
-            "cancelled",
-        )
+        was_aborted = length < len(turn) and entry.get("toolDenialKind") in ABORTED
         if was_aborted or _is_interruption(entry) or entry.get("isApiErrorMessage") or entry.get("isAbortedMidStream"):
             length = place
         elif "message" in entry:
@@ -117,8 +138,12 @@ def public_items(entries: Sequence[Entry], subagents: Mapping[str, Sequence[Entr
             else:
                 items.append(item)
             previous = entry
+    return items
+
+
+def structured_output(entries: Sequence[Entry]) -> list[str]:
     answers = [each["attachment"]["data"] for each in attachments(entries, "structured_output")]
-    return items + [json.dumps(each, ensure_ascii=False, separators=(",", ":")) for each in answers[-1:]]
+    return [json.dumps(each, ensure_ascii=False, separators=(",", ":")) for each in answers[-1:]]
 
 
 def _items(entry: Entry, subagents: Mapping[str, Sequence[Entry]]) -> Iterator[Item]:
@@ -159,3 +184,88 @@ def _is_from_model(entry: Entry) -> bool:
 
 def _message(entry: Entry) -> dict[str, Any]:
     return entry.get("message") or {}
+
+
+# Writing
+
+
+def uuid_of(pending: Pending) -> str:
+    return str(uuid5(NAMESPACE_URL, ascii([pending.reply, pending.id])))
+
+
+def message(pending: Pending) -> Entry:
+    uuid = uuid_of(pending)
+    if not pending.is_partial:
+        return {"type": "user", "uuid": uuid, "message": pending.message}
+    said = {
+        "id": uuid,
+        "type": "message",
+        "role": "assistant",
+        "model": SYNTHETIC,
+        "content": as_blocks(pending.message["content"]),
+        "stop_reason": "stop_sequence",
+        "usage": {"input_tokens": 0, "output_tokens": 0},
+    }
+    outcome = {name: pending.message.get(name) for name in ("status", "reason")}
+    return {"type": "assistant", "uuid": uuid, "message": said, **outcome}
+
+
+def note(text: str) -> Entry:
+    """For the model only."""
+    return {"type": "user", "isMeta": True, "message": {"role": "user", "content": text}}
+
+
+def hidden_prompt(text: str) -> Entry:
+    return {"type": "user", "uuid": str(uuid4()), "isSynthetic": True, "message": {"role": "user", "content": text}}
+
+
+def failure(call: Block, text: str, transcript: Sequence[Entry]) -> Entry:
+    source = next(each.get("uuid") for each in reversed(transcript) if call in blocks([each], "tool_use"))
+    result = {"type": "tool_result", "tool_use_id": call["id"], "content": text, "is_error": True}
+    return {"type": "user", "sourceToolAssistantUUID": source, "message": {"role": "user", "content": [result]}}
+
+
+def deferral(call: Block, permission_mode: str) -> Entry:
+    """Makes the CLI begin with this call, including its hooks and permission checks."""
+    tool = {"toolUseID": call["id"], "toolName": call["name"], "toolInput": call["input"]}
+    hook = {"hookName": "raftd", "hookEvent": "PreToolUse", "permissionMode": permission_mode}
+    return {"type": "attachment", "attachment": {"type": DEFERRAL, **tool, **hook}}
+
+
+def root() -> Entry:
+    """Lets the CLI resume a session without messages."""
+    return {"type": "system", "subtype": "informational", "level": "info", "content": "", "isMeta": True}
+
+
+def last_uuid(transcript: Sequence[Entry]) -> str | None:
+    linked = (
+        each for each in reversed(transcript) if each.get("type") in ("user", "assistant", "system", "attachment")
+    )
+    return next((each.get("uuid") for each in linked), None)
+
+
+def chained(entries: Sequence[Entry], transcript: Sequence[Entry], session_id: str) -> Iterator[Entry]:
+    now = datetime.now(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    common = {"isSidechain": False, "sessionId": session_id, "timestamp": now, OWN: True}
+    parent = last_uuid(transcript)
+    for each in entries:
+        entry = {"parentUuid": parent, "uuid": str(uuid4()), **each, **common}
+        parent = entry["uuid"]
+        yield entry
+
+
+def with_current_leaf(entries: list[Any]) -> list[Any]:
+    """The CLI resumes the branch that its last marker names. The result of a deferred call begins another branch, and
+    a process that was stopped there has stored no new marker."""
+    for place, entry in reversed(list(enumerate(entries))):
+        if entry.get("type") == "last-prompt" and "leafUuid" in entry:
+            later = [each for each in entries[place:] if each.get("uuid")]
+            known = {entry["leafUuid"], *(each["uuid"] for each in later)}
+            has_branched = any(each.get("parentUuid") not in known for each in later)
+            return [*entries, entry | {"leafUuid": last_uuid(entries)}] if has_branched else entries
+    return entries
+
+
+def ids_of(entries: list[Entry]) -> set[str]:
+    """The uuids of the entries, and the ids of their calls."""
+    return {each["uuid"] for each in entries if each.get("uuid")} | {each["id"] for each in blocks(entries, "tool_use")}

@@ -60,7 +60,7 @@ class Attempt(RunHooks[Any]):
         self._items_before_turn: list[Any] = []
         self._agent_of_turn: Agent[Any] | None = None
         self._answer: str | None = None
-        """Set once the run has its final output. Empty if that is the model's message."""
+        """Set once the run has its final output. Empty unless that is a tool's result."""
         self._needs_guardrails = False
         """Whether the turn has handed off to an agent whose input guardrails must run next."""
         self._has_own_input = bool(
@@ -159,13 +159,17 @@ class Attempt(RunHooks[Any]):
         await self._hooks.on_handoff(context=context, from_agent=from_agent, to_agent=to_agent)
 
     async def on_agent_end(self, context: Any, agent: Agent[Any], output: Any) -> None:
+        is_result = self._turn is not None and bool(open_calls(self._response))
         self._turn = self._turn or []
         said = [each for each in self._turn if isinstance(each, str)]
-        if any(item.get("type") == "function_call" for item in self._response):
-            is_shown = said[-1:] == [output_text(output)]
+        text = output_text(output)
+        if is_result:
+            self._answer = "" if said[-1:] == [text] else text
         else:
-            is_shown = output in "".join(said) if isinstance(output, str) else any(said)
-        self._answer = "" if is_shown else output_text(output)
+            self._answer = ""
+            # That of an error handler is a message too.
+            is_said = output in "".join(said) if isinstance(output, str) else any(said)
+            self._turn += [] if is_said else [text]
         await self._hooks.on_agent_end(context, agent, output)
 
     # Turns
@@ -234,13 +238,13 @@ class Attempt(RunHooks[Any]):
             progress.paused = paused.serialized(self._result.to_state())
         elif self._answer is not None:
             progress.status = "finished" if self._has_passed_guardrails() else "blocked"
-            shown = [*shown, self._answer] if progress.status == "finished" else progress.shown
+            progress.runner = {"result": self._answer} if progress.status == "finished" else {}
         else:
             progress.status = "running"
             progress.runner = states.counters(self._result, self._needs_guardrails)
             if self._has_own_input and self._store.may_copy_items:
                 progress.input = list(map(as_dict, self._result.to_input_list(mode="normalized")))
-        progress.shown = shown
+        progress.shown = progress.shown if progress.status == "blocked" else shown
         held = self._store.held
         await progress.save(self._store, [*held._buffered, *items])
         if buffered := held._buffered:

@@ -54,7 +54,7 @@ class Job:
             result = await self._resume(decisions, [])
         if progress.status == "blocked":
             raise ReplyError("an output guardrail has not accepted the answer")
-        await self._run.reconcile(progress.shown)
+        await self._run.finish(progress.shown, progress.runner.get("result", ""))
         await self._calls.clear()
         await paused.discard(self._held)
         if progress.decided:

@@ -151,8 +151,9 @@ class RaftdSession(GuardedAdapter, SessionABC):
         cipher = internals.calling_cipher()
 
         async def check(entry: Entry) -> None:
-            if cipher and isinstance(entry.data, dict) and entry.data.keys() >= {"__enc__", "payload"}:
-                await asyncio.to_thread(cipher.extract_timestamp, str(entry.data["payload"]).encode(errors="replace"))
+            match entry.data:
+                case {"__enc__": 1, "payload": str(token)} if cipher:
+                    await asyncio.to_thread(cipher.extract_timestamp, token.encode(errors="replace"))
 
         entry = await self._mutate(lambda log: log.pop(check))
         return None if entry is None else entry.data
@@ -172,8 +173,7 @@ class RaftdSession(GuardedAdapter, SessionABC):
         return _Closed()
 
     async def _delete_log(self, log: Conversation) -> None:
-        basis, self._basis = self._basis, Basis()
-        if basis.may_hide_items(log._head):
+        if self._basis.may_hide_items(log._head):
             raise changed(f"clear session {log.name}", log._head and log._head[0])
         await log.delete()
 
@@ -250,9 +250,10 @@ class RaftdSession(GuardedAdapter, SessionABC):
             if self._buffered:
                 await log.write(append=self._buffered)
                 self._buffered = []
-            result = await operation(log)
-            self._basis = Basis(self._basis.head)
-            return result
+            try:
+                return await operation(log)
+            finally:
+                self._basis = Basis()
 
         return await await_session_mutation(self._in_turn(flush_and_run))
 
