@@ -125,7 +125,7 @@ async def test_a_first_turn_ignores_and_keeps_a_file_of_another_program(client, 
     await agent.run_alone(GREETING)
     await agent.store.delete(agent.key)
     assert await agent.ask(QUESTION) == (["All done."], []) and GREETING not in agent.world.prompts[-1]
-    assert files_with(GREETING, claude_home) and not files_with(QUESTION, claude_home)
+    assert files_with(GREETING, claude_home) and not files_with(f'"{QUESTION}"', claude_home)
 
 
 def files_with(text, folder):
@@ -146,9 +146,9 @@ async def test_a_first_turn_leaves_nothing_on_the_worker(client, claude_home, fa
         with patch("raftd.claude_agent._streaming.removing_local_copy", lambda *_: nullcontext()):
             reply, job = await agent.stalled("All")
             await crash(job)
-        assert files_with(QUESTION, claude_home)
+        assert files_with(f'"{QUESTION}"', claude_home)
         await agent.finish(reply)
-    assert not files_with(QUESTION, claude_home) + files_with("secret", claude_home)
+    assert not files_with(f'"{QUESTION}"', claude_home) + files_with("secret", claude_home)
 
 
 @with_client

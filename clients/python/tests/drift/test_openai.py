@@ -107,6 +107,23 @@ def test_a_missed_event_fails_the_reply(node, hook, monkeypatch):
     with_node(node, test)
 
 
+def test_an_answer_that_is_reported_after_its_write_is_shown_once_and_no_result(node, monkeypatch):
+    on_agent_end, end_run = Attempt.on_agent_end, Attempt._end_run
+
+    async def report_late(attempt):
+        await on_agent_end(attempt, None, None, attempt._result.final_output)
+        await end_run(attempt)
+
+    async def test(client):
+        desk = Desk(client, show_result="never")
+        desk.agent.tool_use_behavior = "stop_on_first_tool"
+        assert [await desk.ask("one"), await desk.ask("mail")] == ["Re: one", ""]
+
+    monkeypatch.setattr(Attempt, "on_agent_end", RunHooks.on_agent_end)
+    monkeypatch.setattr(Attempt, "_end_run", report_late)
+    with_node(node, test)
+
+
 @pytest.mark.parametrize("blind", ["open_calls", "Attempt._items_of_turn"])
 def test_a_pause_that_is_not_evident_during_its_write_is_stored(node, blind, monkeypatch):
     async def test(client):

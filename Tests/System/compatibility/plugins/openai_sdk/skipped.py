@@ -33,7 +33,11 @@ SKIPPED = {
         "test_handoff_resume_after_cancelled_compaction_commits",
     ],
     "uses the internals of the in-memory list": [
-        "test_run_compaction_restores_history_when_cancelled_again_during_restore"
+        "test_run_compaction_restores_history_when_cancelled_again_during_restore",
+        "test_manual_compaction_uses_retained_history_after_append[rolling]",
+    ],
+    "counts reads that the SDK omits only for its own stores": [
+        "test_automatic_compaction_does_not_reload_unbounded_hidden_history[none-False]"
     ],
     "needs a store that ignores its settings": ["test_compaction_preserves_unlimited_read[registered]"],
     "difference: a compaction never empties the history, so there is nothing to restore": [

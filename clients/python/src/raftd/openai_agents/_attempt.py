@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Sequence
+from math import inf
 from typing import Any
 
 from agents import (
@@ -135,7 +136,7 @@ class Attempt(RunHooks[Any]):
                 await self._calls.begin(item["call_id"], name, json.dumps(item, default=str))
 
     async def on_tool_end(self, context: Any, agent: Agent[Any], tool: Tool, result: object) -> None:
-        is_agent = isinstance(tool, FunctionTool) and internals.is_agent(tool)
+        is_agent = isinstance(tool, FunctionTool) and (result is None or self._inner) and internals.is_agent(tool)
         if is_agent and result is None:
             await self._calls.pause(context.tool_call_id)
         elif isinstance(tool, FunctionTool):
@@ -159,17 +160,14 @@ class Attempt(RunHooks[Any]):
         await self._hooks.on_handoff(context=context, from_agent=from_agent, to_agent=to_agent)
 
     async def on_agent_end(self, context: Any, agent: Agent[Any], output: Any) -> None:
-        is_result = self._turn is not None and bool(open_calls(self._response))
         self._turn = self._turn or []
-        said = [each for each in self._turn if isinstance(each, str)]
-        text = output_text(output)
-        if is_result:
-            self._answer = "" if said[-1:] == [text] else text
-        else:
-            self._answer = ""
-            # That of an error handler is a message too.
-            is_said = output in "".join(said) if isinstance(output, str) else any(said)
-            self._turn += [] if is_said else [text]
+        self._answer = ""
+        said = [each for each in public(self._response) if isinstance(each, str)]
+        if open_calls(self._response) and self._result.current_turn <= (self._result.max_turns or inf):
+            self._answer = "" if output_text(output) in self._turn else output_text(output)
+        elif not (output in "".join(said) if isinstance(output, str) else any(said) and not open_calls(self._response)):
+            # The answer of an error handler is a message too.
+            self._turn.append(output_text(output))
         await self._hooks.on_agent_end(context, agent, output)
 
     # Turns
@@ -232,7 +230,7 @@ class Attempt(RunHooks[Any]):
         outputs = public(each.raw_item for each in self._items_of_turn() if each.type == "tool_call_output_item")
         shown = progress.shown + self._turn
         shown += [each for each in outputs if each not in shown]
-        self._turn = progress.input = progress.paused = None
+        progress.input = progress.paused = None
         if self._result.is_complete and self._result.interruptions:
             progress.status = "paused"
             progress.paused = paused.serialized(self._result.to_state())
@@ -244,7 +242,9 @@ class Attempt(RunHooks[Any]):
             progress.runner = states.counters(self._result, self._needs_guardrails)
             if self._has_own_input and self._store.may_copy_items:
                 progress.input = list(map(as_dict, self._result.to_input_list(mode="normalized")))
-        progress.shown = progress.shown if progress.status == "blocked" else shown
+        if progress.status != "blocked":
+            progress.shown = shown
+            self._turn = None
         held = self._store.held
         await progress.save(self._store, [*held._buffered, *items])
         if buffered := held._buffered:
