@@ -89,7 +89,9 @@ export class AISDKFormat {
     }
     let chunks = this.#endText();
     for (const [toolCallId, last] of status === "complete" ? [] : this.#unfinished) {
-      if (last === "tool_call") chunks += chunk("tool-output-error", { toolCallId, errorText: NO_RESULT });
+      if (last === "tool_call") {
+        chunks += chunk("tool-output-error", { toolCallId, errorText: NO_RESULT, dynamic: true });
+      }
     }
     chunks += chunk("message-metadata", { messageMetadata: { status, reason } });
     const finishReason = this.#unfinished.size > 0 ? "tool-calls" : "stop";
@@ -128,9 +130,9 @@ export class AISDKFormat {
       const toolCallId = this.#calls.get(callId);
       this.#unfinished.delete(toolCallId);
       if (activity.is_error === true) {
-        return this.#endText() + chunk("tool-output-error", { toolCallId, errorText: TOOL_FAILED });
+        return this.#endText() + chunk("tool-output-error", { toolCallId, errorText: TOOL_FAILED, dynamic: true });
       }
-      return this.#endText() + chunk("tool-output-available", { toolCallId, output: null });
+      return this.#endText() + chunk("tool-output-available", { toolCallId, output: null, dynamic: true });
     }
     const json = jsonOf(activity);
     if (!json || FORBIDDEN_KEYS.test(json)) return "";

@@ -87,7 +87,7 @@ class AISDKFormat:
         chunks = self._end_text()
         for id, last in self._unfinished.items():
             if last == "tool_call" and status != "complete":
-                chunks += _chunk("tool-output-error", toolCallId=id, errorText=NO_RESULT)
+                chunks += _chunk("tool-output-error", toolCallId=id, errorText=NO_RESULT, dynamic=True)
         chunks += _chunk("message-metadata", messageMetadata={"status": status, "reason": reason})
         if status == "complete":
             return chunks + _chunk("finish", finishReason="tool-calls" if self._unfinished else "stop") + DONE
@@ -121,9 +121,10 @@ class AISDKFormat:
             # The SDK rejects the result of a call that an earlier reply has made.
             case {"type": "tool_result", "call_id": str(call_id)} if call_id in self._calls:
                 self._unfinished.pop(id := self._calls[call_id], None)
+                chunks = self._end_text()
                 if activity.get("is_error") is True:
-                    return self._end_text() + _chunk("tool-output-error", toolCallId=id, errorText=TOOL_FAILED)
-                return self._end_text() + _chunk("tool-output-available", toolCallId=id, output=None)
+                    return chunks + _chunk("tool-output-error", toolCallId=id, errorText=TOOL_FAILED, dynamic=True)
+                return chunks + _chunk("tool-output-available", toolCallId=id, output=None, dynamic=True)
         if (data := readable(activity)) is None or FORBIDDEN_KEYS.search(data):
             return ""
         return f'{self._end_text()}data: {{"type": "data-activity", "data": {data}}}\n\n'

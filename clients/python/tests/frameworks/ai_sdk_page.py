@@ -52,6 +52,8 @@ def message_of(chunks):
             case "data-activity":
                 message["parts"].append({"data": chunk["data"]})
             case kind if kind in TOOL_STATES:
+                # Version 5 finds a dynamic call only for a dynamic result.
+                assert kind == "tool-approval-request" or chunk["dynamic"]
                 tools[chunk["toolCallId"]]["state"] = TOOL_STATES[kind]
             case kind:
                 assert kind in ("message-metadata", "finish", "abort", "error")
