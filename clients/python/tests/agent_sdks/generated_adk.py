@@ -282,7 +282,7 @@ class AdkChat(Chat):
             service.replies(**ids).reply(id, lease_ttl=LONG) as reply,
             service.exclusive(**ids, lease_ttl=LONG) as held,
         ):
-            await stream_reply(reply, self.runner(held, input), message, **self.ids)
+            await stream_reply(reply, self.runner(held, input), message, show_result="always", **self.ids)
 
     async def events(self):
         session = await self.service.get_session(app_name="app", **self.ids)

@@ -70,12 +70,14 @@ class Chat:
 
     async def stalled_job(self, reply, **options):
         job = asyncio.create_task(self.job(reply, **options))
-        await until_text(reply, "Wait")
+        waiting = asyncio.create_task(until_text(reply, "Wait"))
+        await next(asyncio.as_completed([job, waiting]))
+        assert not job.done()
         return job
 
-    async def ask_with_crash(self):
+    async def ask_with_crash(self, **options):
         await crash(await self.stalled_job(reply := await self.start("Go")))
-        return words(await self.job(reply))
+        return words(await self.job(reply, **options))
 
     async def session(self):
         return await self.service.get_session(**CHAT)
@@ -224,6 +226,22 @@ async def test_inner_agents(node, inner):
         assert words(await chat.ask("Go", inner=inner)) == list("ABCD" if inner else "D")
 
 
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [({}, ["12", "Wait"]), ({"show_result": "always"}, ["12", "Wait 12"]), ({"show_result": "never"}, ["", "Wait"])],
+)
+@in_loop
+async def test_a_result_appears_only_in_an_empty_reply(node, options, expected):
+    def price(tool_context):
+        tool_context.actions.skip_summarization = True
+        return "12"
+
+    for earlier, text in zip([[], [agent("Wait", name="first")]], expected, strict=True):
+        root = SequentialAgent(name="all", sub_agents=[*earlier, agent(call("price"), tools=[price])])
+        async with chat_with(node, root) as chat:
+            assert words(await chat.ask("Go", **options)) == text.split()
+
+
 @in_loop
 async def test_a_rerun_tells_two_calls_of_a_subagent_apart(node):
     clerk = agent("one", "two", name="clerk", mode="single_turn")
@@ -248,7 +266,7 @@ async def test_a_rerun_of_a_workflow_skips_finished_nodes_and_failed_attempts(no
     retry = RetryConfig(max_attempts=2, initial_delay=0.001)
     writer = agent(OSError(), call("look"), STALL, "Hi", retry_config=retry)
     async with chat_with(node, Workflow(name="flow", edges=[(START, prepare, writer, finish)])) as chat:
-        assert await chat.ask_with_crash() == ["Hi", "Bye", "Ada"] and runs == ["prepare"]
+        assert await chat.ask_with_crash(show_result="always") == ["Hi", "Bye", "Ada"] and runs == ["prepare"]
 
 
 @in_loop

@@ -15,6 +15,7 @@ from .._errors import SessionChanged
 from .._session_views import KnownIds, View
 from .._session_writes import Message, Write, WriteResult
 from . import _events, _state
+from ._internals import marker_of, set_marker
 from ._limits import with_advice
 
 
@@ -39,9 +40,9 @@ class Appender:
         retries = Retries(transport, f"append to session {log.name}")
         events = _events.unstored(events, None, session)
         known = self._known.get(log, KnownIds())
-        if _events.marker(known) != session._storage_update_marker:
+        if _events.marker(known) != marker_of(session):
             known = await catch_up(transport, log.name, known)
-        if _events.marker(known) == session._storage_update_marker and known.ids.isdisjoint(e.id for e in events):
+        if _events.marker(known) == marker_of(session) and known.ids.isdisjoint(e.id for e in events):
             try:
                 await self._write(logs, log, session, events, known)
                 return events
@@ -93,5 +94,5 @@ def _stale(session_id: str) -> StaleSessionError:
 
 
 def _advance(session: Session, head: View | WriteResult, time: float) -> None:
-    session._storage_update_marker = _events.marker(head)
+    set_marker(session, _events.marker(head))
     session.last_update_time = time

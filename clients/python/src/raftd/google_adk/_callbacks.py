@@ -18,6 +18,7 @@ from google.adk.tools.agent_tool import AgentTool
 from google.adk.tools.base_tool import BaseTool
 from google.genai.types import Content
 
+from .._frameworks import unsupported
 from ._calls import Source
 from ._recorder import Recorder
 from ._replay import Replay
@@ -27,6 +28,8 @@ class Callbacks(PluginManager):
     """Not a plugin, since an AgentTool would inherit that, and ADK would turn its LeaseLost into a RuntimeError."""
 
     def __init__(self, plugins: list[BasePlugin], replay: Replay, recorder: Recorder):
+        if missing := [name for name in vars(Callbacks) if name.startswith("run_") and name not in dir(PluginManager)]:
+            raise unsupported("google-adk", f"PluginManager lacks {missing[0]}, which stream_reply needs")
         super().__init__()
         self.plugins = plugins
         self._replay = replay

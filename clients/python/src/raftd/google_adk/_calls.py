@@ -24,7 +24,7 @@ class Source(NamedTuple):
 
     @classmethod
     def at(cls, context: Context) -> Self:
-        return cls(context._invocation_context.node_path or "", context.branch or "", context.agent_name)
+        return cls(context.node_path, context.branch or "", context.agent_name)
 
 
 class Calls:

@@ -12,6 +12,7 @@ from .._session_views import KnownIds, View
 from .._session_writes import WriteResult
 from .._sessions import SessionInfo, data_of
 from . import _state
+from ._internals import marker_of
 
 
 def data(event: Event) -> dict[str, Any]:
@@ -39,8 +40,8 @@ def marker(head: View | WriteResult | KnownIds | SessionInfo) -> str:
 def unseen(view: View, session: Session) -> set[str | None] | None:
     """The ids of the entries that were appended after the session was read. None if the log has been truncated or
     recreated since. The view must have all entries."""
-    if session._storage_update_marker is not None:
-        epoch, _, index = session._storage_update_marker.partition(":")
+    if (seen := marker_of(session)) is not None:
+        epoch, _, index = seen.partition(":")
         if epoch != str(view.epoch):
             return None
         return {row.get("id") for row in view.rows if row["index"] >= int(index)}

@@ -3,9 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from google.adk.agents.invocation_context import new_invocation_context_id
 from google.adk.events import Event
-from google.adk.events._rewind_events import get_active_events
 from google.genai.types import Content, FunctionCall, FunctionResponse, Part
 
 from .._errors import NotFound
@@ -49,7 +47,7 @@ def arrange(
     reply: str, pending: Sequence[Pending], given: Content | None, history: Sequence[Event], root: str
 ) -> tuple[list[Event], Content]:
     """Returns the events that precede the run's input, and that input. `root` is the root agent's name."""
-    history = get_active_events(list(history))
+    history = _without_rewound(history)
     if given and (responses := [part.function_response for part in given.parts or [] if part.function_response]):
         questions = [_question_event(content_of(each.message)) for each in pending if not each.is_partial]
         _check_not_withdrawn(responses, history, bool(questions))
@@ -64,6 +62,14 @@ def arrange(
     if not events or events[-1].author != "user" or not (input := events.pop().content):
         raise ValueError(f"reply {reply} has no question. Pass one to start(append=[...]) or to stream_reply().")
     return [*_missing_results(history, withdraws=_has_question(pending)), *events], input
+
+
+def _without_rewound(history: Sequence[Event]) -> Sequence[Event]:
+    for place in reversed(range(len(history))):
+        if target := history[place].actions.rewind_before_invocation_id:
+            start = next((index for index in range(place) if history[index].invocation_id == target), place)
+            return [*_without_rewound(history[:start]), *history[place + 1 :]]
+    return history
 
 
 def _has_question(pending: Sequence[Pending]) -> bool:
@@ -81,14 +87,14 @@ def _identity(content: Content) -> str:
 
 
 def _question_event(content: Content) -> Event:
-    return Event(invocation_id=new_invocation_context_id(), author="user", content=content)
+    return Event(invocation_id=f"e-{Event.new_id()}", author="user", content=content)
 
 
 def _partial_event(message: Mapping[str, Any], history: Sequence[Event], root: str) -> Event:
     """ADK gives the next question to the last author, so this must not undo a transfer."""
     authors = (e.actions.transfer_to_agent or e.author for e in reversed(history) if e.author != "user" and parts_of(e))
     return Event(
-        invocation_id=history[-1].invocation_id if history else new_invocation_context_id(),
+        invocation_id=history[-1].invocation_id if history else f"e-{Event.new_id()}",
         author=next(authors, root),
         content=Content(role="model", parts=[Part(text=message["content"])]),
         custom_metadata={name: message[name] for name in ("status", "reason") if name in message},

@@ -46,9 +46,14 @@ class Transcript:
             self.items += items
         return items
 
-    def final_items(self) -> list[Item]:
-        """With the result of a tool or a workflow, if the run has ended with it."""
-        return self.items if self._result in ("", *self.items) else [*self.items, self._result]
+    @property
+    def result(self) -> str:
+        """That of a tool or a workflow, if the run has ended with it."""
+        return "" if self._result in self.items else self._result
+
+    def add_pauses(self, stored: Iterable[Event]) -> None:
+        """Those that the session has, but the runner has not yielded."""
+        self.items += [each for event in stored for each in _pauses(event) if each not in self.items]
 
     def _texts(self, event: Event) -> list[str]:
         texts = [part.text for part in parts_of(event) if part.text and not part.thought]

@@ -5,10 +5,11 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 
 from google.adk.events import Event, EventActions
-from google.adk.sessions import BaseSessionService, Session
+from google.adk.sessions import BaseSessionService, Session, State
 from google.adk.sessions.base_session_service import GetSessionConfig
 
 from ._calls import Source
+from ._internals import marker_of, set_marker
 from ._replay import ABORTED, CONTINUED, Replay
 from ._service import RaftdSessionService
 
@@ -74,7 +75,8 @@ class Recorder(RaftdSessionService):
                 return
         if self._replay.take(event):
             self.replayed.add(event.id)
-            self._apply_temp_state(self._session, event)
+            delta = event.actions.state_delta
+            self._session.state.update({name: delta[name] for name in delta if name.startswith(State.TEMP_PREFIX)})
             return
         source = Source.of(event)
         earlier = self._deferred_at(source)
@@ -113,7 +115,7 @@ class Recorder(RaftdSessionService):
             earlier = [event for event in session.events if event.id not in ids]
             before = session.model_copy(update={"events": list(earlier), "state": dict(session.state)})
             await self._write(before, copies)
-            session._storage_update_marker = before._storage_update_marker
+            set_marker(session, marker_of(before))
             session.last_update_time = before.last_update_time
         self._deferred = [each for each in self._deferred if each.id not in ids]
         contents = {event.id: event.content for event in before.events[len(earlier) :]}

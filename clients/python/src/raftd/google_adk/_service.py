@@ -22,6 +22,7 @@ from .._errors import SessionChanged
 from .._lease import Lease
 from . import _events, _input, _state
 from ._appender import Appender, not_found
+from ._internals import set_marker
 from ._limits import with_advice
 
 
@@ -177,6 +178,5 @@ def _session(
         state=_state.of_session(stored) | shared,
         last_update_time=_state.update_time(stored),
     )
-    # ADK's own backends keep their revision there, and its BufferedSessionService copies it.
-    session._storage_update_marker = marker
+    set_marker(session, marker)
     return session

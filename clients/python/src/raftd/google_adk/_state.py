@@ -4,8 +4,9 @@ from collections import defaultdict
 from collections.abc import Mapping
 from typing import Any
 
+from google.adk.events import EventActions
 from google.adk.sessions import State
-from google.adk.sessions._session_util import extract_json_safe_state_delta
+from pydantic_core import to_jsonable_python
 
 from .. import _json
 from .._conversations import Conversations, Layout
@@ -24,11 +25,15 @@ def changes(
     logs: Conversations, app_name: str, user_id: str, delta: dict[str, Any], time: float
 ) -> tuple[dict[str, Any], list[Put]]:
     """What a write sets in the state of the log, and which keys it puts."""
-    scopes = extract_json_safe_state_delta(delta)
-    keys = {logs.name(app_name, "app", name): value for name, value in scopes["app"].items()}
-    keys |= {logs.name(app_name, "user", user_id, name): value for name, value in scopes["user"].items()}
-    own = {name: _wrapped(value) for name, value in scopes["session"].items()}
-    return own | {UPDATE_TIME: time}, [Put(key, _json.dumps(value)) for key, value in keys.items()]
+    owners = {State.APP_PREFIX: ["app"], State.USER_PREFIX: ["user", user_id]}
+    own, keys = {}, []
+    for name, value in delta.items():
+        scope, colon, rest = name.partition(":")
+        if owner := owners.get(scope + colon):
+            keys.append(Put(logs.name(app_name, *owner, rest), _json.dumps(_jsonable(value))))
+        elif not name.startswith(State.TEMP_PREFIX):
+            own[name] = _wrapped(_jsonable(value))
+    return own | {UPDATE_TIME: time}, keys
 
 
 def layout(logs: Conversations, app_name: str, user_id: str) -> Layout:
@@ -65,6 +70,14 @@ def shared(app: Mapping[str, Any], user: Mapping[str, Any]) -> dict[str, Any]:
     """Both as a session shows them."""
     scopes = {State.APP_PREFIX: app, State.USER_PREFIX: user}
     return {prefix + name: value for prefix, scope in scopes.items() for name, value in scope.items()}
+
+
+def _jsonable(value: Any) -> Any:
+    try:
+        return to_jsonable_python(value)
+    except Exception:
+        # ADK has substitutes for such values, but would also replace NaN.
+        return EventActions(state_delta={"": value}).model_dump(mode="json")["state_delta"][""]
 
 
 def _wrapped(value: Any) -> Any:

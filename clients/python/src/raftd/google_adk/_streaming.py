@@ -14,11 +14,11 @@ from google.genai.types import Content
 
 from .. import AsyncReply, ReplyError
 from .._conversations import Conversation
-from .._conversations.run import Run, framework_run
+from .._conversations.run import Run, ShowResult, framework_run
+from .._frameworks import unsupported
 from .._pending import Pending
 from . import _input
 from ._appender import not_found
-from ._callbacks import Callbacks
 from ._output import Stream, Transcript
 from ._recorder import Recorder
 from ._replay import Replay, is_interruption, snapshot_of
@@ -33,15 +33,21 @@ async def stream_reply(
     user_id: str,
     session_id: str,
     inner: bool = False,
+    show_result: ShowResult = "if_empty",
     **options: Any,
 ) -> None:
     """Runs `runner.run_async` with these `options`, and writes its text and tool activity to the reply. The runner's
     session service is what `exclusive` yields. With `inner`, readers also get the agents that run as tools.
+    `show_result` applies to a workflow's output, and to a function's result with `skip_summarization`.
 
     `message` is the question, unless `start` took it, or the function responses that continue a paused run. Raises
     NotFound for a confirmation that a newer question in `start` has withdrawn.
 
     A rerun of the job replays the stored responses of models and tools, and then continues."""
+    try:
+        from ._callbacks import Callbacks
+    except ImportError as missing:
+        raise unsupported("google-adk", missing) from missing
     held = runner.session_service
     if not isinstance(held, RaftdSessionService):
         raise TypeError(f"give the runner the service that exclusive() yields, not {type(held).__name__}")
@@ -50,7 +56,7 @@ async def stream_reply(
     log = held._log(runner.app_name, user_id, session_id.strip())
     view = await log.load(0)
     end = view.next_index if view else 0
-    async with framework_run(reply, held.lease, end) as run:
+    async with framework_run(reply, held.lease, end, show_result) as run:
         stored = await _stored_turn(run, log, end)
         session = await _session_before(stored, runner, user_id, session_id, config.get_session_config)
         pending = await _pending(run, log, session.events, inner)
@@ -76,6 +82,7 @@ async def stream_reply(
             recorder.expect_input(preamble, id, run.confirm_delivery)
         if not run.notes.get("finished"):
             stream = Stream(run, transcript, session.id)
+            start = len(session.events)
             plugins = runner.plugin_manager.plugins
             runner = copy(runner)
             runner.session_service = recorder
@@ -85,10 +92,11 @@ async def stream_reply(
                 async for event in events:
                     await stream.write(event, event.id in recorder.replayed)
             await recorder.store_deferred()
+            transcript.add_pauses(session.events[start:])
             if error := transcript.error:
                 raise ReplyError(f"the model failed: {getattr(error, 'value', error)}")
             await run.remember(finished=True)
-        await run.reconcile(transcript.final_items())
+        await run.finish(transcript.items, transcript.result)
 
 
 def _resumes(invocation_id: str | None, input: Content | None, session: Session) -> bool:
@@ -136,7 +144,7 @@ async def _pending(run: Run, log: Conversation, history: list[Event], inner: boo
         start = max((index for index, e in enumerate(history) if e.author == "user" and e.content), default=0)
         if any(event.actions.rewind_before_invocation_id for event in history[start:]):
             return None
-        items = Transcript(history[:start], history[start:], inner).final_items()
-        return [item for item in items if isinstance(item, str)]
+        turn = Transcript(history[:start], history[start:], inner)
+        return [item for item in (*turn.items, turn.result) if isinstance(item, str)]
 
     return await run.pending(count_stored, last_answers)
