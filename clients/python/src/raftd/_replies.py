@@ -7,7 +7,7 @@
 | `CHAT/@raftd/replies/ID` | text as strings, activity as objects, and last a custom message with the id `message` |
 
 The state of a reply's log has `timeout`, `keep_partial`, the `leases` that a stop releases, a framework's `mark` and
-`notes`, and `rejected` if the conversation did not accept the message.
+`notes`, the id that it `decides`, and `rejected` if the conversation did not accept the message.
 The reason of a stopped log is `STATUS` or `STATUS: REASON`.
 """
 

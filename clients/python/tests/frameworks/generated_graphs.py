@@ -78,7 +78,7 @@ class Graph:
         self.random, self.numbers = Random(seed), count(10)
         self.world, self.hidden, self.gated = None, set(), set()
         self.spare_agents = 2
-        self.has_router = False
+        self.has_router = self.has_results = False
         self.compiled = self.agent(is_root=True) if self.chance(0.35) else self.workflow()
 
     def chance(self, share):
@@ -116,6 +116,7 @@ class Graph:
         rounds = [random.choices(kinds, k=random.choice([1, 1, 2])) for _ in range(random.choice([1, 1, 1, 2]))]
         if is_root and self.chance(0.25):
             rounds[-1] = ["direct"]
+            self.has_results = True
         tools = [[self.tool(kind, is_private, bool(gate)) for kind in each] for each in rounds]
         turns = [(self.name(word) if self.chance(0.6) else "", [tool.name for tool in each]) for each in tools]
         model = Model(graph=self, turns=[*turns, (self.name(word), [])], disable_streaming=self.chance(0.15))
@@ -147,13 +148,15 @@ class Graph:
 
             return call
         text = self.name("text")
+        self.has_results |= kind == "dict"
         model = Model(graph=self, turns=[(text, [])])
 
         async def run(state):
             if kind in ("dict", "fixed"):
                 return {"messages": [AIMessage(text) if kind == "fixed" else {"role": "assistant", "content": text}]}
             message = await model.ainvoke(state["messages"])
-            return {"messages": [AIMessage(message.content) if kind == "copies" else message]}
+            notes = [] if self.has_results or kind != "speaks" else [("assistant", PRIVATE)]
+            return {"messages": [*notes, AIMessage(message.content) if kind == "copies" else message]}
 
         return run
 
@@ -210,7 +213,7 @@ class GraphChat(Chat):
         for each in [state, *(task.state for task in state.tasks if task.state)]:
             for message in each.values.get("messages", []):
                 is_answer = message.type == "ai" or (message.content == DIRECT and not state.next)
-                if is_answer and message.content and message.id not in self.seen:
+                if is_answer and message.content not in ("", PRIVATE) and message.id not in self.seen:
                     self.seen.add(message.id)
                     texts.append(message.content)
         return texts
@@ -221,7 +224,10 @@ class GraphChat(Chat):
         lock = client.lease(self.name, ttl=LONG, wait=LONG)
         async with thread_replies(client, self.name).reply(id, lease_ttl=LONG) as reply, lock as lease:
             given = repeated if input in QUESTIONS else input.plain
-            await stream_reply(reply, app, given, self.config, lease=lease, only_stored=self.graph.has_router)
+            options = {"show_result": "always"} if self.graph.has_results else {}
+            await stream_reply(
+                reply, app, given, self.config, lease=lease, only_stored=self.graph.has_router, **options
+            )
 
     async def decide(self):
         state = await self.app.aget_state(self.config)

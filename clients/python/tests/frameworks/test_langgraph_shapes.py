@@ -57,6 +57,7 @@ class Thread:
 
     async def ask(self, question=None, input=None, crashes=False, **options):
         await (reply := self.replies.reply(uuid4().hex)).start(append=[question] if question else [])
+        self.reply = reply
         if crashes:
             job = asyncio.create_task(self.job(reply.id, input))
             await self.has_stalled.wait()
@@ -144,10 +145,53 @@ async def check_text_outside_the_messages_stays(thread):
         (lambda text: {"answer": text, "messages": [AIMessage("Done")]}, "A poem\n\nDone", "Done"),
         (lambda text: {"messages": [AIMessage(text.upper())]}, "A poem\n\nA POEM", "A POEM"),
         (lambda text: {"messages": [AIMessage(f"{text}!")]}, "A poem!", "A poem!"),
-        (lambda text: {"messages": [("assistant", f"{text}?")]}, "A poem?", "A poem?"),
+        (lambda text: {"messages": [("assistant", f"{text}?")]}, "A poem", "A poem?"),
     ]:
         assert await thread.ask("Write") == expected
         assert await thread.ask("Write", only_stored=True) == stored
+    assert await thread.ask("Write", show_result="always") == "A poem?"
+
+
+async def check_notes_and_examples_stay_private(thread):
+    call = {"id": "1", "type": "function", "function": {"name": "f", "arguments": "{}"}}
+    example = [
+        {"role": "assistant", "content": "Example", "tool_calls": [call]},
+        {"role": "tool", "content": "", "tool_call_id": "1"},
+    ]
+
+    def prepare(_):
+        return Command(update={"messages": [*example, ("assistant", "Note")]})
+
+    async def streamed(_):
+        return {"messages": [await says("Answer").ainvoke("")]}
+
+    def fixed(_):
+        return {"messages": [("assistant", "Answer")]}
+
+    for answer, never in (streamed, "Answer"), (fixed, ""):
+        thread.compile(prepare, answer, thread.stall_once)
+        thread.has_stalled.clear()
+        for crashes in True, False:
+            await thread.ask("Go", crashes=crashes)
+            assert (await shown(thread.reply))[0] == ["Answer"]
+        assert await thread.ask("Go", show_result="never") == never
+        assert await thread.ask("Go", show_result="always") == "Example\n\nNote\n\nAnswer"
+    thread.compile(prepare, streamed)
+    assert await thread.ask("Go", interrupt_before=["streamed"]) == ""
+
+
+async def check_a_direct_result_appears_only_in_an_empty_reply(thread):
+    @tool(return_direct=True)
+    def price():
+        """Returns it."""
+        return "12"
+
+    for text, expected in ("", "12"), ("Wait", "Wait"):
+        model = says(AIMessage(text, tool_calls=[{"name": "price", "args": {}, "id": uuid4().hex}]))
+        model.disable_streaming = True
+        object.__setattr__(model, "bind_tools", lambda *_, model=model, **__: model)
+        thread.graph = create_agent(model, [price], checkpointer=thread.saver)
+        assert await thread.ask("Go") == expected
 
 
 async def check_a_rerun_restores_another_field_beside_messages(thread):

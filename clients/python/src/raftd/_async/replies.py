@@ -57,7 +57,7 @@ class AsyncReplies:
 
         Returns None if that reply is complete, a question is pending, or another reply stays open for 5 seconds. The
         other arguments are those of `Reply.start`."""
-        state = replies.initial_state(keep_partial, timeout, log_ttl)
+        state = replies.initial_state(keep_partial, timeout, log_ttl) | {"decides": id}
         write = Write(keys=list_of("keys", keys, Put | Delete, "Put or Delete"))
         reply = self.reply(id)
         attempt = 1

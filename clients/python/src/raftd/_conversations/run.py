@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Literal, get_args
 
+from .._async.log_handle import LogHandle
 from .._async.reply import AsyncReply
 from .._lease import Lease
 from .._pending import DELIVERY, Pending, unstored_text
@@ -24,6 +25,8 @@ class Run:
     def __init__(self, reply: AsyncReply, state: Mapping[str, Any], position: Any, show_result: ShowResult):
         self.id = reply.id
         self.show_result = show_result
+        self.decides: str | None = state.get("decides")
+        """The id that `resume` got, if that has started the reply."""
         self.is_rerun = "mark" in state
         self.start = state.get("mark", position)
         """The conversation's position before the first attempt."""
@@ -42,6 +45,11 @@ class Run:
         """Stores small JSON values for a rerun, unencrypted. Raises if the reply has ended or was taken over."""
         self.notes |= notes
         await self.writer._set({"notes": dict(self.notes)})
+
+    async def note_of(self, reply: str, name: str) -> Any:
+        """Of another reply of the conversation. None once that has expired."""
+        info = await LogHandle(self._log.chat.transport, f"{self._log.chat.name}/{reply}").info()
+        return ((info and info.state) or {}).get("notes", {}).get(name)
 
     # Input
 

@@ -19,6 +19,7 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 from langgraph.store.base import TTLConfig
 
 from .. import AsyncClient, Client, Conflict, Lease, LeaseLost, NotFound, RaftdError
+from ._internals import is_read_for_resume
 from ._keyed.deleting import checkpoints_of_run
 from ._keys import Address
 from ._layouts import Layouts, Policy
@@ -27,8 +28,7 @@ from ._log.codec import Codec
 from ._log.ownership import ForeignLog
 from ._log.sizes import Sizes
 from ._migration import migrate, threads_on_keys
-from ._replies.guard import guard_of, guarded
-from ._resuming import reject_resume
+from ._replies import GUARD, guarded_settings
 from ._runner import Runner
 from ._steps import PART_SIZE, Steps
 from ._sweeper import Sweeper, seconds
@@ -37,6 +37,8 @@ from ._versions import next_version
 
 if TYPE_CHECKING:
     from langgraph.checkpoint.base import DeltaChannelHistory
+
+    from ._replies.guard import Guard
 
 _log = logging.getLogger("raftd.langgraph")
 
@@ -103,16 +105,10 @@ class RaftdSaver(BaseCheckpointSaver[str]):
     # Read
 
     def get_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
-        saved = self._runner.run(guarded(config, self._get_tuple))
-        if saved is None:
-            reject_resume(config)
-        return saved
+        return self._runner.run(self._get_tuple(config))
 
     async def aget_tuple(self, config: RunnableConfig) -> CheckpointTuple | None:
-        saved = await self._runner.arun(guarded(config, self._get_tuple))
-        if saved is None:
-            reject_resume(config)
-        return saved
+        return await self._runner.arun(self._get_tuple(config))
 
     def list(
         self,
@@ -255,11 +251,20 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
     def _get_tuple(self, config: RunnableConfig) -> Steps[CheckpointTuple | None]:
         self._sweeper.start()
-        return self._threads.get(self.serde, config)
+        read = partial(self._threads.get, self.serde)
+        if settings := guarded_settings(config):
+            guard: Guard = settings[GUARD]
+            return (yield from guard.load(config, settings, read))
+        # LangGraph would start the graph with an empty state, and a rejected write would not stop its nodes.
+        address = Address.of_config(config)
+        if (saved := (yield from read(config))) is None and not address.namespace and is_read_for_resume():
+            raise nothing_to_resume(address.thread)
+        return saved
 
     def _begin_write(self, config: RunnableConfig) -> Lease | str | None:
         self._sweeper.start()
-        if self._lease is None and (guard := guard_of(config)) and self._runner.cluster.has_access_of(guard.cluster):
+        guard: Guard | None = (guarded_settings(config) or {}).get(GUARD)
+        if self._lease is None and guard and self._runner.cluster.has_access_of(guard.cluster):
             return guard.lease
         return self._lease_of(Address.of_config(config).thread)
 
@@ -293,6 +298,13 @@ class RaftdSaver(BaseCheckpointSaver[str]):
 
 class AsyncRaftdSaver(RaftdSaver):
     """An alias of RaftdSaver."""
+
+
+def nothing_to_resume(thread: str) -> NotFound:
+    return NotFound(
+        f"thread {thread}: the checkpoint to resume does not exist, or was deleted or has expired. Nothing was "
+        "changed: start a new run."
+    )
 
 
 def _names(ids: Sequence[str]) -> Iterator[str]:

@@ -5,15 +5,14 @@ from typing import Any
 from urllib.parse import quote
 
 from langchain_core.runnables import RunnableConfig
+from langchain_core.runnables.config import merge_configs
 
 from .. import AsyncClient, AsyncReplies, AsyncReply, Lease
-from .._conversations.run import framework_run
+from .._conversations.run import ShowResult, framework_run
+from .._frameworks import unsupported
 from .._pending import Framework
 from .._replies import pointer_log
-from ._replies.answer import Answer
-from ._replies.events import Events
-from ._replies.guard import GUARD, REPLY, Guard
-from ._replies.inputs import Inputs, address, position_of
+from ._replies import GUARD
 from ._replies.messages import question
 
 
@@ -35,40 +34,58 @@ async def stream_reply(
     lease: Lease | None = None,
     inner: bool = False,
     only_stored: bool = False,
+    show_result: ShowResult = "if_empty",
     **options: Any,
 ) -> None:
     """Runs `graph.astream` with these `options`, and writes the text and tool activity of its messages to the reply.
     `input` may be None if `start` took the question. An interrupt or breakpoint becomes the activity `interrupt`. With
     `inner`, readers also get the models that tools call. With `only_stored`, they end with only what the graph has
-    added to `messages`.
+    added to `messages`. `show_result` applies to `return_direct`, and to messages that LangGraph does not stream.
 
     A stop releases `lease`, on which the run's writes depend unless the saver has its own lease, token or addresses. A
     rerun of the job continues from the last checkpoint. Tool calls that an earlier run has left unanswered get a result
     before the new messages, since models reject them otherwise."""
     # The saver works without the package `langgraph`.
-    from langgraph.errors import GraphInterrupt
+    try:
+        from langgraph.errors import GraphInterrupt
+
+        from ._replies.answer import Answer
+        from ._replies.decisions import pauses
+        from ._replies.events import Events
+        from ._replies.guard import REPLY, Calls, Guard
+        from ._replies.inputs import Inputs, address, position_of
+    except ImportError as error:
+        raise unsupported("langgraph", error) from error
 
     settings = dict(config["configurable"])
     thread = str(settings["thread_id"])
     state = await graph.aget_state(address(thread), subgraphs=True)
-    async with framework_run(reply, lease, position_of(state)) as run:
-        attempt = await Inputs(run, graph, state).attempt(input, settings.pop("checkpoint_id", None))
+    async with framework_run(reply, lease, position_of(state), show_result) as run:
+        inputs = Inputs(run, graph, state)
+        attempt = await inputs.attempt(input, settings.pop("checkpoint_id", None))
         answer = Answer(run, graph, attempt.known, only_stored)
-        events = Events(inner)
+        events = Events(inner, answer.note_plain)
+        await answer.note_plain(attempt.input if attempt.continues else None, ())
         if attempt.checkpoint:
             settings["checkpoint_id"] = attempt.checkpoint
         elif run.is_rerun and attempt.continues:
             await answer.begin(state)
-        settings[GUARD] = Guard(reply.id, thread, lease, reply._log.chat.transport.cluster, run.is_rerun)
+        cluster = reply._log.chat.transport.cluster
+        guard = settings[GUARD] = Guard(graph, options, thread, lease, cluster, run.is_rerun, inputs.undecided)
         config = {**config, "configurable": settings, "metadata": {**config.get("metadata", {}), REPLY: reply.id}}
+        if inputs.undecided:
+            config = merge_configs(config, {"callbacks": [Calls()]})
         # By default a step runs while the previous checkpoint is written, and a rerun would repeat both.
         is_durable = options.setdefault("durability", "sync") == "sync"
         if attempt.has_work:
             with suppress(GraphInterrupt):
+                await guard.check_root(state)
                 async with aclosing(events.of(graph, attempt.input, config, **options)) as stream:
                     async for event in stream:
                         await answer.add(event)
                         if is_durable:
                             await run.confirm_delivery()
+        if guard.error:
+            raise guard.error
         state = await graph.aget_state(address(thread), subgraphs=True)
-        await answer.end(state, events.has_failed, events.private_texts)
+        await answer.end(state, await pauses(run, graph, state), events.has_failed, events.private_texts)

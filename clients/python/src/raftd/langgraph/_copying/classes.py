@@ -1,10 +1,12 @@
 """LangGraph's serializer returns plain data for a class that it cannot or may not load. A copy must not store that."""
 
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from contextvars import ContextVar
 from importlib import import_module
 from typing import Any
+
+from .._internals import watch_classes
 
 _seen: ContextVar[set[tuple[str, str, str]]] = ContextVar("raftd_classes")
 
@@ -14,7 +16,7 @@ def requiring_classes(serde: Any) -> Iterator[None]:
     """Raises TypeError after a block that has read such a value, or may have: an allowed class causes no event."""
     while hasattr(serde, "serde"):
         serde = serde.serde
-    allowed = getattr(serde, "_allowed_msgpack_modules", None)
+    allowed = watch_classes(serde, _note)
     seen = {("allowed", *each) for each in allowed if len(each) == 2} if isinstance(allowed, Iterable) else set()
     token = _seen.set(seen)
     try:
@@ -32,8 +34,3 @@ def requiring_classes(serde: Any) -> Iterator[None]:
 
 def _note(event: Any) -> None:
     _seen.get(set()).add((event["kind"], event["module"], event["name"]))
-
-
-# Older releases of langgraph-checkpoint have no such events.
-with suppress(ImportError):
-    import_module("langgraph.checkpoint.serde.event_hooks").register_serde_event_listener(_note)

@@ -13,6 +13,7 @@ from ..._copying.parts import Part, Parts
 from ..._copying.stores import Stores, call
 from ..._digests import digest
 from .._exclusive import COMPLETED, conflict
+from .._internals import is_snapshot
 from .._keys import Address
 from .._saver import RaftdSaver
 from .classes import requiring_classes
@@ -117,7 +118,7 @@ def _parts(saved: CheckpointTuple) -> Iterator[tuple[bytes, object, tuple[Any, .
 
 def _snapshots(saved: CheckpointTuple) -> dict[str, Any]:
     values = saved.checkpoint["channel_values"]
-    return {channel: value for channel, value in values.items() if type(value).__name__ == "_DeltaSnapshot"}
+    return {channel: value for channel, value in values.items() if is_snapshot(value)}
 
 
 def _parent(saved: CheckpointTuple) -> str | None:

@@ -1,9 +1,12 @@
 """Decides what readers get while a graph runs, and from its state afterwards."""
 
-from collections.abc import Callable, Collection, Hashable, Iterator, Mapping
+from collections.abc import Callable, Collection, Container, Hashable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from ..._conversations.output import Item
+from langchain_core.messages import AIMessage, BaseMessage, ToolMessage
+from langgraph.types import Command
+
+from ..._conversations.output import Activity, Item
 from ..._conversations.run import Run
 from ..._replies import tool_call
 from . import messages
@@ -36,8 +39,16 @@ class Answer:
         values = {**state.values, "messages": added} if isinstance(state.values, Mapping) else state.values
         texts = {messages.digest(each): each for each in _strings([values, [task.result for task in state.tasks]])}
         said = [Shown(texts[each]) for each in dict.fromkeys(self._run.notes.get("said", [])) if each in texts]
-        self._shown = _with_unstored(_public(added), said)
+        plain = {*self._run.notes.get("plain", [])} - {*self._run.notes.get("said", [])}
+        stored = [each for each in _public(added) if messages.digest(str(each.item)) not in plain]
+        self._shown = _with_unstored(stored, said)
         await self._run.reconcile(self._items())
+
+    async def note_plain(self, update: Any, said: Container[str]) -> None:
+        """LangGraph does not stream a message that is a dict or a tuple, which a rerun cannot tell from the state."""
+        items = [str(each.item) for each in _public(messages.without(_plain_messages(update), self._known))]
+        if new := {messages.digest(each) for each in items if each and each.strip() not in said}:
+            await self._run.remember(plain=sorted(new.union(self._run.notes.get("plain", []))))
 
     async def add(self, event: Event) -> None:
         if event.message is None:
@@ -69,17 +80,30 @@ class Answer:
                 self._shown.append(shown)
                 await self._run.add(item)
 
-    async def end(self, state: Any, has_failed: Callable[[Hashable], bool], private: Collection[str]) -> None:
+    async def end(
+        self, state: Any, pauses: list[Activity], has_failed: Callable[[Hashable], bool], private: Collection[str]
+    ) -> None:
         added = self._added(state)
         final = [each for each in _public(added) if not self._reveals(each.item, private)]
-        if not state.tasks:
-            final += map(Shown, messages.direct_answers(added, _direct_tools(self._graph)))
+        result = [] if state.tasks else messages.direct_answers(added, _direct_tools(self._graph))
+        if self._run.show_result != "always":
+            if not state.tasks:
+                # Earlier messages may be notes or examples for a model.
+                last = [each for each in added if isinstance(messages.parsed(each), AIMessage | ToolMessage)][-1:]
+                result += [each.item for each in _public(last) if isinstance(each.item, str) and each in final]
+            final = [each for each in final if self._was_shown(each, final)]
         if not self._only_stored:
             final = _with_unstored(final, [each for each in self._shown if not has_failed(each.model_call)])
-        items = [each.item for each in final]
-        # A breakpoint has no id.
-        ids = [each.id for each in state.interrupts] or ([None] if state.tasks else [])
-        await self._run.reconcile([*items, *({"type": "interrupt", "id": id} for id in ids)])
+        await self._run.finish([*(each.item for each in final), *pauses], *result)
+
+    def _was_shown(self, stored: Shown, final: list[Shown]) -> bool:
+        """Whether readers have received a version of it. A call is an example only if it comes with its result."""
+        if not isinstance(item := stored.item, str):
+            return item["call_id"] in _call_ids(self._shown) or _call_ids(final).count(item["call_id"]) == 1
+        if stored.message_id and any(each.message_id == stored.message_id for each in self._shown):
+            return True
+        texts = [each.strip() for each in self._items() if isinstance(each, str)]
+        return any(text and text in item for text in texts) if self._only_stored else item.strip() in texts
 
     def _reveals(self, item: Item, private: Collection[str]) -> bool:
         """Whether it quotes a private model, and readers have not received it."""
@@ -107,6 +131,10 @@ def _public(added: list[Any]) -> list[Shown]:
     return [Shown(item, getattr(each, "id", None)) for each in added for item in [*messages.public(each)] or [""]]
 
 
+def _call_ids(shown: list[Shown]) -> list[str]:
+    return [each.item["call_id"] for each in shown if isinstance(each.item, dict)]
+
+
 def _with_unstored(stored: list[Shown], shown: list[Shown]) -> list[Shown]:
     """Inserts each shown item of which no version is stored, after the stored ones that were shown before it."""
     items = [each.item for each in stored]
@@ -131,6 +159,14 @@ def _direct_tools(root: Any) -> set[str]:
     graphs = [root, *(graph for _, graph in root.get_subgraphs(recurse=True))]
     nodes = [node.bound for graph in graphs for node in getattr(graph, "nodes", {}).values()]
     return {name for node in nodes for name, tool in getattr(node, "tools_by_name", {}).items() if tool.return_direct}
+
+
+def _plain_messages(update: Any) -> list[Any]:
+    if isinstance(update, Command):
+        return _plain_messages(update.update)
+    if isinstance(update, list | tuple):
+        return [message for each in update for message in _plain_messages(each)]
+    return [each for each in messages.listed(update) if not isinstance(each, BaseMessage)]
 
 
 def _strings(value: Any) -> Iterator[str]:

@@ -1,17 +1,21 @@
 """Makes a `Command` take effect once, and its resume value answer only the interrupt that was pending."""
 
 import re
-from collections.abc import AsyncGenerator
 from contextlib import aclosing
 from dataclasses import replace
 from typing import Any, TypedDict
 
 from langgraph.checkpoint.base import CheckpointTuple
 from langgraph.checkpoint.serde.types import INTERRUPT, RESUME
+from langgraph.version import __version__
 
-from .guard import NO_TASK
+from ..._conversations.run import Run
+from ..._frameworks import unsupported
+from .._internals import NO_TASK
 
-INTERRUPT_ID = re.compile("[0-9a-f]{32}")
+INTERRUPT_ID = re.compile(r"[0-9a-f]{32}(-\d+)?")
+REPEATS_IDS = [0] < [int(each) for each in re.findall(r"\d+", __version__)] < [1, 2, 20]
+"""Older releases give all interrupts of a task the same id."""
 
 
 class Progress(TypedDict):
@@ -25,17 +29,21 @@ class Progress(TypedDict):
     """The number of stored writes of commands."""
 
 
-async def progress_of(graph: Any, state: Any) -> Progress:
-    progress = Progress(waiting={each.id: [] for each in state.interrupts}, answers={}, updates=0)
+async def unfinished_step(graph: Any, state: Any) -> list[CheckpointTuple]:
+    """The state's checkpoint, and those of its subgraphs."""
     address = state.config["configurable"]
     step = [saved] if (saved := await graph.checkpointer.aget_tuple(state.config)) else []
-    thread = {"configurable": {"thread_id": address["thread_id"]}}
-    newest_first: AsyncGenerator[CheckpointTuple, None] = graph.checkpointer.alist(thread)
-    async with aclosing(newest_first):
-        async for saved in newest_first:
+    async with aclosing(graph.checkpointer.alist({"configurable": {"thread_id": address["thread_id"]}})) as newer:
+        async for saved in newer:
             if saved.checkpoint["id"] == address.get("checkpoint_id"):
                 break
             step.append(saved)
+    return step
+
+
+async def progress_of(graph: Any, state: Any) -> Progress:
+    progress = Progress(waiting={each.id: [] for each in state.interrupts}, answers={}, updates=0)
+    step = await unfinished_step(graph, state)
     for task, channel, value in (write for saved in step for write in saved.pending_writes or []):
         if task == NO_TASK:
             progress["updates"] += channel != RESUME
@@ -47,23 +55,39 @@ async def progress_of(graph: Any, state: Any) -> Progress:
     return progress
 
 
-def answers_of(command: Any, first: Progress) -> dict[str, Any] | None:
+def numbers_interrupts(run: Run) -> bool:
+    """`resume` would take the answer to a repeated id for a double click. Other replies keep LangGraph's ids."""
+    return REPEATS_IDS and bool(INTERRUPT_ID.fullmatch(run.decides or ""))
+
+
+def numbered(id: str, progress: Progress) -> str:
+    count = sum(progress["answers"].get(task, 0) for task in progress["waiting"][id])
+    return f"{id}-{count}" if count else id
+
+
+def names_interrupts(command: Any) -> bool:
+    return isinstance(value := command and command.resume, dict) and all(map(INTERRUPT_ID.fullmatch, map(str, value)))
+
+
+def answers_of(run: Run, command: Any, first: Progress) -> dict[str, Any] | None:
     """The resume values by the id of their interrupt. None if that is unknown, as after `update_state`."""
     value, waiting = command.resume, first["waiting"]
-    if isinstance(value, dict) and all(INTERRUPT_ID.fullmatch(str(key)) for key in value):
-        return {id: value[id] for id in value if id in waiting} if waiting else None
-    return dict.fromkeys(waiting, value) if value is not None and len(waiting) == 1 else None
+    if not names_interrupts(command):
+        if isinstance(value, dict) and not all(map(INTERRUPT_ID.fullmatch, waiting)):
+            raise unsupported("langgraph", "the ids of interrupts have an unknown format")
+        return dict.fromkeys(waiting, value) if value is not None and len(waiting) == 1 else None
+    ids = {numbered(id, first): id for id in waiting}
+    ids |= {id: id for id in waiting if not (REPEATS_IDS and id == run.decides)}
+    # LangGraph would take a dict with a numbered id for the answer itself.
+    is_known = waiting or any("-" in str(id) for id in value)
+    return {ids[id]: value[id] for id in value if id in ids} if is_known else None
 
 
-def bound(command: Any, first: Progress) -> Any:
-    return command if (answers := answers_of(command, first)) is None else replace(command, resume=answers)
-
-
-def remainder(command: Any, first: Progress, now: Progress) -> Any:
+def remainder(command: Any, given: dict[str, Any], first: Progress, now: Progress) -> Any:
     """What an earlier attempt has not stored of the command."""
     answers = {
         id: value
-        for id, value in (answers_of(command, first) or {}).items()
+        for id, value in given.items()
         if all(now["answers"].get(task) == first["answers"].get(task) for task in first["waiting"][id])
     }
     if now["updates"] > first["updates"]:

@@ -1,7 +1,7 @@
 """Translates the events of a running graph."""
 
 import asyncio
-from collections.abc import AsyncGenerator, Hashable
+from collections.abc import AsyncGenerator, Awaitable, Callable, Container, Hashable
 from contextlib import aclosing, suppress
 from typing import Any, NamedTuple
 from uuid import UUID
@@ -11,6 +11,7 @@ from langchain_core.messages import AIMessageChunk
 from langchain_core.outputs import LLMResult
 from langchain_core.runnables import RunnableConfig
 from langchain_core.runnables.config import merge_configs
+from langgraph.errors import GraphBubbleUp
 
 from ..._async.holding import despite_cancellation
 
@@ -30,7 +31,10 @@ class Events(BaseCallbackHandler):
 
     run_inline = True
 
-    def __init__(self, inner: bool):
+    def __init__(self, inner: bool, on_update: Callable[[Any, Container[str]], Awaitable[None]]):
+        """`on_update` gets what a node returns before it is stored, and the texts of the public models."""
+        self._on_update = on_update
+        self._public_texts: set[str] = set()
         self._inner = inner
         self._loop = asyncio.get_running_loop()
         self._queue: asyncio.Queue[Event | None] = asyncio.Queue()
@@ -97,10 +101,15 @@ class Events(BaseCallbackHandler):
 
     on_retriever_start = on_chain_start
 
-    def on_chain_error(self, error: BaseException, **run: Any) -> None:
-        from langgraph.errors import GraphBubbleUp
+    async def on_chain_end(self, outputs: Any, **run: Any) -> None:
+        # A graph that is invoked synchronously has another loop, and its messages pass through the calling node.
+        if asyncio.get_running_loop() is self._loop and run["run_id"] not in self._in_tools:
+            await self._on_update(outputs, self._public_texts)
 
-        if isinstance(error, Exception) and not isinstance(error, GraphBubbleUp):
+    async def on_chain_error(self, error: BaseException, **run: Any) -> None:
+        if isinstance(error, GraphBubbleUp):
+            await self.on_chain_end(error.args, **run)
+        elif isinstance(error, Exception):
             self._failed.add(run["run_id"])
 
     def on_chat_model_start(self, *_: Any, **run: Any) -> None:
@@ -119,6 +128,7 @@ class Events(BaseCallbackHandler):
             message = next((getattr(each, "message", None) for batch in response.generations for each in batch), None)
             self._handled.add(message and message.id)
             if is_public:
+                self._public_texts.add(str(message.text).strip() if message else "")
                 self._put(Event(run["run_id"], message))
         elif "nostream" in (run.get("tags") or []):
             self.private_texts.update(each.text.strip() for batch in response.generations for each in batch)

@@ -1,112 +1,146 @@
 """Corrects how the graphs of a reply continue from their checkpoints.
 
-A graph that a tool calls is unknown until it reads from the saver, so the saver calls the guard in the run's config.
-LangGraph does not tell a saver who reads. The graph's loop is therefore taken from the call stack."""
+LangGraph takes every resumption for the permission to pass a breakpoint. A subgraph that code calls is unknown until it
+reads from the saver, so the saver calls the guard in the run's config."""
 
-import sys
-from collections.abc import Callable
-from dataclasses import dataclass, field
-from types import FrameType
-from typing import Any
+from collections.abc import Callable, Mapping
+from contextvars import Context, ContextVar
+from dataclasses import dataclass
+from typing import Any, NoReturn
 
+from langchain_core.callbacks import BaseCallbackHandler
 from langchain_core.runnables import RunnableConfig
-from langgraph.checkpoint.base import Checkpoint, CheckpointTuple
-from langgraph.checkpoint.serde.types import RESUME, TASKS
+from langgraph.checkpoint.base import BaseCheckpointSaver, CheckpointTuple
+from langgraph.checkpoint.serde.types import RESUME
+from langgraph.constants import START
+from langgraph.errors import GraphInterrupt
+from langgraph.pregel import Pregel
 
 from ... import Lease
 from ..._cluster import Cluster
-from .._resuming import LOOP_ENTRIES
+from ..._frameworks import unsupported
+from .._internals import NO_TASK, PARENTS, RESUMING, calling_graph, stop_resuming
 from .._steps import Steps
-from . import messages
+from . import messages, path_of
 
-GUARD = "__raftd_guard"
 REPLY = "raftd_reply"
 """In the metadata of a checkpoint: the id of the reply whose run wrote it."""
-NO_TASK = "00000000-0000-0000-0000-000000000000"
-RESUMING = "__pregel_resuming"
-MAX_FRAMES = 8
 
 Read = Callable[[RunnableConfig], Steps[CheckpointTuple | None]]
 
 
+class Calls(BaseCallbackHandler):
+    """Notes the arguments of a graph that starts, since a wrapper of the saver may read in another task."""
+
+    run_inline = True
+    latest: ContextVar[dict[str, Any] | None] = ContextVar("raftd_call", default=None)
+
+    def on_chain_start(self, *_: Any, **__: Any) -> None:
+        self.latest.set(calling_graph(Pregel))
+
+    @classmethod
+    def reading(cls, config: RunnableConfig) -> dict[str, Any] | None:
+        # Each run of a graph has its own metadata.
+        if (call := cls.latest.get()) and call["config"].get("metadata") is config.get("metadata", {}):
+            return call
+        return calling_graph(Pregel)
+
+
 @dataclass
 class Guard:
-    reply: str
+    graph: Any
+    options: Mapping[str, Any]
     thread: str
     lease: Lease | None
     """For a saver that has none."""
     cluster: Cluster
     """That of the reply. A saver with another token or cluster may be unable to use the lease."""
     is_rerun: bool
-    _continued: set[str] = field(default_factory=set)
-    """The ids of the earlier attempt's checkpoints from which a graph has continued."""
+    undecided: set[str]
+    """The ids of the checkpoints at which the run may pass no breakpoint."""
+    error: Exception | None = None
 
     def __deepcopy__(self, _: Any) -> "Guard":
         return self
 
-    def load(self, loop: Any, config: RunnableConfig, read: Read) -> Steps[CheckpointTuple | None]:
+    async def check_root(self, state: Any) -> None:
+        """Raises GraphInterrupt if the top-level graph must keep waiting. It works with any saver."""
+        if state.config["configurable"].get("checkpoint_id") in self.undecided and self._declared(""):
+            read = self.graph.checkpointer.aget_tuple
+            if _may_wait(saved := await read(state.config)):
+                previous = state.parent_config and await read(state.parent_config)
+                _pause_at_breakpoint(self.graph, self.options, saved, previous)
+
+    def load(self, config: RunnableConfig, settings: Mapping[str, Any], read: Read) -> Steps[CheckpointTuple | None]:
         if (saved := (yield from read(config))) is None:
             return None
-        settings = loop.config["configurable"]
-        parents = set(settings.get("checkpoint_map", {}).values())
-        if (parents - set(saved.metadata.get("parents", {}).values())) & self._continued:
-            # A subgraph with its own memory had not begun. It would resume its previous run, and ignore the input.
-            settings[RESUMING] = False
-        is_resuming = settings.get(RESUMING, not loop.is_nested)
-        if self.is_rerun and is_resuming:
-            if saved.metadata.get(REPLY) == self.reply:
-                self._continued.add(saved.checkpoint["id"])
-                yield from _pause_at_breakpoint(loop, saved, read)
+        namespace = saved.config["configurable"]["checkpoint_ns"]
+        graph = self._declared(namespace)
+        if saved.checkpoint["id"] in self.undecided and _may_wait(saved) and graph is not self.graph:
+            if (call := {"self": graph} if graph else Calls.reading(config)) is None:
+                self._fail(namespace)
+            if call:
+                previous = (yield from read(saved.parent_config)) if saved.parent_config else None
+                _pause_at_breakpoint(call["self"], call, saved, previous)
+        if self.is_rerun:
             # An answer without an interrupt's id would also go to the next interrupt.
             writes = [each for each in saved.pending_writes or [] if tuple(each[:2]) != (NO_TASK, RESUME)]
             saved = saved._replace(pending_writes=writes)
-        if loop.is_nested and (not is_resuming or saved.metadata.get("source") == "input"):
-            return _with_all_results(saved)
-        return saved
+        if not namespace or namespace in settings.get(PARENTS, ()):
+            return saved
+        if PARENTS not in settings:
+            self._fail(namespace)
+        # A subgraph with its own memory has the checkpoint of its previous run until it has begun.
+        parents = set(settings[PARENTS].values()) - set(saved.metadata.get("parents", {}).values())
+        nearest = settings[PARENTS].get(max(settings[PARENTS], key=len, default=""))
+        must_begin = parents & self.undecided and settings.get(RESUMING, nearest in self.undecided)
+        if must_begin and not stop_resuming(namespace) and calling_graph(Pregel) != {}:
+            self._fail(namespace)
+        takes_input = must_begin or (parents and not settings.get(RESUMING))
+        return _with_all_results(saved) if takes_input or saved.metadata.get("source") == "input" else saved
+
+    def _declared(self, namespace: str) -> Any:
+        """The top-level graph, or one that is itself a node. Any other may get breakpoints from its caller."""
+        graph = self.graph
+        for name in path_of(namespace):
+            graph = getattr(getattr(graph, "nodes", {}).get(name), "bound", None)
+        return graph if getattr(type(graph), "astream", None) == Pregel.astream else None
+
+    def _fail(self, namespace: str) -> NoReturn:
+        """Pauses the graph, since a tool may catch any other exception."""
+        problem = f"thread {self.thread}: the saver cannot tell how the graph {namespace!r} may continue"
+        self.error = unsupported("langgraph", f"{problem}. A wrapper of the saver must read in its caller's task")
+        raise GraphInterrupt
 
 
-def guard_of(config: RunnableConfig) -> Guard | None:
-    settings = config.get("configurable", {})
-    guard: Guard | None = settings.get(GUARD)
-    return guard if guard and guard.thread == str(settings.get("thread_id")) else None
+def _may_wait(saved: CheckpointTuple) -> bool:
+    """A step with a task's writes has begun."""
+    return saved.metadata.get("source") == "loop" and all(each[0] == NO_TASK for each in saved.pending_writes or [])
 
 
-def guarded(config: RunnableConfig, read: Read) -> Steps[CheckpointTuple | None]:
-    frame: FrameType | None = sys._getframe(1)
-    guard = guard_of(config)
-    for _ in range(MAX_FRAMES):
-        if guard is None or frame is None:
-            break
-        if frame.f_code.co_qualname in LOOP_ENTRIES:
-            loop = frame.f_locals["self"]
-            return guard.load(loop, config, read) if config is loop.checkpoint_config else read(config)
-        frame = frame.f_back
-    return read(config)
-
-
-def _pause_at_breakpoint(loop: Any, saved: CheckpointTuple, read: Read) -> Steps[None]:
-    """LangGraph takes every resumption for the permission to pass it."""
-    from langgraph.errors import GraphInterrupt
-
-    if saved.metadata.get("source") != "loop":
-        return
-    previous = (yield from read(saved.parent_config)) if loop.interrupt_after and saved.parent_config else None
-    for nodes, step in (loop.interrupt_before, saved), (loop.interrupt_after, previous):
-        if nodes and step and any(nodes == "*" or name in nodes for name in _due(loop, step.checkpoint)):
+def _pause_at_breakpoint(
+    graph: Any, options: Mapping[str, Any], saved: CheckpointTuple, previous: CheckpointTuple | None
+) -> None:
+    before = options.get("interrupt_before") or graph.interrupt_before_nodes
+    after = options.get("interrupt_after") or graph.interrupt_after_nodes
+    if after and (previous is None or previous.metadata["step"] + 1 != saved.metadata["step"]):
+        # The last step is unknown, as with durability="exit".
+        before = "*"
+    for nodes, step in (before, saved), (after, previous):
+        if nodes and step and any(nodes == "*" or name in nodes for name in _due(graph, step)):
             raise GraphInterrupt
 
 
-def _due(loop: Any, checkpoint: Checkpoint) -> set[str]:
+def _due(graph: Any, saved: CheckpointTuple) -> set[str]:
     """The nodes that run next."""
-    values = checkpoint["channel_values"]
-    due = {send.node for send in values.get(TASKS, [])}
-    for name, node in loop.nodes.items():
-        seen = checkpoint["versions_seen"].get(name, {})
-        for channel in set(node.triggers) & values.keys():
-            is_new = checkpoint["channel_versions"].get(channel) != seen.get(channel)
-            if is_new and loop.specs[channel].from_checkpoint(values[channel]).is_available():
-                due.add(name)
-    return due - {"__start__"}
+
+    class Fixed(BaseCheckpointSaver[str]):
+        def get_tuple(self, config: RunnableConfig) -> CheckpointTuple:
+            return saved._replace(parent_config=None, pending_writes=[])
+
+    # In the run's context, the graph would use the run's saver.
+    state = Context().run(graph.copy({"checkpointer": Fixed()}).get_state, {"configurable": {"thread_id": "any"}})
+    return set(state.next) - {START}
 
 
 def _with_all_results(saved: CheckpointTuple) -> CheckpointTuple:

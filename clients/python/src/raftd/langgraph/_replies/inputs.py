@@ -5,14 +5,17 @@ its answer as `known`, and a command's `progress`."""
 
 from collections.abc import Mapping
 from copy import copy
+from dataclasses import replace
 from hashlib import sha256
 from typing import Any, NamedTuple
 
 from langchain_core.runnables import RunnableConfig
+from langgraph.types import Command
 
 from ..._conversations.run import Run
 from ..._pending import Pending, merged
-from . import commands, messages
+from .._saver import nothing_to_resume
+from . import commands, decisions, messages
 from .guard import REPLY
 
 
@@ -47,11 +50,16 @@ class Inputs:
         self._state = state
         self._thread: str = state.config["configurable"]["thread_id"]
         self._latest: str | None = state.config["configurable"].get("checkpoint_id")
+        self.undecided: set[str] = set()
+        """See `Guard.undecided`."""
 
     async def attempt(self, input: Any, checkpoint: str | None) -> Attempt:
         run = self._run
         pending = await run.pending(self._count_stored, self._last_answers)
         has_checkpoint = run.is_rerun and (self._state.metadata or {}).get(REPLY) == run.id
+        newest = None
+        if run.is_rerun or run.decides:
+            self.undecided, newest = await decisions.newest_checkpoints(self._graph, self._state, run)
         if "base" not in run.notes and (has_checkpoint or run.start[1] != position_of(self._state)[1]):
             # Release 0.7 has begun the reply.
             known = messages.keys(messages.listed(self._state.values)[: run.start[0]])
@@ -62,14 +70,24 @@ class Inputs:
         pending = [each for each in pending if not checkpoint or checkpoint == self._latest or each.reply == run.id]
         if _continues(input) and all(each.is_partial for each in pending):
             await run.deliver(run.id, [])
+            if checkpoint in (None, self._latest) and await decisions.is_outdated(run, newest):
+                return Attempt(None, None, messages.keys(messages.of_state(self._state)), has_work=False)
             return await self._continuation(input, checkpoint)
+        self.undecided.clear()
         return await self._question(None if _continues(input) else input, checkpoint, pending)
 
     async def _continuation(self, command: Any, checkpoint: str | None) -> Attempt:
         run, state = self._run, self._state
         if checkpoint not in (None, self._latest):
             state = await self._graph.aget_state(address(self._thread, checkpoint), subgraphs=True)
+        if command and command.resume is not None and state.created_at is None:
+            raise nothing_to_resume(self._thread)
         now = command and await commands.progress_of(self._graph, state)
+        answers = command and commands.answers_of(run, command, run.notes.get("progress") or now)
+        if not answers and commands.names_interrupts(command) and state is self._state:
+            # The answer to an earlier interrupt decides no breakpoint.
+            step = await commands.unfinished_step(self._graph, state)
+            self.undecided |= {each.checkpoint["id"] for each in step if each.metadata.get("source") == "loop"}
         if "base" not in run.notes:
             base = checkpoint or self._latest
             stored = messages.keys(await self._messages_at(base))
@@ -78,12 +96,11 @@ class Inputs:
             )
             shown += messages.keys(await self._unapplied_input(state))
             await run.remember(base=base, known=shown, progress=now)
-            return Attempt(command and commands.bound(command, now), checkpoint, stored + shown)
+            return Attempt(command if answers is None else replace(command, resume=answers), checkpoint, stored + shown)
         known = await self._known(None)
         if command is None or not self._latest:
             return Attempt(command, checkpoint, known)
-        answers = commands.answers_of(command, run.notes["progress"])
-        rest = commands.remainder(command, run.notes["progress"], now)
+        rest = commands.remainder(command, answers or {}, run.notes["progress"], now)
         if state is not self._state:
             return Attempt(rest, checkpoint, known)
         return Attempt(rest, None, known, rest is not None or self._has_work(answers or {}))
@@ -153,7 +170,7 @@ class Inputs:
 
 
 def _continues(input: Any) -> bool:
-    return input is None or type(input).__name__ == "Command"
+    return input is None or isinstance(input, Command)
 
 
 def _with_messages(input: Any, added: list[Any]) -> Any:
