@@ -31,10 +31,9 @@ OTHERS = Adapter(
         "_DeltaSnapshot": [
             "copying/test_changes.py::test_snapshots_are_copied_to_a_saver_that_stores_values_by_version"
         ],
-        "00000000-0000-0000-0000-000000000000": DECISIONS,
     },
 )
-"""Classes that the adapter recognizes without their names, and a stored value."""
+"""Classes that the adapter recognizes without their names."""
 
 
 def test_all_private_names_are_listed():

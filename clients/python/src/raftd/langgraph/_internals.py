@@ -16,7 +16,7 @@ RESUMING = "__pregel_resuming"
 PARENTS = "checkpoint_map"
 """In a subgraph's config: what its checkpoints have as `parents`."""
 NO_TASK = "00000000-0000-0000-0000-000000000000"
-"""The task id under which a Command's writes are stored."""
+"""The task id under which a Command's writes are stored. It is part of the format of existing checkpoints."""
 RUN_ARGUMENTS = {"config", "interrupt_before", "interrupt_after"}
 STATE_METHODS = ("get_state", "update_state")
 
