@@ -203,7 +203,13 @@ class _Turn:
         await self._add(transcript.deferral(call, self.options.permission_mode or "default"))
         options = self._continuing_options()
         process = self._process(await self._calls_within([call["id"]]), only_results=not continues)
-        result = await process.stream(options if continues else with_hook(options, "UserPromptSubmit", _end_turn), None)
+        options = options if continues else with_hook(options, "UserPromptSubmit", _end_turn)
+        try:
+            result = await process.stream(options, None)
+        except claude.ClaudeSDKError as error:
+            if not isinstance(error.__cause__, KeyError):
+                raise
+            raise unsupported("claude-agent-sdk", f"the CLI has misread the call {call['id']}") from error
         answered = [each["tool_use_id"] for each in transcript.blocks(self.added, "tool_result")]
         if call["id"] not in answered and not transcript.deferrals(self.added).get(call["id"]):
             raise unsupported("claude-agent-sdk", f"the CLI has not resumed the call {call['id']}")

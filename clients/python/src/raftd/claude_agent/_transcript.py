@@ -178,7 +178,9 @@ def _is_interruption(entry: Entry) -> bool:
 
 
 def _is_from_model(entry: Entry) -> bool:
-    is_synthetic = _message(entry).get("model") == SYNTHETIC or entry.get("isApiErrorMessage")
+    said = _message(entry)
+    is_placeholder = said.get("stop_reason") == "stop_sequence" and not said.get("usage", {}).get("output_tokens")
+    is_synthetic = is_placeholder or said.get("model") == SYNTHETIC or entry.get("isApiErrorMessage")
     return entry.get("type") == "assistant" and not is_synthetic
 
 
