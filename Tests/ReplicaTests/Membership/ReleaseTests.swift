@@ -99,7 +99,7 @@ import Tiers
         let simulation = try Simulation.founded(by: 3, of: 3)
         simulation.run(forMilliseconds: 2000)
         let (leader, followers) = try simulation.roles()
-        try simulation.replica(followers[0]).announce(clientAddress: nil, version: "0.9.0", maxValueSize: 1)
+        try simulation.replica(followers[0]).announce(clientAddress: nil, version: "99.0.0", maxValueSize: 1)
         let isKnown = { (try? simulation.replica(leader))?.isUniform == false }
         try #require(simulation.run(withinMilliseconds: 5000, until: isKnown), "\(simulation.troubles)")
         let replica = try simulation.replica(leader)
