@@ -32,6 +32,7 @@ git config --system url./sources/.insteadOf https://github.com/
 rm -r /var/lib/apt/lists/*
 """
 COMMANDS = """
+cd
 git clone --quiet /sources/raftd.git
 cd raftd
 ! command -v python3 pkg-config curl || exit 1
