@@ -7,7 +7,7 @@ from ._errors import RaftdError
 TESTED = {
     "claude-agent-sdk": ("0.2.205", "0.2.205"),
     "google-adk": ("2.17.1", "2.17.1"),
-    "langgraph": ("0.6.11", "1.3.6"),
+    "langgraph": ("1.0.1", "1.3.6"),
     "langgraph-checkpoint": ("3.0.0", "4.4.2"),
     "openai-agents": ("0.28.0", "0.30.0"),
 }

@@ -236,10 +236,10 @@ class GraphChat(Chat):
         calls = {call["name"] for each in await self.all_messages() for call in getattr(each, "tool_calls", [])}
         self.world.approved |= calls & self.graph.gated
         # A subgraph that has reached a breakpoint still lists its previous interrupt.
-        pending = sorted((each for each in state.interrupts if each.id not in self.answered), key=names_in)
+        pending = sorted((each for each in state.interrupts if repr(each) not in self.answered), key=names_in)
         if not pending:
             return Decision(None, None)
-        self.answered.add(pending[0].id)
+        self.answered.add(repr(pending[0]))
         verdicts = {name: Random(f"{self.seed} {name}").random() < 0.8 for name in names_in(pending[0])}
         self.world.approved |= {name for name in verdicts if verdicts[name]}
         self.world.denied |= {name for name in verdicts if not verdicts[name] and name != pending[0].value}

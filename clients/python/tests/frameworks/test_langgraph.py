@@ -2,13 +2,14 @@
 
 import pytest
 import raftd.langgraph
-from langgraph_saver.threads import config, put
+from langgraph_saver.threads import config, needs_deltas, put
 from raftd import Client
 from raftd.langgraph import RaftdSaver, RaftdStore
 from secured import Closed
 from test_names import check_docstrings, check_former_module
 
 
+@needs_deltas  # Older base classes lack the docstrings that newer methods inherit.
 def test_every_public_name_is_explained() -> None:
     check_docstrings(raftd.langgraph, fallback=RaftdSaver)
 

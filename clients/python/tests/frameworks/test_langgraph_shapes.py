@@ -260,7 +260,10 @@ async def check_a_command_applies_once(thread):
     await thread.ask("Go")
     first = (await thread.state()).interrupts[0].id
     await thread.ask(input=Command(resume=True, update={"messages": ["note"]}), crashes=True)
-    await thread.ask(input=Command(resume={first: True}))
+    late = await thread.replies.resume(first)
+    await thread.job(late.id, Command(resume={first: True}))
+    if (await thread.state()).interrupts[0].id != first:  # Older releases repeat the id.
+        await thread.ask(input=Command(resume={first: True}))
     state = await thread.state()
     assert [each.value for each in state.interrupts] == ["second"] and state.values["messages"][1:] == ["note"]
 
@@ -384,8 +387,9 @@ def test_the_manual_works_with_the_rules_that_it_lists(closed):
             thread.compile(review)
             common = (client, partial(example["job"], client, thread.graph), thread.name)
             await example["ask"](*common, "1", "Pay")
+            reply = thread.replies.reply("1")
             for value in "ab":
-                click = (*common, (await thread.state()).interrupts[0].id, value)
+                click = (*common, (await shown(reply))[0][-1]["id"], value)
                 reply = await example["on_click"](*click)
                 assert await example["on_click"](*click) is None
             assert (await reply.read()).text == "ab"

@@ -6,7 +6,7 @@ from raftd import Client
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
-from .threads import config, versioned
+from .threads import config, needs_deltas, versioned
 
 DELTA = {"counters_since_delta_snapshot": {"log": (1, 1)}}
 
@@ -55,6 +55,7 @@ def test_a_snapshot_nearby_spares_the_rest_of_the_thread():
 
 
 @pytest.mark.parametrize("page_size", [1, 7, 1000])
+@needs_deltas
 def test_forks_and_any_order_of_ids_give_the_same_history_as_single_reads(page_size, random):
     saver = RaftdSaver(MemoryClient(page_size=page_size))
     written = []
@@ -66,6 +67,7 @@ def test_forks_and_any_order_of_ids_give_the_same_history_as_single_reads(page_s
         assert history(saver, id) == one_by_one(saver, id)
 
 
+@needs_deltas
 def test_a_checkpoint_with_more_writes_than_a_page_is_read_completely(urls):
     with Client(*urls, timeout=50) as client:
         saver = RaftdSaver(client)

@@ -7,7 +7,7 @@ from langgraph.graph import START, StateGraph
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
-from .threads import DeltaLog
+from .threads import DeltaLog, needs_deltas
 
 PLACE: RunnableConfig = {"configurable": {"thread_id": "thread"}}
 
@@ -16,6 +16,7 @@ def answer(state: DeltaLog) -> dict[str, Any]:
     return {"log": [f"answer {len(state['log'])}"]}
 
 
+@needs_deltas
 def test_a_delta_channel_can_be_rebuilt() -> None:
     saver = RaftdSaver(MemoryClient())
     graph = StateGraph(DeltaLog).add_node("answer", answer).add_edge(START, "answer").compile(checkpointer=saver)

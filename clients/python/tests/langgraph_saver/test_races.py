@@ -8,7 +8,7 @@ from raftd import Conflict, NotFound
 from raftd.langgraph import RaftdSaver
 
 from .memory import DawdlingClient, MemoryClient
-from .threads import config, ids, versioned
+from .threads import config, ids, needs_deltas, versioned
 
 pytestmark = pytest.mark.usefixtures("no_pauses", "large_values")
 
@@ -201,6 +201,7 @@ def test_a_busy_writer_and_a_busy_pruner_do_not_starve_each_other():
     assert saver.get_tuple(places[1]) is None
 
 
+@needs_deltas
 def test_a_delta_channel_never_loses_its_past_in_silence():
     saver = saver_of(client := MemoryClient())
     first = saver.put(config(), versioned("1", log=(1, ["seed"])), {}, {})

@@ -14,7 +14,7 @@ from raftd import KeyValue
 from raftd.langgraph import RaftdSaver
 
 from .memory import MemoryClient
-from .threads import DeltaLog, Log, ask, chain, on
+from .threads import HAS_DELTAS, DeltaLog, Log, ask, chain, on
 
 ENTRIES = {
     key: KeyValue(key, b64decode(value), revision)
@@ -27,6 +27,8 @@ DOCUMENT = "x" * 300
 @pytest.mark.parametrize("suffix", ["", "-copy", "-new-copy"])
 @pytest.mark.parametrize("exclusive", [False, True])
 def test_they_go_on(state, suffix, exclusive):
+    if state is DeltaLog and not HAS_DELTAS:
+        pytest.skip("this release of LangGraph has no DeltaChannel")
     saver, thread = RaftdSaver(client := MemoryClient(ENTRIES), exclusive=exclusive), state.__name__ + suffix
     saver.copy_thread(state.__name__, state.__name__ + "-new-copy")
     graph = chain(saver, "a", ask, "b", state=state)

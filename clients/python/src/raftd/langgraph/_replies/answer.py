@@ -59,7 +59,7 @@ class Answer:
             await self._run.withdraw(self._failed.pop())
         is_from_node = event.id == event.message.id
         if not event.is_complete:
-            await self._run.extend(event.id, str(event.message.text))
+            await self._run.extend(event.id, messages.text_of(event.message))
             calls = getattr(event.message, "tool_call_chunks", [])
             items: list[Item] = [tool_call(each["name"], each["id"]) for each in calls if each["name"] and each["id"]]
         elif is_from_node:

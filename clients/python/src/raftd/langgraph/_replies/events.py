@@ -14,6 +14,7 @@ from langchain_core.runnables.config import merge_configs
 from langgraph.errors import GraphBubbleUp
 
 from ..._async.holding import despite_cancellation
+from .messages import text_of
 
 NAMESPACE = "langgraph_checkpoint_ns"
 
@@ -128,7 +129,7 @@ class Events(BaseCallbackHandler):
             message = next((getattr(each, "message", None) for batch in response.generations for each in batch), None)
             self._handled.add(message and message.id)
             if is_public:
-                self._public_texts.add(str(message.text).strip() if message else "")
+                self._public_texts.add(text_of(message).strip())
                 self._put(Event(run["run_id"], message))
         elif "nostream" in (run.get("tags") or []):
             self.private_texts.update(each.text.strip() for batch in response.generations for each in batch)

@@ -91,9 +91,9 @@ class Inputs:
         if "base" not in run.notes:
             base = checkpoint or self._latest
             stored = messages.keys(await self._messages_at(base))
-            shown = (
-                [] if checkpoint and not command else messages.keys(messages.without(messages.of_state(state), stored))
-            )
+            written = [] if checkpoint and not command else messages.without(messages.of_state(state), stored)
+            again = written and await self._graph.aget_state(address(self._thread), subgraphs=True)
+            shown = messages.stable_keys(written, messages.of_state(again)) if again else []
             shown += messages.keys(await self._unapplied_input(state))
             await run.remember(base=base, known=shown, progress=now)
             return Attempt(command if answers is None else replace(command, resume=answers), checkpoint, stored + shown)

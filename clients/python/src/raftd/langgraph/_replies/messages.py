@@ -33,7 +33,9 @@ def question(data: Any) -> dict[str, Any]:
 
 
 def text_of(data: Any) -> str:
-    return str(message.text) if (message := parsed(data)) else ""
+    text: Any = message.text if (message := parsed(data)) else ""
+    # Before langchain-core 1.0, it is a method.
+    return str(text if isinstance(text, str) else text())
 
 
 def content_of(data: Any) -> str:
@@ -72,6 +74,12 @@ def digest(text: str) -> str:
 
 def keys(messages: Iterable[Any]) -> list[str]:
     return [next(_identities(each)) for each in messages]
+
+
+def stable_keys(messages: list[Any], reread: list[Any]) -> list[str]:
+    """Older releases of LangGraph give a dict in an unfinished step a new id at each read."""
+    stable = set(keys(reread))
+    return [each[0] if each[0] in stable else each[-1] for each in (list(_identities(it)) for it in messages)]
 
 
 def without(messages: Iterable[Any], known: Iterable[str]) -> list[Any]:
@@ -117,7 +125,7 @@ def public(data: Any) -> Iterator[Item]:
     if isinstance(message, ToolMessage) and message.content != INTERRUPTED:
         yield tool_result(message.tool_call_id, message.status == "error")
     elif isinstance(message, AIMessage):
-        if text := str(message.text):
+        if text := text_of(message):
             yield text
         yield from (tool_call(call["name"], call["id"]) for call in message.tool_calls)
 
@@ -125,4 +133,4 @@ def public(data: Any) -> Iterator[Item]:
 def direct_answers(messages: list[Any], direct_tools: Container[str | None]) -> list[str]:
     """The results with which a finished run ends, if their tools have `return_direct`."""
     last: Iterable[Any] = takewhile(lambda each: isinstance(each, ToolMessage), map(parsed, reversed(messages)))
-    return [str(each.text) for each in last if each.name in direct_tools and each.status != "error"][::-1]
+    return [text_of(each) for each in last if each.name in direct_tools and each.status != "error"][::-1]
