@@ -4,6 +4,7 @@ Makes the Python client for programs without asyncio of the one with it: clients
 --check it only tells whether that was forgotten; exit status 1 then.
 """
 
+import ast
 import re
 import subprocess
 from pathlib import Path
@@ -54,6 +55,22 @@ NAMES = {
     "anext": "next",
     "asyncio": "time",
 }
+ADAPTERS_ONLY = {
+    "replies.py": ("async def resume(", "async def pending(", "async def delete("),
+    "reply.py": (
+        "ENDING_SECONDS =",
+        "async def _ends_soon(",
+        "async def _framework_run(",
+        "if framework :=",
+        "if (run := pieces.RUN",
+        "self._run:",
+        "self._run =",
+        "self._before_completion",
+        "for callback in self._before_completion",
+    ),
+    "reply_log.py": ("async def write_if_current(",),
+}
+"""The beginnings of the statements to omit. Only adapters reach them, and their replies are asynchronous."""
 HEAD = "# Made of ../_async/{name} by scripts/lib/sync_client.py: edit that.\n\n"
 
 
@@ -75,6 +92,16 @@ def main() -> int:
     return 1 if options.check and is_old else 0
 
 
+def needed_source(file: Path) -> str:
+    lines = file.read_text().splitlines(keepends=True)
+    omitted: set[int] = set()
+    for node in ast.walk(ast.parse("".join(lines))):
+        if isinstance(node, ast.stmt) and lines[node.lineno - 1].lstrip().startswith(ADAPTERS_ONLY.get(file.name, ())):
+            first = min(each.lineno for each in [node, *getattr(node, "decorator_list", [])])
+            omitted.update(range(first, (node.end_lineno or first) + 1))
+    return "".join(line for number, line in enumerate(lines, 1) if number not in omitted)
+
+
 def converted(file: Path) -> str:
     from unasync import Rule, unasync_files
 
@@ -82,14 +109,14 @@ def converted(file: Path) -> str:
         source = Path(folder, "_async", file.name)
         source.parent.mkdir()
         # The one type that has no counterpart.
-        source.write_text(re.sub(r"Awaitable\[(\w+)]", r"\1", file.read_text()).replace("Awaitable, ", ""))
+        source.write_text(re.sub(r"Awaitable\[(\w+)]", r"\1", needed_source(file)).replace("Awaitable, ", ""))
         unasync_files([str(source)], [Rule("/_async/", "/_sync/", NAMES)])
         target = Path(folder, "_sync", file.name)
         target.write_text(HEAD.format(name=file.name) + target.read_text())
         ruff = require("lint").with_name("ruff")
         configuration = ["--config", str(REPOSITORY / "pyproject.toml")]
         subprocess.run(
-            [ruff, "check", "--quiet", "--select", "I,UP", "--fix", "--unsafe-fixes", *configuration, target],
+            [ruff, "check", "--quiet", "--select", "F401,I,UP", "--fix", "--unsafe-fixes", *configuration, target],
             check=True,
         )
         subprocess.run([ruff, "format", "--quiet", *configuration, target], check=True)

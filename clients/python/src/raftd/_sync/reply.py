@@ -2,7 +2,7 @@
 
 """One reply of a conversation: its start, its job, its readers and its end."""
 
-from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -16,10 +16,9 @@ from .. import _replies as replies
 from .._arguments import check, list_of, names_of
 from .._errors import LeaseLost, RaftdError, Unavailable
 from .._lease import Lease
-from .._pending import stored_size
 from .._replies import ReplyInfo
 from .._reply_formats import AISDKFormat, EventSourceFormat
-from .._session_writes import Message, Write, encoded, messages_of
+from .._session_writes import Message, Write, messages_of
 from .._sessions import UNSET, Unset
 from .._transactions import Delete, Put
 from .reply_events import ReplyEvents
@@ -27,8 +26,6 @@ from .reply_log import ReplyLog
 from .tasks import CallOrder, let_others_run, running_if_cancellable
 from .watch import Watch
 from .writer import Writer
-
-ENDING_SECONDS = 5.0
 
 
 class Reply:
@@ -54,8 +51,6 @@ class Reply:
         self._job: AbstractContextManager[None] | None = None
         self._open_writer: Writer | None = None
         self._fenced: list[tuple[str, int]] = []
-        self._run: Literal["begun", "finished"] | None = None
-        self._before_completion: list[Callable[[], Any]] = []
         self._order = CallOrder()
         self._checked_bytes = pieces.UNCHECKED_BYTES
         self.id = log.id
@@ -97,17 +92,6 @@ class Reply:
         state = replies.initial_state(keep_partial, timeout, log_ttl)
         keys = list_of("keys", keys, Put | Delete, "Put or Delete")
         question = Write(truncate, messages_of("append", append), set or {}, names_of("unset", unset), ttl, keys)
-        if framework := self._log.framework:
-            if truncate is not None or question.set or question.unset or if_revision is not None or if_exists:
-                raise ValueError(
-                    f"reply {self.name}: the framework writes the conversation, so start() cannot edit or check it. "
-                    "Omit truncate, set, unset, if_revision and if_exists."
-                )
-            if ttl is not UNSET and ttl is not None and not ttl >= 1:
-                raise ValueError(f"ttl must be at least 1 second, or None, not {ttl}")
-            question.append = [framework.entry(self.id, each) for each in question.append]
-            if (size := max(map(stored_size, encoded(question.append)), default=0)) > pieces.UNCHECKED_BYTES:
-                self._log.chat.check_size(pieces.entry_of(" " * size))
         self._log.start(question, state, log_ttl, if_revision, if_exists)
 
     def stop(self, reason: str | None = None) -> bool:
@@ -148,12 +132,6 @@ class Reply:
             return ReplyEvents(self._log, None, duration, AISDKFormat(self.id)).events()
         return ReplyEvents(self._log, last_event_id, duration, EventSourceFormat()).events()
 
-    def _ends_soon(self) -> bool:
-        """A decision may arrive before the end of the reply that has asked for it."""
-        for _ in self.events(duration=ENDING_SECONDS):
-            pass
-        return replies.outcome_of(self._log.log.info()).status != "open"
-
     # The job
 
     def __enter__(self) -> Self:
@@ -187,9 +165,6 @@ class Reply:
         Raises TypeError or ValueError for what is not JSON, such as bytes, and InvalidRequest for a piece above
         the cluster's `--max-append-size`. The job may catch these and continue."""
         writer = self._writer
-        if (run := pieces.RUN.get()) and run.writer is writer:
-            run.store(data)
-            return
         entry = pieces.entry_of(data)
         with self._order:
             if len(entry) > self._checked_bytes:
@@ -205,21 +180,6 @@ class Reply:
         """Makes a stop or a newer reply release this lease too, such as that of `exclusive()`."""
         self._fenced.append((lease.name, lease.token))
         self._writer._set({"leases": list(self._fenced)})
-
-    @contextmanager
-    def _framework_run(self, position: Any, lease: Lease | None) -> Iterator[dict[str, Any]]:
-        """For adapters: fences the lease, records the first attempt's `position`, and yields the earlier state."""
-        if self._run == "finished":
-            raise RuntimeError(f"reply {self.name}: it has had its run. Start another reply for the next one.")
-        if self._run == "begun":
-            self._writer.truncate()
-        self._run = "begun"
-        info = self._log.log.info()
-        state = (info and info.state) or {}
-        self._fenced += [] if lease is None else [(lease.name, lease.token)]
-        self._writer._set({"mark": state.get("mark", position), "leases": list(self._fenced)})
-        yield state
-        self._run = "finished"
 
     @property
     def _writer(self) -> Writer:
@@ -257,8 +217,6 @@ class Reply:
             writer.truncate()
         self._open_writer = writer
         self._fenced = []
-        self._run = None
-        self._before_completion = []
         self._order = CallOrder()
         self.message = None
         try:
@@ -269,8 +227,6 @@ class Reply:
                     # Other tasks may still be in `write`.
                     with self._order:
                         let_others_run()
-                    for callback in self._before_completion:
-                        callback()
             writer.check()
             if self.message is not None:
                 writer.write(Message(self.message, replies.MESSAGE_ID))

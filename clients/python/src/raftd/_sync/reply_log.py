@@ -77,16 +77,6 @@ class ReplyLog:
                 return conversation.ttl
         return None
 
-    def write_if_current(self, write: Write, lease: Lease) -> None:
-        """Writes to the log that holds the pointer. Raises SessionChanged if the reply has ended."""
-        subject = f"write to session {self.chat.name}"
-        retries = Retries(self._transport, subject)
-        while replies.pointer_of((chat := self._head()).state) == self.id:
-            with suppress(SessionChanged):
-                return self.chat.write(write, chat.revision, lease)
-            retries.pause()
-        raise writes.changed(subject, chat.revision or None)
-
     def _supersede(self, chat: SessionContents) -> int:
         """Ends the previous reply. Returns the conversation's revision, if nothing but that has changed it."""
         if (id := replies.pointer_of(chat.state)) is None:
