@@ -26,7 +26,9 @@ extension Replica {
         guard !admission.isRemoved, !isStopping, links.takePingRound(now: now) else { return }
         guard !discovery.isSuspended else {
             for member in raft.configuration.members where member.instance != identity.instance {
-                if let instance = member.instance { send(.companion, to: instance, at: address(of: member)) }
+                if let instance = member.instance {
+                    send(.suspend(.companion), to: instance, at: address(of: member), .reminder)
+                }
             }
             return
         }

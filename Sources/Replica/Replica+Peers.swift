@@ -142,7 +142,10 @@ extension Replica {
     func handlePeerResponse(_ response: PeerResponse, context: SendContext, now: Instant) {
         // A node that is to join may belong to another cluster, and then the operator must know.
         if case .dial(let number) = context { return dialAnswered(number, response, now: now) }
-        if case .invite(let number) = context { return invitationAnswered(number, response, now: now) }
+        if case .invite(let number) = context {
+            if response.body != .invite(.accepted) { discovery.noteInvitationDeclined() }
+            return dialAnswered(number, response, now: now)
+        }
         if case .reminder = context { return }
         if case .linkCheck(let instance) = context { return links.checkEnded(of: instance, failure: nil, now: now) }
         if case .ping(let instance, let number, let time) = context {
@@ -224,7 +227,9 @@ extension Replica {
             answer(.failed(.unavailable(reason: "the leader did not respond: \(failure.reason)")), to: request)
         case .chunks(let number): stepChunks(.response(nil, id: number), now: now)
         case .dial(let id): dialFailed(id, failure, now: now)
-        case .invite(let number): invitationFailed(number, failure, now: now)
+        case .invite(let number):
+            if case .notSent = failure { discovery.noteInvitationDeclined() }
+            dialFailed(number, failure, now: now)
         case .reminder: break
         }
     }

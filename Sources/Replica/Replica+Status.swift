@@ -88,8 +88,7 @@ extension Replica {
     /// The reason why clients should use another node; `nil` if this one is ready.
     private func unreadiness(now: Instant) -> String? {
         if isStopping { return "shutting down" }
-        if let suspension = discovery.suspension { return suspension }
-        if raft.isRemoved || raft.leader == nil || stateMachine.lastApplied == 0 { return unavailability(now: now) }
+        if discovery.standing != .member || raft.leader == nil { return unavailability(now: now) }
         if raft.isMissingEntries { return "its disk has lost entries, which the leader is sending again" }
         if let obstruction = confirmation.obstruction(leader: raft.leader, now: now) { return obstruction }
         if let staleness = staleness(now: now) { return staleness }
@@ -111,7 +110,7 @@ extension Replica {
     /// The message that the others have an old address of this node, reach it nowhere, and so give it no leader. `nil` if they do not, or
     /// if the operator has not given the address.
     var misplacement: String? {
-        guard isAddressExplicit, raft.leader == nil,
+        guard let address = discovery.explicitAddress, raft.leader == nil,
             let known = raft.configuration.member(of: identity.instance)?.address, known != address
         else { return nil }
         return """
@@ -120,12 +119,8 @@ extension Replica {
             """
     }
 
-    /// Reports a new role, term or leader, and the end of this node's membership.
+    /// Reports a new role, term or leader.
     func reportChanges(now: Instant) {
-        if reported.isRemoved != admission.isRemoved {
-            reported.isRemoved = admission.isRemoved
-            if let removal { report(.warning, removal) }
-        }
         reportComparison()
         reportSilence(now: now)
         let leader = raft.leader?.nodeID
@@ -151,7 +146,7 @@ extension Replica {
         var standing = ReplicaStanding()
         (standing.clusterID, standing.term, standing.hasLeader) = (raft.clusterID, raft.currentTerm, raft.leader != nil)
         standing.member = raft.configuration.member(of: identity.instance)?.number ?? 0
-        standing.mayRecover = !isStopping && !admission.isRemoved && !isCorrupt && discovery.suspension == nil
+        standing.mayRecover = !isStopping && !isCorrupt && !discovery.standing.isWithdrawn
         standing.revision = stateMachine.etcdRevision
         return standing
     }

@@ -9,10 +9,6 @@ public import StateMachine
 public final class Replica {
     public let settings: ReplicaSettings
     public let identity: Identity
-    /// The cluster address that this node gives to its peers.
-    let address: String
-    /// True if the operator chose it.
-    let isAddressExplicit: Bool
 
     public internal(set) var raft: Raft
     public internal(set) var log: SegmentedLog
@@ -96,8 +92,6 @@ public final class Replica {
     public init(_ start: ReplicaStart, settings: ReplicaSettings, boot: UInt64, seed: UInt64, now: Instant) {
         self.settings = settings
         identity = start.identity
-        address = start.formation.address
-        isAddressExplicit = start.formation.isAddressExplicit
         log = start.log
         state = SharedState(start.stateMachine)
         chunks = ChunkStore(start.chunks, identity: start.identity, settings: settings.chunks)
@@ -106,10 +100,13 @@ public final class Replica {
         raft = Raft(
             identity: start.identity, settings: settings.raft, hardState: start.hardState, log: start.engineLog,
             configurations: start.configurations, commitIndex: start.commitIndex, seed: seed, now: now)
-        discovery = Discovery(start.discovery, settings.discovery, Discovery.View(raft), seed: seed, now: now)
+        let view = Discovery.View(raft, lastApplied: start.stateMachine.lastApplied)
+        discovery = Discovery(start.discovery, settings.discovery, view, seed: seed, now: now)
         addressBook = AddressBook(places: discovery.listedAddresses)
         leaderSeen = now
-        if isAddressExplicit, let own = raft.configuration.member(of: identity.instance), own.address != address {
+        if let address = discovery.explicitAddress, let own = raft.configuration.member(of: identity.instance),
+            own.address != address
+        {
             addressBook.note(identity.instance, at: address)
         }
         forwards = Forwards(instance: start.identity.instance, boot: boot)
@@ -121,7 +118,7 @@ public final class Replica {
         recordedConfiguration = .none
         recordedCluster = start.recordedCluster
         reported.term = start.hardState.currentTerm
-        updateAdmission()
+        updateAdmission(now: now)
         reportExceededMaxFormat()
         if let warning = settings.purge.warning { report(.warning, warning) }
     }
@@ -211,7 +208,7 @@ public final class Replica {
         makeSnapshot(now: now)
         settleStateLimit()
         auditVoters(now: now)
-        updateAdmission()
+        updateAdmission(now: now)
         driveHistory(now: now)
         if raft.isLeader { scheduleSessionExpiry(now: now) }
         recordConfiguration()

@@ -5,7 +5,7 @@ import Testing
     @Test func theReplicaTargetDoesNotGrow() throws {
         let files = try Repository.files(under: "Sources/Replica", extensions: ["swift"])
         let lineCount = files.reduce(0) { $0 + $1.text.count(where: \.isNewline) }
-        #expect((1...7_700).contains(lineCount), "move a concern out of Sources/Replica")
+        #expect((1...7_600).contains(lineCount), "move a concern out of Sources/Replica")
     }
 
     @Test func theReplicaClassGetsNoMoreMembers() throws {
@@ -27,7 +27,7 @@ import Testing
                 }
             }
         }
-        #expect((1...60).contains(stored), "keep new state in the type that owns its concern")
-        #expect((1...400).contains(others), "put methods and computed properties where their state is")
+        #expect((1...58).contains(stored), "keep new state in the type that owns its concern")
+        #expect((1...393).contains(others), "put methods and computed properties where their state is")
     }
 }

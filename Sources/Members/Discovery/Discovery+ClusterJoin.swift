@@ -41,7 +41,7 @@ extension Discovery {
         let cluster = Formation.Cluster(
             id: header.clusterID, peer: PeerSpecification(nodeID: header.sender.nodeID, address: target))
         if membership == .bound || membership == .boundToAnother { self.clusterJoin?.isVolunteer = false }
-        awaitsReplacement = membership == .boundToAnother && !view.hasEntries
+        handle(membership == .boundToAnother && !view.hasEntries ? .foundLostDisk : .lostDiskReplaced)
         switch membership {
         case .boundToAnother:
             if !view.hasEntries { noteFormerCluster(header.clusterID) }
@@ -99,6 +99,7 @@ extension Discovery {
         formation = nil
         clusterJoin?.hasMetCluster = true
         clusterJoin?.prefer(cluster.peer.address)
+        handle(.expectsCluster)
     }
 
     /// The node that was asked belongs to no cluster yet. If it lists this node, this node takes its list, and forms a cluster with the

@@ -4,10 +4,11 @@ public import Raft
 extension Discovery {
     /// Asks the peers, and acts on their answers.
     func driveFormation(_ view: View, now: Instant) {
-        guard formation != nil, !takeover.isDiscarding else { return }
+        guard formation != nil, !isDiscarding else { return }
         if formsAlone, now < takeover.formationStart { return }
         // A node whose log holds an entry waits for a leader instead.
         if !view.hasEntries { askPeers(now: now) }
+        if case .refused? = formation?.formation.state { handle(.expectsCluster) }
         guard let state = formation?.takeNews(now: now) else { return }
         switch state {
         case .gathering: break
@@ -39,7 +40,7 @@ extension Discovery {
 
     /// The time of the next questions to peers.
     func formationDeadline(now: Instant) -> Instant {
-        guard !takeover.isDiscarding, let formation else { return .never }
+        guard !isDiscarding, let formation else { return .never }
         return formsAlone && now < takeover.formationStart ? takeover.formationStart : formation.deadline
     }
 

@@ -21,17 +21,17 @@ extension Discovery {
     /// False if the request is to be rejected as one for another cluster.
     public func admit(_ request: PeerRequest, to cluster: ClusterID) -> Bool {
         let header = request.header
-        guard !isSuspended, !isDiscarding, !isForeign(header, to: cluster) else { return false }
+        guard !standing.isFinal, !isForeign(header, to: cluster) else { return false }
         guard cluster == .none else { return true }
         // The leader no longer addresses the lost disk.
-        if case .heartbeat = request.body, isAddressed(by: header) { awaitsReplacement = false }
+        if case .heartbeat = request.body, isAddressed(by: header) { handle(.lostDiskReplaced) }
         return !isMistakenForMember(by: header)
     }
 
     /// Reports a request that was not admitted: once for each cluster, and for several in turn at intervals.
     public func noteRejected(_ header: PeerHeader, _ view: View, now: Instant) {
         // Without an objection, an invitation follows.
-        guard suspension == nil, view.isFormed || !isMistakenForMember(by: header),
+        guard !standing.isFinal, view.isFormed || !isMistakenForMember(by: header),
             objection(toJoining: header.clusterID, view) != nil,
             reportedForeign.cluster != header.clusterID, now >= reportedForeign.next
         else { return }

@@ -4,15 +4,10 @@ public import Raft
 // The recipient's side of an invitation (decision 0040), and of a request to suspend (decision 0052).
 
 extension Discovery {
-    public var isSuspended: Bool { takeover.state == .suspended }
-    /// See ``Takeover`` for these three.
-    public var isDiscarding: Bool { takeover.isDiscarding }
+    /// See ``Takeover/hasData``.
     public var hasData: Bool { takeover.hasData }
-    public var hasHadLeader: Bool { takeover.hasHadLeader }
 
     public func noteData() { takeover.hasData = true }
-
-    public func noteLeader() { takeover.hasHadLeader = true }
 
     public func noteInvitationSent() { takeover.openInvitations += 1 }
 
@@ -34,14 +29,14 @@ extension Discovery {
         }
         // A restored or recovered cluster, or one that has had other members, exists by an operator's decision.
         let isSelfFounded = isOnlyMember(view) && view.configurationIndex == 1 && view.clusterID != header.clusterID
-        if invitation.isMember, isSelfFounded, takeover.state == .none { suspend(claimedBy: header) }
+        if invitation.isMember, isSelfFounded, takeover.inviter == .none, !isSuspended { suspend(claimedBy: header) }
         return .invite(.rejected(reason: reason))
     }
 
     /// The reason why this node does not join the cluster, as the rest of a sentence; `nil` if it does.
     func objection(toJoining cluster: ClusterID, _ view: View) -> String? {
         let reset = "stop it, move its data directory away, start it again, and retry"
-        if takeover.isDiscarding || !view.isFormed && takeover.inviter != .none {
+        if isDiscarding || !view.isFormed && takeover.inviter != .none {
             return "is waiting to join another cluster, \(takeover.inviter). To cancel that, \(reset)"
         }
         guard settings.acceptsInvitations else { return "serves MCP on stdin and stdout. Start it with --join instead" }
@@ -51,7 +46,7 @@ extension Discovery {
         guard view.isFormed || formsAlone else {
             return "is still forming a cluster with its --peers. Start it without --peers, and retry"
         }
-        guard takeover.state == .none, !takeover.hasData, isOnlyMember(view) || !view.isFormed else {
+        guard takeover.inviter == .none, !isSuspended, !takeover.hasData, isOnlyMember(view) || !view.isFormed else {
             return """
                 belongs to another cluster, \(view.clusterID), with data or members, and only an empty node can join. \
                 To grow that cluster, send the request to it instead. To discard this node's data, \(reset)
@@ -86,7 +81,7 @@ extension Discovery {
             case .accepted: "no invitation has arrived"
             case .refused(let message, _), .unreachable(let message): message
             }
-        guard takeover.request?.answered(reason, isSlow: false, now: now) == true, !takeover.isDiscarding else {
+        guard takeover.request?.answered(reason, isSlow: false, now: now) == true, !isDiscarding else {
             return
         }
         report(.warning, "cannot join the cluster that --join names: \(reason)")
@@ -100,8 +95,8 @@ extension Discovery {
     }
 
     private func accept(_ invitation: Invitation, from header: PeerHeader) {
-        precondition(takeover.state != .suspended, "a suspended node would discard its data")
-        takeover.state = .accepted(header.clusterID)
+        handle(.acceptedInvitation)
+        takeover.inviter = header.clusterID
         report(.info, "invited by \(header.sender) to cluster \(header.clusterID): restarting to join it")
         var format = FormatFile(
             nodeID: identity.nodeID, instance: identity.instance, clusterID: .none, formerClusterID: header.clusterID)
@@ -111,7 +106,7 @@ extension Discovery {
 
     public func answer(_ request: SuspensionRequest, header: PeerHeader, _ view: View) -> PeerResponse.Body {
         let isOwnCluster: Bool = header.clusterID == view.clusterID
-        if header.recipient == identity.instance, view.isFormed, suspension == nil, !view.isStopping {
+        if header.recipient == identity.instance, view.isFormed, !standing.isFinal, !view.isStopping {
             switch request {
             case .companion:
                 guard isOwnCluster, view.configuration.isMember(header.sender.instance) else { break }
@@ -125,7 +120,7 @@ extension Discovery {
                 }
             }
         }
-        let response: InvitationResponse = suspension == nil ? .rejected(reason: "is in no second cluster") : .accepted
+        let response: InvitationResponse = standing.isFinal ? .accepted : .rejected(reason: "is in no second cluster")
         return .invite(response)
     }
 
@@ -135,24 +130,10 @@ extension Discovery {
 
     /// The restart closes all client connections.
     private func suspend(because reason: String) {
-        takeover.state = .suspended
+        handle(.foundSecondCluster)
+        takeover.inviter = .none
         report(.error, "\(reason): restarting")
         outputs.append(.restart(after: SuspensionFile.operations))
-    }
-
-    /// The reason why this node serves no request, not even a stale read; `nil` if it serves them.
-    public var suspension: String? {
-        switch takeover.state {
-        case .none, .invited: nil
-        case .accepted(let cluster): "node \(identity.nodeID) is restarting to join cluster \(cluster); retry later"
-        case .suspended: "\(Trouble.suspended(identity.nodeID))"
-        }
-    }
-
-    /// True if the node's data will come from an existing cluster.
-    public var expectsData: Bool {
-        if case .refused? = formation?.formation.state { return true }
-        return takeover.inviter != .none || clusterJoin != nil || settings.healing.joinsPeers
     }
 
     /// The message of a node that waits for an operator to add it to a cluster that does not know it.

@@ -33,6 +33,7 @@ extension Discovery {
         var configuration = Configuration.none
         var configurationIndex: LogIndex = 0
         var hasEntries = false
+        var hasApplied = false
         var isCommittedMember = false
         var isRemoved = false
         var isStopping = false
@@ -68,10 +69,12 @@ extension Discovery {
 }
 
 extension Discovery.View {
-    public init(_ raft: borrowing Raft, isStopping: Bool = false, isAdministering: Bool = false) {
+    public init(_ raft: borrowing Raft, lastApplied: LogIndex, isStopping: Bool = false, isAdministering: Bool = false)
+    {
         self.init(
             clusterID: raft.clusterID, term: raft.currentTerm, configuration: raft.configuration,
             configurationIndex: raft.configurationIndex, hasEntries: raft.log.lastIndex > 0,
+            hasApplied: lastApplied > 0,
             isCommittedMember: raft.committedConfiguration.configuration.isMember(raft.identity.instance),
             isRemoved: raft.isRemoved, isStopping: isStopping, isAdministering: isAdministering)
     }

@@ -7,7 +7,8 @@ public import Raft
 public final class Discovery {
     let settings: Settings
     let identity: Identity
-    let address: String
+    /// The cluster address that this node gives to its peers.
+    public let address: String
     let isAddressExplicit: Bool
     /// A node may try both; both are `nil` once it belongs to a cluster.
     var formation: FormationDriver?
@@ -16,8 +17,7 @@ public final class Discovery {
     var listedNodes: ListedNodes
     /// The cluster that knows this node with another disk, which is lost.
     var formerCluster: ClusterID
-    /// True while that cluster has not removed the lost disk. Until then this node cannot serve.
-    public internal(set) var awaitsReplacement = false
+    public internal(set) var standing = Standing.forming
     /// The last reports, so that only news is logged.
     var reported: (hasMetMajority: Bool, otherClusters: Trouble?) = (false, nil)
     var reportedForeign: (cluster: ClusterID, next: Instant) = (.none, .zero)
@@ -34,7 +34,7 @@ public final class Discovery {
         // `--join` overrides an invitation, since the inviting cluster may be gone.
         let inviter = settings.join == nil ? start.inviter : nil
         takeover = Takeover(
-            state: start.isSuspended ? .suspended : inviter == nil ? .none : .invited(start.formerCluster),
+            inviter: start.isSuspended || inviter == nil ? .none : start.formerCluster,
             hasData: start.hasData, formationStart: now.advanced(byMilliseconds: settings.loneStartMilliseconds))
         let mayForm = start.formerCluster == .none
         if settings.join != nil && start.mayJoin || !mayForm && !view.isFormed {
@@ -45,12 +45,18 @@ public final class Discovery {
         } else if !view.isFormed {
             formation = FormationDriver(start.formation.listing(view.configuration))
         }
-        if let suspension { report(.error, suspension) }
+        if start.isSuspended {
+            handle(.foundSecondCluster)
+            report(.error, "\(Trouble.suspended(identity.nodeID))")
+        }
+        if isJoining || settings.healing.joinsPeers { handle(.expectsCluster) }
         prepareJoinRequest(view, seed: seed)
     }
 
     /// The addresses in `--peers` and `--join`.
     public var listedAddresses: [String] { listedNodes.addresses }
+    /// `--advertise-addr`; `nil` if the address is the default.
+    public var explicitAddress: String? { isAddressExplicit ? address : nil }
     /// The members of the cluster that is being formed.
     public var listedMembers: Configuration { formation?.formation.listedMembers ?? .none }
     public var isForming: Bool { formation != nil }
@@ -79,7 +85,7 @@ public final class Discovery {
     public func noteFormed() {
         precondition(!isDiscarding, "a directory that is being discarded has formed a cluster")
         if isForming { formation = nil }
-        awaitsReplacement = false
+        handle(.lostDiskReplaced)
     }
 
     /// Takes the response to an ``Output/send(_:_:)``.
@@ -104,7 +110,7 @@ public final class Discovery {
     }
 
     /// The reason why this node belongs to no cluster yet; `nil` for a member.
-    public func progress(hasMembers: Bool) -> String? {
+    func progress(hasMembers: Bool) -> String? {
         if !hasMembers, case .refused(.stranger(_, let cluster))? = formation?.formation.state {
             return joinInstructions(for: cluster)
         }

@@ -1,9 +1,12 @@
 import Raft
+import StateMachine
 
 // Gives `Discovery` its view of this node, and executes its outputs.
 extension Replica {
     var discoveryView: Discovery.View {
-        Discovery.View(raft, isStopping: isStopping, isAdministering: !administration.requests.isEmpty)
+        Discovery.View(
+            raft, lastApplied: stateMachine.lastApplied, isStopping: isStopping,
+            isAdministering: !administration.requests.isEmpty)
     }
 
     /// Makes a call of `discovery` that may have outputs.
@@ -16,7 +19,7 @@ extension Replica {
             case .send(let hello, let purpose): send(hello, .discovery(purpose))
             case .requestJoin(let target, let asLearner):
                 effects.append(
-                    .requestJoin(to: target, nodeID: identity.nodeID, address: address, asLearner: asLearner))
+                    .requestJoin(to: target, nodeID: identity.nodeID, address: discovery.address, asLearner: asLearner))
             case .record(let format):
                 recordedLogContents = format.logContents
                 record(format)
@@ -34,9 +37,9 @@ extension Replica {
     }
 
     /// Not on the control channel: an older release closes the connection.
-    func send(_ request: SuspensionRequest, to instance: InstanceID, at address: String) {
-        let message = PeerRequest(header: raft.header(for: instance), body: .suspend(request))
-        effects.append(.send(message, to: address, .administration, .reminder))
+    func send(_ body: PeerRequest.Body, to instance: InstanceID, at address: String, _ context: SendContext) {
+        let request = PeerRequest(header: raft.header(for: instance), body: body)
+        effects.append(.send(request, to: address, .administration, context))
     }
 }
 

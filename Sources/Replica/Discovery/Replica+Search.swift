@@ -18,7 +18,7 @@ extension Replica {
         guard raft.log.lastIndex > 0 else { return }
         if raft.leader != nil {
             leaderSeen = now
-            discovery.noteLeader()
+            membership.reminders.hasHadLeader = true
         }
         if now >= reported.copiesEnd { reported.copies = nil }
         recordMoves(now: now)
@@ -56,7 +56,7 @@ extension Replica {
         if hello.isAddressExplicit, hello.address != address(of: member) {
             addressBook.note(sender.instance, at: hello.address)
         }
-        let reached = isAddressExplicit ? address : hello.recipientAddress
+        let reached = discovery.explicitAddress ?? hello.recipientAddress
         if reached != address(of: own) { addressBook.note(identity.instance, at: reached) }
     }
 

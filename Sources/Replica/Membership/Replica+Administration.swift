@@ -67,7 +67,9 @@ extension Replica {
             return AdminRefusal(
                 code: .unavailable, message: "node \(identity.nodeID) is shutting down; use another node")
         }
-        if let reason = discovery.suspension ?? removal { return AdminRefusal(code: .unavailable, message: reason) }
+        if !discovery.acceptsAdministration, let reason = discovery.advice(discoveryView) {
+            return AdminRefusal(code: .unavailable, message: reason)
+        }
         if let flaw = request.flaw { return AdminRefusal(code: .invalid, message: flaw) }
         guard administration.requests.count < Administration.maximumRequests else {
             return AdminRefusal(

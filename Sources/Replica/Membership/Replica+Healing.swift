@@ -16,7 +16,7 @@ extension Replica {
 
     /// With every round of pings.
     func driveHealing(now: Instant, wallClock: UInt64) {
-        guard discovery.suspension == nil, let view = healingView(now: now) else {
+        guard !discovery.standing.isWithdrawn, let view = healingView(now: now) else {
             return membership.healer.pause(in: raft.configuration)
         }
         let unrecorded = membership.healer.unrecorded

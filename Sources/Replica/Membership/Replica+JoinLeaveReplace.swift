@@ -7,82 +7,35 @@ extension Replica {
     // MARK: Join
 
     /// Asks the node at the address for its identity: a new member must be reached there, and be the one that was meant.
-    func dial(_ nodeID: String, at address: String) {
+    func dial(_ nodeID: String, at address: String, asLearner: Bool) {
         if nodeID == identity.nodeID, raft.configuration.member(of: identity.instance)?.address == address {
             membership.current?.step = .dialled(identity)
             return
         }
+        membership.current?.enrollment = Enrollment(nodeID: nodeID, address: address, asLearner: asLearner)
         dial(address)
     }
 
-    func dial(_ address: String) {
-        let number = membership.takeDial()
-        membership.current?.step = .dialling(number)
-        send(discovery.hello(to: address), .dial(number))
-    }
+    func dial(_ address: String) { send(discovery.hello(to: address), .dial(membership.beginDial())) }
 
     func dialAnswered(_ number: UInt64, _ response: PeerResponse, now: Instant) {
         guard let change = membership.current, change.step == .dialling(number) else { return }
-        if case .join(let nodeID, let address, let asLearner) = change.request,
-            needsInvitation(response, nodeID: nodeID)
-        {
-            return invite(response.header, at: address, asLearner: asLearner, now: now)
+        if let step = membership.current?.enrollment?.answered(response, members: raft.configuration) {
+            return enroll(step, now: now)
         }
-        let flaw: String? =
-            switch change.request {
-            case .join(let nodeID, let address, _): flaw(of: response, at: address, expecting: nodeID)
-            case .replace(let name, let instance, _): objection(toReplacing: name, instance, as: response)
-            case .leave, .transfer: nil
-            }
-        if let flaw { return refuseChange(.conflict, flaw, now: now) }
+        if case .replace(let name, response.header.sender.instance, _) = change.request {
+            return refuseChange(.conflict, Replica.isAlive(name), now: now)
+        }
         releaseChecks.forget(response.header.sender.instance)
         membership.current?.step = .dialled(response.header.sender)
     }
 
-    /// The reason why the node that answered cannot become the member `nodeID`; `nil` if it can.
-    private func flaw(of response: PeerResponse, at address: String, expecting nodeID: String) -> String? {
-        let sender = response.header.sender
-        let cluster = response.header.clusterID
-        guard sender.nodeID == nodeID else {
-            return """
-                the node at \(address) has the ID \(sender), not \(nodeID). Join it under its own ID, or give the \
-                address of \(nodeID)
-                """
-        }
-        let isVacant = raft.configuration.member(named: nodeID).map { raft.configuration.isVacant($0.number) } ?? false
-        guard cluster == .none || cluster == raft.clusterID && !isVacant else {
-            return """
-                \(nodeID) at \(address) \
-                \(isVacant ? "has the disk that was replaced" : "belongs to another cluster, \(cluster)"). Only an \
-                empty node can join: stop it, move its data directory away, and start it with --join
-                """
-        }
-        guard case .hello = response.body else {
-            return "\(nodeID) at \(address) did not identify itself. Check that it runs this version"
-        }
-        return nil
-    }
-
     func dialFailed(_ number: UInt64, _ failure: SendFailure, now: Instant) {
-        guard let change = membership.current, change.step == .dialling(number) else { return }
-        guard case .join(let nodeID, let address, _) = change.request else {
-            membership.current?.step = .dialled(nil)
-            return
+        guard membership.current?.step == .dialling(number) else { return }
+        if let step = membership.current?.enrollment?.failed(failure.reason, members: raft.configuration) {
+            return enroll(step, now: now)
         }
-        guard change.invitation == nil else { return dialLater(now: now) }
-        // For a node that is a member at that address already there is nothing to change.
-        if let member = raft.configuration.member(named: nodeID), member.address == address,
-            let instance = member.instance
-        {
-            membership.current?.step = .dialled(Identity(nodeID: nodeID, instance: instance))
-            return
-        }
-        refuseChange(
-            .unavailable,
-            """
-            \(nodeID) does not respond at \(address): \(failure.reason). Start it, or fix the address: it \
-            needs the node's --cluster-port
-            """, now: now)
+        membership.current?.step = .dialled(nil)
     }
 
     func add(_ identity: Identity, at address: String, asLearner: Bool, now: Instant) {
@@ -163,11 +116,6 @@ extension Replica {
         let name = raft.configuration.member(of: old)?.name ?? ""
         return AdminRefusal(
             code: .conflict, message: "\(name) runs a release that cannot replace disks: finish the upgrade first")
-    }
-
-    /// The reason why the disk is not replaced, if it has answered itself.
-    func objection(toReplacing name: String, _ instance: InstanceID, as response: PeerResponse) -> String? {
-        response.header.sender.instance == instance ? Replica.isAlive(name) : nil
     }
 
     private static func isAlive(_ name: String) -> String {

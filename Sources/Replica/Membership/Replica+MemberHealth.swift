@@ -45,7 +45,7 @@ extension Replica {
     /// Reports that nobody leads, once it lasts longer than an election.
     private func reportMissingLeader(now: Instant) {
         let isMissing =
-            raft.leader == nil && raft.isFormed && !raft.isRemoved && !isStopping && !discovery.isSuspended
+            raft.leader == nil && raft.isFormed && !isStopping && !discovery.standing.isWithdrawn
         guard isMissing != reported.isLeaderMissing else { return }
         guard !isMissing || now.milliseconds(since: leaderSeen) >= 4 * settings.raft.electionTimeoutMaxMilliseconds
         else { return }
@@ -129,9 +129,8 @@ extension Replica {
 
     /// The reason why nothing can be confirmed at present, for a person: the term, and the peers that answer.
     func unavailability(now: Instant) -> String {
-        if let reason = discovery.suspension ?? removal { return reason }
+        if let advice = discovery.advice(discoveryView) { return advice }
         if raft.isLeader, let corruptionReason { return corruptionReason }
-        if let progress = discovery.progress(hasMembers: !raft.configuration.isEmpty) { return progress }
         var others = raft.configuration.members.filter { $0.instance != identity.instance }
         // Followers do not contact each other while they have a leader, so their silence means nothing.
         if let leader = others.first(where: { $0.instance == raft.leader?.instance }) { others = [leader] }

@@ -36,7 +36,7 @@ struct MembershipChange {
     var step = Step.waiting
     /// While the voters that stay are asked for their contents.
     var copyCheck: CopyCheck?
-    var invitation: InvitationProgress?
+    var enrollment: Enrollment?
 }
 
 /// The changes that a leader was asked for. They are carried out one at a time, in the order of their arrival.
@@ -48,13 +48,14 @@ struct Membership {
     var queue = FIFO<MembershipChange>()
     var current: MembershipChange?
     var healer: Healer = Healer()
-    /// The last node that was invited at each member's address, and when it may be invited again; looked up.
-    var reminders: [Member.Number: (instance: InstanceID, next: Instant)] = [:]
-    private var nextDial: UInt64 = 1
+    var reminders = Reminders()
+    private var lastDial: UInt64 = 0
 
-    mutating func takeDial() -> UInt64 {
-        defer { nextDial += 1 }
-        return nextDial
+    /// Makes the current change wait for a response, and returns the number of that request.
+    mutating func beginDial() -> UInt64 {
+        lastDial += 1
+        current?.step = .dialling(lastDial)
+        return lastDial
     }
 }
 
@@ -158,7 +159,8 @@ extension Replica {
         guard let change = membership.current else { return }
         switch (change.step, change.request) {
         // Without a cluster ID in the question, a node with a cluster of its own would pass for an empty one.
-        case (.waiting, .join(let nodeID, let address, _)): if raft.isFormed { dial(nodeID, at: address) }
+        case (.waiting, .join(let nodeID, let address, let asLearner)):
+            if raft.isFormed { dial(nodeID, at: address, asLearner: asLearner) }
         case (.pausing(let until), .join(_, let address, _)): if now >= until { dial(address) }
         case (.waiting, .leave(let name, _)): if raft.canReconfigure { remove(name, now: now) }
         case (.waiting, .replace(let name, let instance, _)): beginReplacement(of: name, instance, now: now)
@@ -201,10 +203,10 @@ extension Replica {
             refuseChange(
                 .timeout, "the outcome is unknown: \(unavailability(now: now)). Retry later",
                 now: now)
-        case .dialling where change.invitation != nil, .pausing:
-            refuseChange(
-                .unavailable, "the node was invited, but has not restarted in time: check its log, and retry", now: now)
-        case .waiting, .dialling, .dialled, .checking, .proving:
+        case .dialling, .pausing:
+            guard let delay = change.enrollment?.delay else { fallthrough }
+            refuseChange(.unavailable, delay, now: now)
+        case .waiting, .dialled, .checking, .proving:
             refuseChange(.unavailable, "the members cannot be changed now: \(unavailability(now: now))", now: now)
         }
     }

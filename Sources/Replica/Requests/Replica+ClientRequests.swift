@@ -12,15 +12,9 @@ extension Replica {
         guard !refusesClients else {
             return answer(.failed(.unavailable(reason: "node \(identity.nodeID) is shutting down")), to: request.id)
         }
-        if let suspension = discovery.suspension {
-            return answer(.failed(.unavailable(reason: suspension)), to: request.id)
-        }
-        // Stale reads of a joining node would report every key as missing.
-        if stateMachine.lastApplied == 0, discovery.awaitsReplacement || request.isStaleRead && discovery.expectsData {
+        guard discovery.standing.acceptsRequest(isStaleRead: request.isStaleRead) else {
             return answer(.failed(.unavailable(reason: unavailability(now: now))), to: request.id)
         }
-        // Also stale reads: no purge reaches this node any more.
-        if let removal { return answer(.failed(.unavailable(reason: removal)), to: request.id) }
         switch request.body {
         case .write(let operation, let key): startWrite(operation, key: key, for: request.id, now: now)
         case .read(let query, let consistency): startRead(request.id, query, consistency, now: now)
@@ -29,15 +23,6 @@ extension Replica {
     }
 
     func answer(_ answer: Answer, to id: ClientRequest.ID) { effects.append(.answer(answer, to: id)) }
-
-    /// The reason why a node that was taken out of its cluster serves nobody; `nil` for a member, and for a node that is to be one.
-    var removal: String? {
-        guard admission.isRemoved else { return nil }
-        return """
-            node \(identity.nodeID) was removed from cluster \(raft.clusterID): use another node. Its data directory \
-            is left intact. To add it again, stop it, move its data directory away and start it with --join
-            """
-    }
 
     // MARK: Deadlines
 

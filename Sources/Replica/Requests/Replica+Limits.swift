@@ -41,7 +41,7 @@ enum QuotaRefusal: Equatable {
 
 extension Replica {
     /// Finds what the requests of the next turn are held against, if it may have changed.
-    func updateAdmission() {
+    func updateAdmission(now: Instant) {
         let basis = Admission.Basis(
             lastApplied: stateMachine.lastApplied, commitIndex: raft.commitIndex,
             configuration: raft.configurationPosition)
@@ -50,6 +50,7 @@ extension Replica {
             basis: basis, isRemoved: Admission.isRemoved(&raft), isUpgraded: isUpgraded,
             contentBytes: stateMachine.contentBytes,
             stateLimit: stateMachine.memberAttributes.reduce(stateLimit ?? .max) { min($0, $1.maxStateSize) })
+        if discovery.standing != .member || admission.isRemoved { discover(now: now, discovery.noteLog) }
     }
 
     /// The voters that are known to have no space, this node among them.

@@ -11,7 +11,6 @@ struct Reported {
     var isWiped = false
     /// The last term whose leader has contradicted a committed entry.
     var contradictedTerm: Term?
-    var isRemoved = false
     var isMismatch = false
     var corruptMembers: [InstanceID] = []
     /// True once it was reported that nobody leads.

@@ -50,7 +50,7 @@ import Testing
             let heartbeat = PeerRequest(
                 header: header(to: recipient), body: .heartbeat(Heartbeat(leaderCommit: 0, round: 1)))
             #expect(discovery.admit(heartbeat, to: .none))
-            #expect(discovery.awaitsReplacement == (recipient != .none))
+            #expect(discovery.standing == (recipient == .none ? .joining : .replacing))
         }
     }
 

@@ -1,0 +1,64 @@
+/// A node's relation to its cluster. Whether it is ready, which requests it rejects and what it advises follow from this.
+public enum Standing: Sendable, CaseIterable {
+    /// It has no cluster, and may form one.
+    case forming
+    /// It has no cluster, and expects its data from an existing one.
+    case joining
+    /// Its cluster knows its ID with another disk, and has not replaced that yet.
+    case replacing
+    case member
+    case removed
+    /// It has accepted an invitation. Its directory is about to be discarded, so nothing may rewrite `FORMAT`.
+    case restarting
+    /// It belongs to a second cluster (decision 0052).
+    case suspended
+
+    enum Event: CaseIterable {
+        /// Its flags, its directory or its peers rule out a new cluster.
+        case expectsCluster
+        case foundLostDisk
+        case lostDiskReplaced
+        /// It has applied entries of a cluster that has not removed it.
+        case applied
+        case removed
+        case acceptedInvitation
+        case foundSecondCluster
+    }
+
+    /// The table of transitions. An event that it does not list changes nothing.
+    func after(_ event: Event) -> Standing {
+        switch (self, event) {
+        case (.restarting, _), (.suspended, _): self
+        case (_, .acceptedInvitation): .restarting
+        case (_, .foundSecondCluster): .suspended
+        case (_, .removed): .removed
+        case (.forming, .expectsCluster), (.replacing, .lostDiskReplaced): .joining
+        case (.forming, .foundLostDisk), (.joining, .foundLostDisk): .replacing
+        case (.forming, .applied), (.joining, .applied), (.replacing, .applied), (.removed, .applied): .member
+        default: self
+        }
+    }
+
+    /// False if a client's request is rejected at once. An accepted one may still have to wait for a leader.
+    @inline(__always)
+    public func acceptsRequest(isStaleRead: @autoclosure () -> Bool) -> Bool {
+        switch self {
+        case .member, .forming: true
+        // It would report every key as missing.
+        case .joining: !isStaleRead()
+        // Also stale reads at a removed node, since no purge reaches it.
+        case .replacing, .removed, .restarting, .suspended: false
+        }
+    }
+
+    /// True if the node stays out of service even with a leader. It then ends its clients' streams.
+    public var isWithdrawn: Bool {
+        switch self {
+        case .forming, .joining, .replacing, .member: false
+        case .removed, .restarting, .suspended: true
+        }
+    }
+
+    /// True if only a restart can change it. Such a node rejects the messages of all clusters.
+    var isFinal: Bool { self == .restarting || self == .suspended }
+}
