@@ -17,6 +17,9 @@ public final class Watch: EventSource {
     /// The number of events read at once.
     private static let maxEvents = 256
     private static let maxBytes = 32 << 10
+    private static let jobRecordSuffixes: [[UInt8]] = [
+        Array("/@raftd/replies/@progress".utf8), Array("/@raftd/replies/@calls".utf8),
+    ]
 
     /// Whose changes are sent.
     private let scopes: [AccessRules.Scope]
@@ -138,8 +141,17 @@ public final class Watch: EventSource {
 
     private static func text(of events: [FeedEvent]) -> [UInt8] {
         var text: [UInt8] = []
-        for event in events { append(event, to: &text) }
+        for event in events where !isJobRecord(event.content) { append(event, to: &text) }
         return text
+    }
+
+    /// True for the entries in which a reply's job notes its progress. A watcher would take them for messages.
+    private static func isJobRecord(_ content: FeedEvent.Content) -> Bool {
+        switch content {
+        case .entry(let session, _, _), .entries(let session, _):
+            return jobRecordSuffixes.contains { session.suffix($0.count).elementsEqual($0) }
+        default: return false
+        }
     }
 
     static func append(_ event: FeedEvent, to text: inout [UInt8]) {
