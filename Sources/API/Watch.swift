@@ -120,7 +120,8 @@ public final class Watch: EventSource {
         case .archived(let needed): return .archived(needed) { [self] in loaded = $0 }
         case .belowFloor(let floor):
             return .end(ServerSentEvents.error(Watch.belowFloor(floor, revision: state.lastApplied)))
-        case .page(let events, let next):
+        case .page(let all, let next):
+            let events = all.filter { !Watch.isJobRecord($0.content) }
             position = max(position, next)
             let byteCount: Int = events.reduce(0) { $0 + Watch.payloadBytes(of: $1.content) }
             guard byteCount <= 2 * Watch.maxBytes else {
@@ -141,7 +142,7 @@ public final class Watch: EventSource {
 
     private static func text(of events: [FeedEvent]) -> [UInt8] {
         var text: [UInt8] = []
-        for event in events where !isJobRecord(event.content) { append(event, to: &text) }
+        for event in events { append(event, to: &text) }
         return text
     }
 
