@@ -38,13 +38,16 @@ public struct Succession: Sendable {
     }
 
     /// `nil` unless this node leads, fails, and has a successor.
-    /// - Parameter checked: the voters that know link checks.
+    /// - Parameters:
+    ///   - checked: the voters that know link checks.
+    ///   - snapshotAdvance: the time at which the transfer of a snapshot to a member last advanced.
     public static func examine(
-        _ raft: Raft, _ links: LinkMonitor, _ confirmation: Confirmation, checked: [Member], now: Instant
+        _ raft: Raft, _ links: LinkMonitor, _ confirmation: Confirmation, checked: [Member], now: Instant,
+        snapshotAdvance: (Member.Number) -> Instant?
     ) -> Finding? {
         guard raft.isLeader else { return nil }
         let spare = raft.configuration.voters.count - raft.configuration.quorum
-        let isStalled = confirmation.isStalled(now: now) && !isFeedingVoter(raft, now: now)
+        let isStalled = confirmation.isStalled(now: now) && !isFeedingVoter(raft, snapshotAdvance, now: now)
         let isDisconnected = isStalled && confirmation.hasConnectFailures
         let isUnreachable = links.report(raft, to: nil, now: now).unreachedVoters > spare
         guard isUnreachable || isStalled else { return nil }
@@ -63,11 +66,13 @@ public struct Succession: Sendable {
     }
 
     /// True if a voter is catching up. Another leader would have to wait for it too.
-    private static func isFeedingVoter(_ raft: Raft, now: Instant) -> Bool {
+    private static func isFeedingVoter(_ raft: Raft, _ snapshotAdvance: (Member.Number) -> Instant?, now: Instant)
+        -> Bool
+    {
         raft.transferees(now: now).contains { voter in
-            voter.state == .snapshot
-                || voter.matchIndex < raft.commitIndex
-                    && now.milliseconds(since: voter.lastAdvance) < catchUpMilliseconds
+            let advance = voter.state == .snapshot ? snapshotAdvance(voter.number) : voter.lastAdvance
+            return voter.matchIndex < raft.commitIndex
+                && advance.map { now.milliseconds(since: $0) < catchUpMilliseconds } ?? false
         }
     }
 

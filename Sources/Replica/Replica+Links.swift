@@ -47,7 +47,9 @@ extension Replica {
             let request = PeerRequest(header: raft.header(for: instance), body: .ping(check))
             effects.append(.send(request, to: address(of: voter), .check, .linkCheck(instance)))
         }
-        let finding = Succession.examine(raft, links, confirmation, checked: voters, now: now)
+        let finding = Succession.examine(raft, links, confirmation, checked: voters, now: now) { member in
+            snapshotTransfers.all.first { $0.member == member }?.lastAdvance
+        }
         guard leadershipTransfer.succession.takeResignation(for: finding?.failure, in: raft.currentTerm, now: now),
             let finding, let successor = raft.configuration[finding.successor]
         else { return }

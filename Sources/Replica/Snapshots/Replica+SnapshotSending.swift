@@ -19,6 +19,8 @@ struct SnapshotTransfer {
     var pauseEnd: Instant = .never
     /// The time at which the follower last took a chunk, or was seen to work on the snapshot.
     var lastProgress: Instant
+    /// The same, except that beginning or resuming a transfer does not count.
+    var lastAdvance: Instant?
 
     /// True once the greater part has arrived.
     var isMostlyDone: Bool { 2 * offset >= snapshot.size }
@@ -55,7 +57,10 @@ struct SnapshotTransfers {
     }
 
     mutating func noteProgress(of member: Member.Number, now: Instant) {
-        for place in all.indices where all[place].member == member { all[place].lastProgress = now }
+        for place in all.indices where all[place].member == member {
+            all[place].lastProgress = now
+            all[place].lastAdvance = now
+        }
     }
 
     mutating func end(_ member: Member.Number) { all.removeAll { $0.member == member } }
@@ -170,6 +175,7 @@ extension Replica {
         let size = transfer.snapshot.size
         guard offset <= size else { return giveUp(transfer, "it asks for offset \(offset) of \(size)", now: now) }
         if offset != transfer.offset || offset == size { snapshotTransfers[place].lastProgress = now }
+        if transfer.chunkEnds.contains(offset) || offset == size { snapshotTransfers[place].lastAdvance = now }
         snapshotTransfers[place].offset = offset
         // A follower that did not take the last chunk is busy with it: sending it again at once would not help.
         guard offset < size, offset != transfer.offset || transfer.chunkEnds.isEmpty else {
