@@ -23,6 +23,8 @@ public enum TokenStanding: Sendable {
     case aging
     /// The leader must be asked first (any linearizable read does).
     case outdated
+    /// The same, and that would wait until this node has caught up.
+    case lagging
     /// The same, and there has been no leader for a while.
     case leaderless
 }

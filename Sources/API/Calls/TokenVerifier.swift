@@ -66,7 +66,7 @@ public final class TokenVerifier {
             switch replica.tokenStanding {
             case .current: break
             case .aging: if !isInquiring { inquire { _ in } }
-            case .outdated, .leaderless: return .outdated
+            case .outdated, .lagging, .leaderless: return .outdated
             }
         }
         let isClosed = replica.isClosed

@@ -231,7 +231,10 @@ final class APIServer {
             case .outdated:
                 // Without a leader the health of the cluster must still be told, and an open cluster gives stale reads.
                 let needsNobody = routes.needsNoLeader(request, isClosed: replica.isClosed)
-                if needsNobody, case .leaderless = replica.tokenStanding {
+                let tokens = replica.tokenStanding
+                // A member that is catching up reports its health at once, but serves no data by old tokens.
+                let isAboutHealth = routes.needsNoLeader(request, isClosed: true)
+                if needsNobody && tokens == .leaderless || isAboutHealth && tokens == .lagging {
                     return self.handle(request, handle, routes, isCurrent: true)
                 }
                 authenticator.tokens.inquire(needsLeader: !needsNobody) { [self] failure in

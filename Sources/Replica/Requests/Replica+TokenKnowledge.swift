@@ -55,7 +55,7 @@ extension Replica {
         let isLeaderless = tokenKnowledge.leaderlessSince.map {
             now.milliseconds(since: $0) >= 2 * settings.raft.electionTimeoutMaxMilliseconds
         }
-        return isLeaderless == true ? .leaderless : .outdated
+        return isLeaderless == true ? .leaderless : staleness(now: now) == nil ? .outdated : .lagging
     }
 
     /// Holds the outcome of a change of the tokens back until all members know it.

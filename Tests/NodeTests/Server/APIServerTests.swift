@@ -189,6 +189,21 @@ import Transport
         #expect(stale.status == 200 && world.replica.asked.count == 2)
     }
 
+    @Test func aLaggingMemberReportsItsHealthAtOnceButServesNoDataByOldTokens() throws {
+        let world = try PortWorld()
+        world.put("key")
+        world.replica.tokenStanding = .lagging
+        let metrics = world.get("/metrics")
+        try world.run()
+        #expect(metrics.status == 200 && world.replica.asked.isEmpty)
+
+        let other = try PortWorld()
+        other.replica.tokenStanding = .lagging
+        let stale = other.get("/v1/kv/key?consistency=stale")
+        try other.run()
+        #expect(stale.status == 404 && other.replica.asked.count == 2)
+    }
+
     @Test func aBackupIsTheStateOfOneMoment() throws {
         let world = try PortWorld()
         for number in 0..<100 { world.put("\(number)", [UInt8](repeating: UInt8(number), count: 100_000)) }

@@ -59,7 +59,8 @@ import Tiers
         for _ in 0..<100 {
             simulation.run(forMilliseconds: 23)
             for node in simulation.nodes {
-                #expect(node.replica?.tokenStanding(now: node.clock.local(simulation.now)) != .outdated)
+                let standing = node.replica?.tokenStanding(now: node.clock.local(simulation.now))
+                #expect(standing != .outdated && standing != .lagging)
             }
         }
     }

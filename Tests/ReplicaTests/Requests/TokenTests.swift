@@ -75,7 +75,7 @@ import Tiers
         for node in simulation.nodes {
             let replica = try simulation.replica(node.place)
             let standing = replica.tokenStanding(now: simulation.now)
-            let isSafe = replica.stateMachine.isClosed || [.outdated, .leaderless].contains(standing)
+            let isSafe = replica.stateMachine.isClosed || [.outdated, .lagging, .leaderless].contains(standing)
             #expect(isSafe, "\(node.nodeID) judges by old tokens; \(simulation.troubles)")
             #expect(isCut && node.place == followers[0] || replica.stateMachine.isClosed)
         }
