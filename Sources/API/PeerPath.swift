@@ -16,7 +16,7 @@ public enum PeerPath: String, CaseIterable, Sendable {
     /// The path to which a message is sent.
     public init(_ body: PeerRequest.Body) {
         switch body {
-        case .hello, .invite, .ping, .suspend: self = .hello
+        case .hello, .invite, .ping, .suspend, .joinCheck: self = .hello
         case .requestVote, .timeoutNow: self = .requestVote
         case .appendEntries, .heartbeat: self = .appendEntries
         case .readIndex, .renewLeases, .leaseTime: self = .readIndex

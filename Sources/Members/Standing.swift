@@ -6,6 +6,10 @@ public enum Standing: Sendable, CaseIterable {
     case joining
     /// Its cluster knows its ID with another disk, and has not replaced that yet.
     case replacing
+    /// It has an empty cluster from an earlier start, but its flags now tell it to join another one.
+    case provisional
+    /// It has no data, and runs at the address that it had as a member under another ID. See ``Predecessor``.
+    case renamed
     case member
     case removed
     /// It has accepted an invitation. Its directory is about to be discarded, so nothing may rewrite `FORMAT`.
@@ -18,6 +22,12 @@ public enum Standing: Sendable, CaseIterable {
         case expectsCluster
         case foundLostDisk
         case lostDiskReplaced
+        case startedToJoin
+        case foundPredecessor
+        /// The reason for one of the last two events does not hold.
+        case released
+        /// Its cluster has another member.
+        case joined
         /// It has applied entries of a cluster that has not removed it.
         case applied
         case removed
@@ -35,6 +45,10 @@ public enum Standing: Sendable, CaseIterable {
         case (.forming, .expectsCluster), (.replacing, .lostDiskReplaced): .joining
         case (.forming, .foundLostDisk), (.joining, .foundLostDisk): .replacing
         case (.forming, .applied), (.joining, .applied), (.replacing, .applied), (.removed, .applied): .member
+        case (.forming, .startedToJoin): .provisional
+        case (.forming, .foundPredecessor): .renamed
+        case (.provisional, .released), (.renamed, .released): .forming
+        case (.provisional, .joined), (.renamed, .joined): .member
         default: self
         }
     }
@@ -47,7 +61,7 @@ public enum Standing: Sendable, CaseIterable {
         // It would report every key as missing.
         case .joining: !isStaleRead()
         // Also stale reads at a removed node, since no purge reaches it.
-        case .replacing, .removed, .restarting, .suspended: false
+        case .replacing, .provisional, .renamed, .removed, .restarting, .suspended: false
         }
     }
 
@@ -55,7 +69,7 @@ public enum Standing: Sendable, CaseIterable {
     public var isWithdrawn: Bool {
         switch self {
         case .forming, .joining, .replacing, .member: false
-        case .removed, .restarting, .suspended: true
+        case .provisional, .renamed, .removed, .restarting, .suspended: true
         }
     }
 

@@ -5,13 +5,9 @@ import StateMachine
 
 extension Replica {
     func handlePeerRequest(_ request: PeerRequest, token: UInt64, now: Instant) {
-        if case .invite(let invitation) = request.body {
-            let response = discover(now: now) { discovery.answer(invitation, header: request.header, $0) }
-            return reply(response, to: request.header, token: token)
-        }
-        if case .suspend(let order) = request.body {
-            let response = discover(now: now) { discovery.answer(order, header: request.header, $0) }
-            return reply(response, to: request.header, token: token)
+        switch request.body {
+        case .invite, .suspend, .joinCheck: return discover(now: now) { discovery.answer(request, token: token, $0) }
+        default: break
         }
         guard discovery.admit(request, to: raft.clusterID) else {
             discover(now: now) { discovery.noteRejected(request.header, $0, now: now) }
@@ -23,7 +19,7 @@ extension Replica {
             reachability.heard(address(of: member), now: now)
         }
         switch request.body {
-        case .invite, .ping, .suspend: break
+        case .invite, .ping, .suspend, .joinCheck: break
         case .hello(let hello):
             // A member that has never received an entry sends hellos instead of pings.
             links.notePing(from: request.header.sender.instance, now: now)
@@ -146,6 +142,9 @@ extension Replica {
             if response.body != .invite(.accepted) { discovery.noteInvitationDeclined() }
             return dialAnswered(number, response, now: now)
         }
+        if case .query(let query) = context {
+            return discover(now: now) { discovery.ended(query, .response(response), $0) }
+        }
         if case .reminder = context { return }
         if case .linkCheck(let instance) = context { return links.checkEnded(of: instance, failure: nil, now: now) }
         if case .ping(let instance, let number, let time) = context {
@@ -220,6 +219,9 @@ extension Replica {
             readIndexFailed(round: round, now: now)
         case .discovery(let purpose):
             discover(now: now) { discovery.failed(purpose, reason: failure.reason, $0, now: now) }
+        case .query(let query):
+            let result = Discovery.QueryResult.failure(failure.reason, isUnreadable: failure.isUnreadable)
+            discover(now: now) { discovery.ended(query, result, $0) }
         case .search(let address): endSearch(at: address, nil, now: now)
         case .snapshot(let member, let transfer): snapshotSendFailed(member, transfer: transfer, now: now)
         case .administer(let id): adminSendFailed(id, now: now)
@@ -274,7 +276,7 @@ extension Replica {
             .discovery(.namesake(let address)):
             address
         case .forward, .readIndex, .administer, .dial, .discovery(.knock), .chunks, .leaseTime, .invite, .reminder,
-            .ping, .linkCheck:
+            .ping, .linkCheck, .query:
             nil
         }
     }

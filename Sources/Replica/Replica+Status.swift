@@ -17,7 +17,7 @@ extension Replica {
     /// The troubles of this node, and, if it leads, of the cluster.
     public var troubles: [Trouble] {
         var troubles = comparisonStatus.troubles
-        if discovery.isSuspended { troubles.append(.suspended(identity.nodeID)) }
+        if let trouble = discovery.trouble { troubles.append(trouble) }
         switch storageState {
         case .healthy: break
         case .full: troubles.append(.diskFull(identity.nodeID))

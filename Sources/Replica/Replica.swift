@@ -99,7 +99,8 @@ public final class Replica {
         snapshots = Snapshots(start.snapshot)
         raft = Raft(
             identity: start.identity, settings: settings.raft, hardState: start.hardState, log: start.engineLog,
-            configurations: start.configurations, commitIndex: start.commitIndex, seed: seed, now: now)
+            configurations: start.configurations, commitIndex: start.commitIndex, wasMember: start.wasRemoved,
+            seed: seed, now: now)
         let view = Discovery.View(raft, lastApplied: start.stateMachine.lastApplied)
         discovery = Discovery(start.discovery, settings.discovery, view, seed: seed, now: now)
         addressBook = AddressBook(places: discovery.listedAddresses)

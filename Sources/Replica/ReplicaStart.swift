@@ -19,6 +19,8 @@ public struct ReplicaStart: Sendable {
     let hasData: Bool
     /// See ``SuspensionFile``.
     let isSuspended: Bool
+    /// See ``RemovalFile``.
+    let wasRemoved: Bool
     /// The contents that the log may have, as `FORMAT` tells it once the repairs are done.
     let logContents: FormatFile.LogContents
     /// Operations to be performed before the replica starts: they cut a torn tail and remove leftovers of a crash.
@@ -73,11 +75,13 @@ public struct ReplicaStart: Sendable {
         }.mapError(RecoveryFailure.disk).get()
         let isSuspended = try Result { () throws(DiskReadFailure) in try SuspensionFile.exists(in: image) }
             .mapError(RecoveryFailure.disk).get()
+        let wasRemoved = try Result { () throws(DiskReadFailure) in try image.size(of: RemovalFile.path) != nil }
+            .mapError(RecoveryFailure.disk).get()
         return ReplicaStart(
             identity: identity, formation: formation, hardState: hardState, log: recovery.log,
             stateMachine: replay.stateMachine, commitIndex: commitIndex, recordedCluster: cluster,
             formerCluster: formerCluster, inviter: inviter, hasData: replay.hasData, isSuspended: isSuspended,
-            logContents: raised,
+            wasRemoved: wasRemoved, logContents: raised,
             repairs: found.repairs + recovery.repairs + (try MetaFile.repairs(in: image)) + chunkRepairs + closing,
             tornTail: recovery.tornTail,
             snapshot: found.newest?.stored, chunks: chunks,

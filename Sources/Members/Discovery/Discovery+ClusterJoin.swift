@@ -33,6 +33,7 @@ extension Discovery {
             return note("\(target) is this node itself: give --join another member", .error, isSlow: true, now: now)
         }
         guard case .formed(let membership) = answer.standing else {
+            if answer.peers.isEmpty, formation == nil { followJoinChain(from: header, at: target) }
             return formWith(header.sender, answer, now: now)
         }
         formation = nil
@@ -110,6 +111,7 @@ extension Discovery {
         let hasOwnList = formation?.formation.needsEverybody ?? false
         guard !isDecided, !hasOwnList, !clusterJoin.hasMetCluster, !clusterJoin.asLearner, !answer.peers.isEmpty else {
             if clusterJoin.hasMetCluster { self.clusterJoin?.askAnother() }
+            if let advice = joinChain.advice { return note(advice, .warning, isSlow: false, now: now) }
             return note("\(target) belongs to no cluster yet; retrying", .info, isSlow: false, now: now)
         }
         let adopted = Formation(

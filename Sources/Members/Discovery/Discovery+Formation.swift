@@ -9,6 +9,7 @@ extension Discovery {
         // A node whose log holds an entry waits for a leader instead.
         if !view.hasEntries { askPeers(now: now) }
         if case .refused? = formation?.formation.state { handle(.expectsCluster) }
+        if standing == .renamed, !view.hasEntries, case .ready? = formation?.formation.state { return }
         guard let state = formation?.takeNews(now: now) else { return }
         switch state {
         case .gathering: break

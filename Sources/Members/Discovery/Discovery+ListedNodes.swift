@@ -4,6 +4,12 @@ public import Raft
 extension Discovery {
     /// - Parameter header: of any response, since a node of another cluster rejects the hello.
     public func greetingAnswered(_ header: PeerHeader?, at address: String, _ view: View, now: Instant) {
+        if standing == .provisional, header?.sender.instance == identity.instance {
+            listedNodes.ownAddresses.insert(address)
+            classify(view)
+        } else if standing == .provisional, address == settings.join?.target {
+            followJoinChain(from: header, at: address)
+        }
         let header = header.flatMap { $0.clusterID == .none || $0.sender.instance == identity.instance ? nil : $0 }
         let answer = header.map { ListedNodes.Found(name: $0.sender.nodeID, cluster: $0.clusterID) }
         listedNodes.take(answer, from: address, isForeign: answer.map { $0.cluster != view.clusterID } ?? false)
@@ -11,7 +17,7 @@ extension Discovery {
         let trouble = otherClusters(view)
         guard trouble != reported.otherClusters else { return }
         reported.otherClusters = trouble
-        if let trouble, takeover.request?.isAsking != true { report(.error, "\(trouble)") }
+        if let trouble, takeover.request?.isAsking != true { report(isAlone(view) ? .error : .warning, "\(trouble)") }
     }
 
     /// The trouble that listed nodes belong to other clusters; `nil` if none does. That of a member's address shows elsewhere.
@@ -20,19 +26,17 @@ extension Discovery {
             listedNodes.found[address].map { $0.cluster != view.clusterID } ?? false
                 && !otherMembers(view).contains { $0.address == address }
         }
-        guard !others.isEmpty else { return nil }
+        guard !others.isEmpty, standing != .provisional else { return nil }
         return .otherClusters(
             others.map { "\(listedNodes.found[$0]?.name ?? "the node") at \($0)" }, than: view.clusterID.description,
             isAlone: isAlone(view))
     }
 
-    /// True if nodes of other clusters were found at the listed addresses, and none of this one.
+    /// True if this node's cluster has never had another member, and the listed addresses lead to other clusters.
     public func isAlone(_ view: View) -> Bool {
-        let clusters = listedNodes.addresses.map { listedNodes.found[$0]?.cluster }
-        guard clusters.contains(where: { $0 != nil && $0 != view.clusterID }) else { return false }
-        return !zip(listedNodes.addresses, clusters).contains { address, cluster in
-            cluster.map { $0 == view.clusterID } ?? otherMembers(view).contains { $0.address == address }
-        }
+        // Member numbers begin at 1, and are never reused.
+        view.configuration.nextNumber <= 2
+            && listedNodes.addresses.contains { listedNodes.found[$0].map { $0.cluster != view.clusterID } ?? false }
     }
 
     private func otherMembers(_ view: View) -> [Member] {

@@ -1,4 +1,4 @@
-import Diagnostics
+public import Diagnostics
 import Raft
 
 // The events that change the node's standing, and the advice for each standing.
@@ -6,23 +6,42 @@ extension Discovery {
     public var isSuspended: Bool { standing == .suspended }
     public var isDiscarding: Bool { standing == .restarting }
     /// False if the node rejects joins, leaves and transfers, instead of passing them to its leader.
-    public var acceptsAdministration: Bool { !standing.isWithdrawn }
+    public var acceptsAdministration: Bool {
+        // Nodes with `--auto-join` have no order among themselves, so the operator chooses the cluster that stays.
+        !standing.isWithdrawn || standing == .provisional && (joinChain.isFounder || settings.join == nil)
+    }
 
     /// The only place that changes the standing.
     func handle(_ event: Standing.Event) {
         precondition(event != .acceptedInvitation || !isSuspended, "a suspended node would discard its data")
         standing = standing.after(event)
-        precondition(standing != .restarting || !takeover.hasData, "a node with data has accepted an invitation")
+        precondition(standing != .renamed || !predecessors.isEmpty, "a renamed node has no former ID")
+    }
+
+    /// Derives the standing from the flags and the directory: at the start, and when a reason to wait has ended.
+    func classify(_ view: View) {
+        handle(.released)
+        let isEmpty = !takeover.hasData && (!view.hasEntries || isOnlyMember(view))
+        if isEmpty, formerCluster == .none, !predecessors.isEmpty { handle(.foundPredecessor) }
+        let targets = settings.join.map { [$0.target] } ?? (settings.healing.joinsPeers ? listedAddresses : [])
+        if isEmpty, view.hasEntries, !Set(targets).isSubset(of: listedNodes.ownAddresses) { handle(.startedToJoin) }
+        if isJoining || settings.healing.joinsPeers { handle(.expectsCluster) }
+        noteLog(view)
     }
 
     /// Takes the state of the log, whenever that has changed.
     public func noteLog(_ view: View) {
         if view.isRemoved {
+            if !view.isCommittedMember, !hasRemovalFile {
+                hasRemovalFile = true
+                outputs.append(.write(RemovalFile.operations))
+            }
             guard standing != .removed, !standing.isFinal else { return }
             handle(.removed)
             if let advice = advice(view) { report(.warning, advice) }
         } else if view.isFormed, view.hasApplied {
             handle(.applied)
+            if !isOnlyMember(view) { handle(.joined) }
         }
     }
 
@@ -33,10 +52,27 @@ extension Discovery {
         case .removed:
             """
             node \(identity.nodeID) was removed from cluster \(view.clusterID): use another node. Its data directory \
-            is left intact. To add it again, stop it, move its data directory away and start it with --join
+            is left intact. To add it again as it is, run raftctl join \(identity.nodeID) \(ownAddress) against a \
+            member. If its disk was replaced, stop it, move its data directory away and start it with --join
             """
         case .restarting: "node \(identity.nodeID) is restarting to join cluster \(takeover.inviter); retry later"
-        case .suspended: "\(Trouble.suspended(identity.nodeID))"
+        case .provisional, .renamed, .suspended: trouble?.description
         }
     }
+
+    /// The standing as a problem of the health status; `nil` if that shows the standing anyway.
+    public var trouble: Trouble? {
+        let join = "raftctl join \(identity.nodeID) \(ownAddress)"
+        switch standing {
+        case .provisional: return .waitsToJoin(identity.nodeID, progress: takeover.request?.state, command: join)
+        case .renamed:
+            let former = predecessors.first(where: \.isConfirmed) ?? predecessors[0]
+            return .renamed(identity.nodeID, from: former.nodeID, command: join)
+        case .suspended: return .suspended(identity.nodeID)
+        case .forming, .joining, .replacing, .member, .removed, .restarting: return nil
+        }
+    }
+
+    /// For advice. The default address often does not resolve.
+    private var ownAddress: String { explicitAddress ?? "HOST:PORT" }
 }

@@ -1,5 +1,5 @@
 import Diagnostics
-public import Raft
+import Raft
 
 // The recipient's side of an invitation (decision 0040), and of a request to suspend (decision 0052).
 
@@ -17,13 +17,14 @@ extension Discovery {
         takeover.openInvitations -= 1
     }
 
-    public func answer(_ invitation: Invitation, header: PeerHeader, _ view: View) -> PeerResponse.Body {
+    func answer(_ invitation: Invitation, header: PeerHeader, _ view: View) -> PeerResponse.Body {
         let isCurrent = invitation.isMember || invitation.recipientTerm == view.term
         guard header.recipient == identity.instance, header.clusterID != .none, isCurrent, !view.isStopping else {
             return .refused(.otherInstance)
         }
         if takeover.inviter == header.clusterID { return .invite(.accepted) }
         guard let reason = objection(toJoining: header.clusterID, view) else {
+            precondition(!takeover.hasData || !view.hasEntries, "a node with data accepts an invitation")
             accept(invitation, from: header)
             return .invite(.accepted)
         }
@@ -46,7 +47,9 @@ extension Discovery {
         guard view.isFormed || formsAlone else {
             return "is still forming a cluster with its --peers. Start it without --peers, and retry"
         }
-        guard takeover.inviter == .none, !isSuspended, !takeover.hasData, isOnlyMember(view) || !view.isFormed else {
+        // Writes that still wait for the cluster to be founded are in no log, and end with the restart.
+        let hasData = takeover.hasData && !view.configuration.isEmpty
+        guard takeover.inviter == .none, !isSuspended, !hasData, isOnlyMember(view) || !view.isFormed else {
             return """
                 belongs to another cluster, \(view.clusterID), with data or members, and only an empty node can join. \
                 To grow that cluster, send the request to it instead. To discard this node's data, \(reset)
@@ -81,16 +84,14 @@ extension Discovery {
             case .accepted: "no invitation has arrived"
             case .refused(let message, _), .unreachable(let message): message
             }
-        guard takeover.request?.answered(reason, isSlow: false, now: now) == true, !isDiscarding else {
-            return
-        }
+        guard takeover.request?.answered(reason, isSlow: false, now: now) == true, !isDiscarding else { return }
         report(.warning, "cannot join the cluster that --join names: \(reason)")
     }
 
     /// True for a node without `--peers` and `--join` that has not formed its cluster yet.
     var formsAlone: Bool { clusterJoin == nil && formation?.formation.peers.isEmpty == true }
 
-    private func isOnlyMember(_ view: View) -> Bool {
+    func isOnlyMember(_ view: View) -> Bool {
         view.configuration.members.map(\.instance) == [identity.instance]
     }
 
@@ -104,7 +105,7 @@ extension Discovery {
         outputs.append(.restart(after: format.operations()))
     }
 
-    public func answer(_ request: SuspensionRequest, header: PeerHeader, _ view: View) -> PeerResponse.Body {
+    func answer(_ request: SuspensionRequest, header: PeerHeader, _ view: View) -> PeerResponse.Body {
         let isOwnCluster: Bool = header.clusterID == view.clusterID
         if header.recipient == identity.instance, view.isFormed, !standing.isFinal, !view.isStopping {
             switch request {

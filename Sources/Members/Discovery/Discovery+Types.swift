@@ -5,6 +5,7 @@ extension Discovery {
     /// `ReplicaSettings` describes these.
     public struct Settings: Sendable {
         public var join: JoinSettings?
+        public var predecessors: [Predecessor] = []
         public var healing = HealingSettings()
         public var helloIntervalMilliseconds: UInt64 = 100
         public var loneStartMilliseconds: UInt64 = 0
@@ -21,6 +22,7 @@ extension Discovery {
         public var inviter: String?
         public var hasData = false
         public var isSuspended = false
+        public var wasRemoved = false
         public var mayJoin = true
 
         public init(_ formation: Formation) { self.formation = formation }
@@ -55,13 +57,33 @@ extension Discovery {
         case namesake(address: String)
     }
 
+    /// The reason for a request whose recipient may belong to any cluster.
+    public enum Query: Sendable, Equatable {
+        /// To a leader that has asked for a callback, and waits for the result.
+        case callback(to: PeerHeader, token: UInt64, remaining: [String], firstFailure: String?)
+        /// To the next node of the ``JoinChain``.
+        case chain
+        /// To the address of a ``Predecessor``, or of one of its peers.
+        case predecessor(nodeID: String, address: String)
+    }
+
+    public enum QueryResult: Sendable {
+        case response(PeerResponse)
+        /// - Parameter isUnreadable: true if the recipient's release does not know the request.
+        case failure(String, isUnreadable: Bool)
+    }
+
     public enum Output: Sendable {
         case report(Report)
         case engine(Event)
         case send(Hello, Purpose)
         /// Its result goes to ``Discovery/joinAnswered(_:now:)``.
         case requestJoin(to: String, asLearner: Bool)
+        /// Its result goes to ``Discovery/ended(_:_:_:)``.
+        case query(PeerRequest.Body, to: String, Query)
+        case reply(PeerResponse.Body, to: PeerHeader, token: UInt64)
         case record(FormatFile)
+        case write([DiskOperation])
         /// The node restarts once these are durable.
         case restart(after: [DiskOperation])
         case stop(message: String)

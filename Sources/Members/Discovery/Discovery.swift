@@ -15,6 +15,11 @@ public final class Discovery {
     var clusterJoin: ClusterJoin?
     var takeover: Takeover
     var listedNodes: ListedNodes
+    var joinChain = JoinChain()
+    /// - Invariant: not empty while the standing is ``Standing/renamed``.
+    var predecessors: [Predecessor]
+    var predecessorRounds = 0
+    var hasRemovalFile: Bool
     /// The cluster that knows this node with another disk, which is lost.
     var formerCluster: ClusterID
     public internal(set) var standing = Standing.forming
@@ -29,6 +34,8 @@ public final class Discovery {
         address = start.formation.address
         isAddressExplicit = start.formation.isAddressExplicit
         formerCluster = start.formerCluster
+        predecessors = settings.predecessors
+        hasRemovalFile = start.wasRemoved
         let peers = start.formation.peers.map(\.address)
         listedNodes = ListedNodes(peers + (settings.join.map { [$0.target] } ?? []))
         // `--join` overrides an invitation, since the inviting cluster may be gone.
@@ -45,12 +52,10 @@ public final class Discovery {
         } else if !view.isFormed {
             formation = FormationDriver(start.formation.listing(view.configuration))
         }
-        if start.isSuspended {
-            handle(.foundSecondCluster)
-            report(.error, "\(Trouble.suspended(identity.nodeID))")
-        }
-        if isJoining || settings.healing.joinsPeers { handle(.expectsCluster) }
+        if start.isSuspended { handle(.foundSecondCluster) }
         prepareJoinRequest(view, seed: seed)
+        classify(view)
+        if let trouble, standing != .renamed { report(isSuspended ? .error : .info, "\(trouble)") }
     }
 
     /// The addresses in `--peers` and `--join`.
@@ -69,8 +74,10 @@ public final class Discovery {
     public func drive(_ view: View, now: Instant) {
         guard !view.isStopping else { return }
         driveFormation(view, now: now)
-        if view.isFormed, !view.isRemoved {
-            for address in listedNodes.due(now: now) { send(hello(to: address), .greeting(address: address)) }
+        if standing == .renamed {
+            if listedNodes.beginRound(isUrgent: true, now: now) { askAboutPredecessors() }
+        } else if view.isFormed, !view.isRemoved, listedNodes.beginRound(isUrgent: standing == .provisional, now: now) {
+            for address in listedAddresses { send(hello(to: address), .greeting(address: address)) }
         }
         driveClusterJoin(view, now: now)
     }
@@ -104,7 +111,11 @@ public final class Discovery {
         switch purpose {
         case .hello(let address): formation?.failed(address, reason: reason)
         case .knock: joinAnswered(.unreachable(reason: reason), now: now)
-        case .greeting(let address): greetingAnswered(nil, at: address, view, now: now)
+        case .greeting(let address):
+            if address == takeover.request?.target, takeover.request?.isAsking == false, standing == .provisional {
+                invitationRequestEnded(.unreachable(reason: "cannot reach \(address): \(reason)"), now: now)
+            }
+            greetingAnswered(nil, at: address, view, now: now)
         case .namesake(let address): namesakeAnswered(nil, at: address, now: now)
         }
     }

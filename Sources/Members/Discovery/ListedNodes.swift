@@ -16,17 +16,20 @@ struct ListedNodes {
     let addresses: [String]
     /// The answers of the last round, by address; looked up.
     private(set) var found: [String: Found] = [:]
+    /// Those that lead to this node itself. Never iterated.
+    var ownAddresses: Set<String> = []
     private var wait = ListedNodes.firstWait
     private(set) var nextRound = Instant.zero
 
     init(_ addresses: [String]) { self.addresses = addresses }
 
-    /// The addresses to ask now.
-    mutating func due(now: Instant) -> [String] {
-        guard now >= nextRound else { return [] }
+    /// True if the addresses are to be asked now.
+    /// - Parameter isUrgent: true if the node serves nothing meanwhile, so that the pauses must not grow.
+    mutating func beginRound(isUrgent: Bool, now: Instant) -> Bool {
+        guard now >= nextRound else { return false }
         nextRound = now.advanced(byMilliseconds: wait)
-        wait = min(2 * wait, ListedNodes.longestWait)
-        return addresses
+        if !isUrgent { wait = min(2 * wait, ListedNodes.longestWait) }
+        return true
     }
 
     /// - Parameter answer: `nil` if no member of a cluster answered.

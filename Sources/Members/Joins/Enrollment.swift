@@ -1,18 +1,25 @@
 public import Raft
 
-/// The leader's exchange with a node that is to join: it identifies the node, and invites it if necessary (decision 0040).
+/// The leader's exchange with a node that is to join: it identifies the node, has it connect back, and invites it if
+/// necessary (decision 0040). The invitation comes last, because only that changes the node.
 ///
 /// It begins with a hello. One request is in flight at a time, and its result yields the next ``Step``.
 public struct Enrollment: Sendable {
     public enum Step: Sendable, Equatable {
         /// Send another hello after ``pauseMilliseconds``.
         case pause
+        case check(JoinCheck, InstanceID)
         case invite(PeerHeader)
         case add(Identity)
         case reject(AdminRefusal.Code, String)
     }
 
-    private enum Request { case hello, invitation }
+    private enum Request {
+        case hello
+        /// The step follows if it succeeds.
+        case callback(then: Step)
+        case invitation
+    }
 
     public static let pauseMilliseconds: UInt64 = 50
     /// A restart may lose one response. Releases before 0.6 fail every invitation.
@@ -21,33 +28,41 @@ public struct Enrollment: Sendable {
     private let nodeID: String
     public let address: String
     private let asLearner: Bool
+    private let leader: PeerSpecification
     private var inFlight = Request.hello
     private var isInvited = false
+    /// The reason why the last callback failed.
+    private var callbackFailure: String?
     /// - Invariant: below ``maximumFailures`` while a request is in flight.
     private var failures = 0
 
-    public init(nodeID: String, address: String, asLearner: Bool) {
+    public init(nodeID: String, address: String, asLearner: Bool, leader: PeerSpecification) {
         self.nodeID = nodeID
         self.address = address
         self.asLearner = asLearner
+        self.leader = leader
     }
 
     /// The message for a join whose time is up; `nil` if the node is not the cause.
     public var delay: String? {
-        isInvited ? "the node was invited, but has not restarted in time: check its log, and retry" : nil
+        isInvited ? "the node was invited, but has not restarted in time: check its log, and retry" : callbackFailure
     }
 
     /// - Parameter members: the leader's configuration.
     public mutating func answered(_ response: PeerResponse, members: Configuration) -> Step {
         switch takeRequest() {
         case .hello: return identified(by: response, members)
+        case .callback(let next):
+            guard case .joinCheck(let reason) = response.body else { return callbackFailed("it has restarted") }
+            return reason.map { callbackFailed($0) } ?? begin(next)
         case .invitation:
             guard case .invite(.rejected(let reason)) = response.body else { return .pause }
             return .reject(.conflict, "\(nodeID) at \(address) \(reason)")
         }
     }
 
-    public mutating func failed(_ reason: String, members: Configuration) -> Step {
+    /// - Parameter isUnreadable: true if the node's release does not know the request.
+    public mutating func failed(_ reason: String, isUnreadable: Bool, members: Configuration) -> Step {
         switch takeRequest() {
         case .hello:
             guard !isInvited else { return .pause }
@@ -58,9 +73,10 @@ public struct Enrollment: Sendable {
             return .reject(
                 .unavailable,
                 """
-                \(nodeID) does not respond at \(address): \(reason). Start it, or fix the address: it needs the \
-                node's --cluster-port
+                \(nodeID) does not respond at \(address): \(reason). Start it, open its firewall, or fix the \
+                address: it needs the node's --cluster-port. With --join, that address is the node's --advertise-addr
                 """)
+        case .callback(let next): return isUnreadable ? begin(next) : callbackFailed(reason)
         case .invitation:
             failures += 1
             guard failures == Self.maximumFailures else { return .pause }
@@ -91,15 +107,37 @@ public struct Enrollment: Sendable {
         }
         let needsInvitation = needsInvitation(response, members)
         if !needsInvitation, let flaw = flaw(of: response, members) { return .reject(.conflict, flaw) }
-        guard needsInvitation else { return .add(sender) }
+        if !needsInvitation, members.isMember(sender.instance) { return .add(sender) }
         do throws(MembershipError) {
             _ = try members.adding(nodeID: nodeID, address: address, instance: sender.instance, asLearner: asLearner)
         } catch {
             return .reject(.conflict, error.description)
         }
+        let next: Step = needsInvitation ? .invite(response.header) : .add(sender)
+        guard !isInvited else { return begin(next) }
+        inFlight = .callback(then: next)
+        return .check(.callback(address: leader.address), sender.instance)
+    }
+
+    /// Takes a step that changes the node or the cluster.
+    private mutating func begin(_ step: Step) -> Step {
+        guard case .invite = step else { return step }
+        if !isInvited { failures = 0 }
         isInvited = true
         inFlight = .invitation
-        return .invite(response.header)
+        return step
+    }
+
+    /// It is retried, since a first connection may be slow.
+    private mutating func callbackFailed(_ reason: String) -> Step {
+        let name = leader.nodeID ?? "the leader"
+        let message = """
+            \(nodeID) cannot reach the leader \(name) at \(leader.address): \(reason). Open the firewall between \
+            them, or restart \(name) with an --advertise-addr that \(nodeID) can reach, and retry
+            """
+        callbackFailure = message
+        failures += 1
+        return failures < Self.maximumFailures ? .pause : .reject(.unavailable, message)
     }
 
     /// True if the node is in a cluster of its own, or may still form one.

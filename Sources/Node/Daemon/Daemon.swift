@@ -57,6 +57,7 @@ public enum Daemon {
         let ports = try StartupPorts(on: loop, options, certificates, limit: limit) { recovery.progress }
         var random = SystemRandomNumberGenerator()
         var settings = options.replicaSettings
+        settings.predecessors = directory.predecessors(for: options)
         if options.maxContentsSize == nil,
             let capacity = FreeSpace(of: "\(directory.path)/\(ChunkFile.directory)")?.capacity, capacity > 0
         {

@@ -170,7 +170,9 @@ final class PeerLinks {
             guard response.status == .ok else {
                 let line = response.body.prefix(200).prefix { $0 != UInt8(ascii: "\n") }
                 let text = Printable.text(String(decoding: line, as: UTF8.self))
-                return .sendFailed(context, .lost(reason: "responded with status \(response.status.code): \(text)"))
+                let reason = "responded with status \(response.status.code): \(text)"
+                return .sendFailed(
+                    context, response.status == .badRequest ? .unreadable(reason: reason) : .lost(reason: reason))
             }
             do {
                 let answer = try PeerCodec.decodeResponse(response.body)

@@ -20,6 +20,7 @@ import Bytes
 ///    15 Invite, see `PeerCodec+Invitations.swift`
 ///    16 Ping, see `PeerCodec+Pings.swift`
 ///    17 Suspend, see `PeerCodec+Invitations.swift`
+///    18 JoinCheck      is a callback (1), then its address (text)
 ///
 /// A position is index (8) and term (8). Peers are a count (varint), then each: named (1), node id (text) if named,
 /// address (text).
@@ -42,6 +43,7 @@ extension PeerCodec {
         case invite = 15
         case ping = 16
         case suspend = 17
+        case joinCheck = 18
     }
 
     private enum VoteFlags {
@@ -78,6 +80,7 @@ extension PeerCodec {
         case .invite: .invite
         case .ping: .ping
         case .suspend: .suspend
+        case .joinCheck: .joinCheck
         }
     }
 
@@ -91,7 +94,7 @@ extension PeerCodec {
         case .renewLeases(let leases): 256 + leases.count * 8
         case .chunks(.hold(let hold)): 64 + hold.bytes.count
         case .hello, .requestVote, .heartbeat, .readIndex, .timeoutNow, .administer, .chunks, .leaseTime, .invite,
-            .ping, .suspend:
+            .ping, .suspend, .joinCheck:
             256
         }
     }
@@ -117,6 +120,9 @@ extension PeerCodec {
         case .invite(let invitation): append(invitation, to: &writer)
         case .ping(let ping): append(ping, to: &writer)
         case .suspend(let request): append(request, to: &writer)
+        case .joinCheck(let check):
+            writer.append(check != .target)
+            if case .callback(let address) = check { writer.append(text: address, maximum: maximumAddressSize) }
         case .chunks(let request): append(request, to: &writer)
         case .administer(let request): append(request, to: &writer)
         }
@@ -153,6 +159,9 @@ extension PeerCodec {
         case .invite: return .invite(try readInvitation(from: &reader))
         case .ping: return .ping(try readPing(from: &reader))
         case .suspend: return .suspend(try readSuspensionRequest(from: &reader))
+        case .joinCheck:
+            guard try reader.boolean("callback") else { return .joinCheck(.target) }
+            return .joinCheck(.callback(address: try reader.text("address", maximum: maximumAddressSize)))
         case .leaseTime: return .leaseTime(try reader.uint64("lease"))
         case .chunks: return .chunks(try readChunkRequest(from: &reader))
         case .administer: return .administer(try readAdminRequest(from: &reader))

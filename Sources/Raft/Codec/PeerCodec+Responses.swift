@@ -19,6 +19,7 @@ import Bytes
 ///     0x8E LeaseTime      milliseconds (8)
 ///     0x8F Invite, see `PeerCodec+Invitations.swift`
 ///     0x90 Ping, see `PeerCodec+Pings.swift`
+///     0x92 JoinCheck      has a text (1), then the text
 ///     0xFF refused        reason (1)
 extension PeerCodec {
     enum ResponseKind: UInt8 {
@@ -36,6 +37,7 @@ extension PeerCodec {
         case leaseTime = 0x8E
         case invite = 0x8F
         case ping = 0x90
+        case joinCheck = 0x92
         case refused = 0xFF
     }
 
@@ -84,6 +86,7 @@ extension PeerCodec {
         case .leaseTime: .leaseTime
         case .invite: .invite
         case .ping: .ping
+        case .joinCheck: .joinCheck
         case .refused: .refused
         }
     }
@@ -118,6 +121,9 @@ extension PeerCodec {
         case .installSnapshot(let response): append(response, to: &writer)
         case .timeoutNow: break
         case .invite(let response): append(response, to: &writer)
+        case .joinCheck(let text):
+            writer.append(text != nil)
+            if let text { writer.append(reason: text) }
         case .ping(let condition): append(condition, to: &writer)
         case .leaseTime(let milliseconds): writer.append(milliseconds)
         case .chunks(let response): append(response, to: &writer)
@@ -149,6 +155,8 @@ extension PeerCodec {
         case .installSnapshot: return .installSnapshot(try readInstallSnapshotResponse(from: &reader))
         case .timeoutNow: return .timeoutNow
         case .invite: return .invite(try readInvitationResponse(from: &reader))
+        case .joinCheck:
+            return .joinCheck(try reader.boolean("has text") ? reader.text("text", maximum: maximumReasonSize) : nil)
         case .ping: return .ping(try readCondition(from: &reader))
         case .leaseTime: return .leaseTime(try reader.uint64("milliseconds"))
         case .chunks: return .chunks(try readChunkResponse(from: &reader))

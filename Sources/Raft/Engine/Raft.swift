@@ -103,6 +103,7 @@ public struct Raft: Sendable {
         log: RaftLog,
         configurations: [(index: LogIndex, configuration: Configuration)],
         commitIndex: LogIndex,
+        wasMember: Bool = false,
         seed: UInt64,
         now: Instant
     ) {
@@ -115,6 +116,7 @@ public struct Raft: Sendable {
         self.log = log
         self.commitIndex = commitIndex
         self.configurations = configurations
+        self.wasMember = wasMember
         persistedIndex = log.lastIndex
         handedOutIndex = commitIndex
         random = SeededRandom(seed: seed)
@@ -232,7 +234,7 @@ public struct Raft: Sendable {
         case .heartbeat(let heartbeat): handleHeartbeat(heartbeat, header: request.header, token: token, now: now)
         case .timeoutNow: handleTimeoutNow(header: request.header, token: token, now: now)
         case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .suspend:
+            .ping, .suspend, .joinCheck:
             preconditionFailure("not a message of the engine: \(request.body)")
         }
     }
@@ -254,7 +256,7 @@ public struct Raft: Sendable {
         case .heartbeat(let heartbeat): handleHeartbeatResponse(heartbeat, header: response.header, now: now)
         case .refused, .timeoutNow: break
         case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping:
+            .ping, .joinCheck:
             preconditionFailure("not a message of the engine: \(response.body)")
         }
     }

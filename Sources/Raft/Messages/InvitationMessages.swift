@@ -33,3 +33,11 @@ public enum SuspensionRequest: Sendable, Equatable {
     /// The sender belongs to the recipient's cluster, and is suspended.
     case companion
 }
+
+/// A query to a node that is about to join a cluster. It changes nothing there. Releases before 0.9 cannot read it.
+public enum JoinCheck: Sendable, Equatable {
+    /// The recipient is to connect to the sender at this address. The response has the reason if it cannot.
+    case callback(address: String)
+    /// The response has the address of the node whose cluster the recipient is waiting to join, if there is one.
+    case target
+}

@@ -27,6 +27,7 @@ public struct PeerRequest: Sendable, Equatable {
         case invite(Invitation)
         case ping(Ping)
         indirect case suspend(SuspensionRequest)
+        indirect case joinCheck(JoinCheck)
     }
 }
 
@@ -56,6 +57,8 @@ public struct PeerResponse: Sendable, Equatable {
         case chunks(ChunkResponse)
         case invite(InvitationResponse)
         case ping(MemberCondition)
+        /// See ``JoinCheck``.
+        indirect case joinCheck(String?)
         /// The recipient refused the message because of its header, and changed nothing.
         case refused(Refusal)
     }

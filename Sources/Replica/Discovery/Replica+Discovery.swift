@@ -17,6 +17,14 @@ extension Replica {
             case .report(let report): effects.append(.report(report))
             case .engine(let event): raft.step(event, now: now)
             case .send(let hello, let purpose): send(hello, .discovery(purpose))
+            case .query(let body, let target, let query):
+                // Without a cluster ID, the nodes of every cluster respond.
+                var header = raft.header(for: .none)
+                header.clusterID = .none
+                let channel: Channel = if case .hello = body { .control } else { .administration }
+                effects.append(.send(PeerRequest(header: header, body: body), to: target, channel, .query(query)))
+            case .reply(let body, let header, let token): reply(body, to: header, token: token)
+            case .write(let operations): emitSideJob(SideWork(operations: operations, logContents: nil))
             case .requestJoin(let target, let asLearner):
                 effects.append(
                     .requestJoin(to: target, nodeID: identity.nodeID, address: discovery.address, asLearner: asLearner))
@@ -50,6 +58,7 @@ extension ReplicaStart {
         start.inviter = inviter
         start.hasData = hasData
         start.isSuspended = isSuspended
+        start.wasRemoved = wasRemoved
         start.mayJoin = mayJoin
         return start
     }
@@ -59,6 +68,7 @@ extension ReplicaSettings {
     var discovery: Discovery.Settings {
         var settings = Discovery.Settings()
         settings.join = join
+        settings.predecessors = predecessors
         settings.healing = healing
         settings.helloIntervalMilliseconds = helloIntervalMilliseconds
         settings.loneStartMilliseconds = loneStartMilliseconds

@@ -31,6 +31,10 @@ extension Replica {
     /// True if a leader does not hear a member, or a follower has no leader, for longer than any election timeout.
     private func isSomebodyMissing(now: Instant) -> Bool {
         guard raft.isLeader else {
+            // A new member may reach its leader only at an address in `--join` or `--peers`.
+            if !freshness.hasCaughtUp, links[raft.leader?.instance]?.health.lastingFailure(now: now) != nil {
+                return true
+            }
             return now.milliseconds(since: leaderSeen) > settings.raft.electionTimeoutMaxMilliseconds
         }
         return raft.configuration.members.contains { $0.instance != nil && raft.isSilent($0.number, now: now) }

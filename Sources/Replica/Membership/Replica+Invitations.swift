@@ -3,7 +3,9 @@ import Raft
 // Executes the decisions of `Enrollment` and `Reminders`.
 extension Replica {
     /// The address at which the members reach this node.
-    var memberAddress: String { raft.configuration.member(of: identity.instance)?.address ?? discovery.address }
+    var memberAddress: String {
+        raft.configuration.member(of: identity.instance).map(addressBook.address) ?? discovery.address
+    }
 
     /// Takes the next step of the join under way.
     func enroll(_ step: Enrollment.Step, now: Instant) {
@@ -11,6 +13,7 @@ extension Replica {
         switch step {
         case .pause:
             membership.current?.step = .pausing(until: now.advanced(byMilliseconds: Enrollment.pauseMilliseconds))
+        case .check(let check, let node): send(.joinCheck(check), to: node, at: address, .dial(membership.beginDial()))
         case .invite(let node):
             discovery.noteInvitationSent()
             let invitation = Invitation(address: memberAddress, recipientTerm: node.term, isMember: false)

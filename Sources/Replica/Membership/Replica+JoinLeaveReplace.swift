@@ -12,7 +12,9 @@ extension Replica {
             membership.current?.step = .dialled(identity)
             return
         }
-        membership.current?.enrollment = Enrollment(nodeID: nodeID, address: address, asLearner: asLearner)
+        let leader = PeerSpecification(nodeID: identity.nodeID, address: memberAddress)
+        membership.current?.enrollment = Enrollment(
+            nodeID: nodeID, address: address, asLearner: asLearner, leader: leader)
         dial(address)
     }
 
@@ -32,7 +34,9 @@ extension Replica {
 
     func dialFailed(_ number: UInt64, _ failure: SendFailure, now: Instant) {
         guard membership.current?.step == .dialling(number) else { return }
-        if let step = membership.current?.enrollment?.failed(failure.reason, members: raft.configuration) {
+        if let step = membership.current?.enrollment?.failed(
+            failure.reason, isUnreadable: failure.isUnreadable, members: raft.configuration)
+        {
             return enroll(step, now: now)
         }
         membership.current?.step = .dialled(nil)
@@ -67,9 +71,25 @@ extension Replica {
             reconfigure(to: next, now: now)
         } catch .notFound {
             refuseUnknown(name, now: now)
+        } catch .lastVoter where !keepsPlace && raft.configuration.members.contains(where: \.isToBePromoted) {
+            awaitPromotion(beforeRemoving: name, now: now)
         } catch {
             refuseChange(.conflict, error.description, now: now)
         }
+    }
+
+    /// The only voter can leave once a new member votes. The request waits for that while such a member responds.
+    private func awaitPromotion(beforeRemoving name: String, now: Instant) {
+        let successors = raft.configuration.members.filter(\.isToBePromoted)
+        let isCatchingUp = successors.contains { $0.instance != nil && !raft.isSilent($0.number, now: now) }
+        let latest = now.advanced(byMilliseconds: Administration.answerMarginMilliseconds)
+        if isCatchingUp, let deadline = membership.current?.deadline, latest < deadline {
+            membership.current?.step = .pausing(until: now.advanced(byMilliseconds: Enrollment.pauseMilliseconds))
+            return
+        }
+        let names = successors.map(\.name).joined(separator: " or ")
+        let remedy = isCatchingUp ? "retry later" : "check that it is running and reachable, and retry"
+        refuseChange(.conflict, "\(name) is the only voter until \(names) has caught up: \(remedy)", now: now)
     }
 
     func refuseUnknown(_ name: String, now: Instant) {

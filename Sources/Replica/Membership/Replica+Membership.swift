@@ -16,7 +16,7 @@ struct MembershipChange {
         case waiting
         /// The node at the address was asked for its identity.
         case dialling(UInt64)
-        /// It was invited, and is dialled again at this time.
+        /// It is retried at this time.
         case pausing(until: Instant)
         /// It has answered; `nil`: it did not.
         case dialled(Identity?)
@@ -162,6 +162,7 @@ extension Replica {
         case (.waiting, .join(let nodeID, let address, let asLearner)):
             if raft.isFormed { dial(nodeID, at: address, asLearner: asLearner) }
         case (.pausing(let until), .join(_, let address, _)): if now >= until { dial(address) }
+        case (.pausing(let until), .leave): if now >= until { membership.current?.step = .waiting }
         case (.waiting, .leave(let name, _)): if raft.canReconfigure { remove(name, now: now) }
         case (.waiting, .replace(let name, let instance, _)): beginReplacement(of: name, instance, now: now)
         case (.dialled(let responder), .replace(let name, _, _)):

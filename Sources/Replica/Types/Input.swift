@@ -65,13 +65,14 @@ public enum SendContext: Sendable, Equatable {
     case forward(batch: UInt64)
     case readIndex(round: UInt64)
     case discovery(Discovery.Purpose)
+    indirect case query(Discovery.Query)
     /// The hello to an address at which a missing member may be.
     case search(address: String)
     /// A chunk of the snapshot transfer with this number.
     case snapshot(Member.Number, transfer: UInt64)
     /// An operator's request on its way to the leader.
     case administer(UInt64)
-    /// The hello to a node that shall join.
+    /// A hello or a join check, to a node that is to join.
     case dial(UInt64)
     /// An invitation to a node that is to become a member.
     case invite(UInt64)
@@ -92,10 +93,14 @@ public enum SendFailure: Sendable, Equatable {
     case notSent(reason: String)
     /// It may have arrived.
     case lost(reason: String)
+    /// The peer cannot decode it, as with a message of a later release.
+    case unreadable(reason: String)
+
+    var isUnreadable: Bool { if case .unreadable = self { true } else { false } }
 
     public var reason: String {
         switch self {
-        case .notSent(let reason), .lost(let reason): reason
+        case .notSent(let reason), .lost(let reason), .unreadable(let reason): reason
         }
     }
 }

@@ -78,6 +78,8 @@ public struct ReplicaSettings: Sendable {
     public var comparisonIntervalMilliseconds: UInt64 = 10_000
     /// The cluster to join; `nil` if this node forms one with its peers.
     public var join: JoinSettings?
+    /// The members that may have run in this node's place under other IDs.
+    public var predecessors: [Predecessor] = []
 
     public var timeouts: PeerTimeouts { PeerTimeouts(raft, requestMilliseconds: requestTimeoutMilliseconds) }
 

@@ -20,7 +20,8 @@ struct Promises {
             promise(request.header.term)
             self.vote = (request.header.term, request.header.sender.instance)
         case .appendEntries, .heartbeat, .installSnapshot, .timeoutNow: promise(request.header.term)
-        case .hello, .readIndex, .renewLeases, .propose, .administer, .chunks, .leaseTime, .invite, .ping, .suspend:
+        case .hello, .readIndex, .renewLeases, .propose, .administer, .chunks, .leaseTime, .invite, .ping, .suspend,
+            .joinCheck:
             break
         }
     }
@@ -41,7 +42,7 @@ struct Promises {
         case .heartbeat(let answer): if answer.isAccepted { promise(response.header.term) }
         // A bare term promises nothing.
         case .appendEntries(.staleTerm), .hello, .readIndex, .propose, .timeoutNow, .administer, .chunks, .leaseTime,
-            .invite, .ping, .refused:
+            .invite, .ping, .joinCheck, .refused:
             break
         }
     }

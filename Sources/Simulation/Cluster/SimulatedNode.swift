@@ -8,6 +8,10 @@ public final class SimulatedNode {
     public let place: Int
     public var nodeID: String
     public var address: String
+    /// The address that the node gives to others, if that is not ``address``. It leads nowhere.
+    public var advertisedAddress: String?
+    /// The directories that it used under earlier node IDs.
+    var formerDisks: [SimulatedDisk] = []
     /// Further names of the machine.
     public var aliases: [String] = []
     /// The release of its program.

@@ -1,6 +1,7 @@
 import Bytes
 import Raft
 import Replica
+import StateMachine
 
 // Requests and answers between nodes: each request has one end, an answer or a failure.
 
@@ -19,7 +20,8 @@ extension Simulation {
             sender: node.place, boot: node.boot, recipient: recipient, context: context, channel: channel, sentAt: now)
         let exchange = network.open(opened)
         if let links { return links.send(request, as: opened, id: exchange, now: now, using: &random) }
-        let timeout = now.advanced(byMicroseconds: network.settings.timeoutMicroseconds)
+        let limit = channel == .administration ? network.settings.administrationTimeoutMicroseconds : nil
+        let timeout = now.advanced(byMicroseconds: limit ?? network.settings.timeoutMicroseconds)
         queue.add(.failure(.lost(reason: "no answer in time"), exchange: exchange), at: timeout)
         if network.losesRequest?(request, node.place, recipient) == true { return }
         let copies = isDuplicated(request) ? 2 : 1
@@ -68,6 +70,9 @@ extension Simulation {
     func arrive(_ request: PeerRequest, exchange: UInt64, at recipient: Int) {
         let node = nodes[recipient]
         guard node.isRunning else { return fail(exchange, .notSent(reason: "connection refused")) }
+        if case .joinCheck = request.body, let release = Release(node.version), release < Release(0, 9) {
+            return fail(exchange, .unreadable(reason: "responded with status 400"))
+        }
         let token = network.token(for: exchange, at: recipient)
         if case .chunks(.hold(let hold)) = request.body { node.observedChunks.asked[token] = hold }
         deliver(.peerRequest(request, token: token), to: recipient, boot: node.boot)

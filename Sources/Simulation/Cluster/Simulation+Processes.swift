@@ -51,8 +51,8 @@ extension Simulation {
             PeerSpecification(nodeID: settings.namesPeers ? $0.nodeID : nil, address: $0.address)
         }
         let formation = Formation(
-            identity: identity, address: node.address, isAddressExplicit: node.isAddressExplicit,
-            peers: node.peers ?? founders,
+            identity: identity, address: node.advertisedAddress ?? node.address,
+            isAddressExplicit: node.isAddressExplicit, peers: node.peers ?? founders,
             needsEverybody: node.joinSettings != nil || settings.replica.healing.joinsPeers)
         return try ReplicaStart.recover(
             identity: identity, formation: formation, cluster: format.clusterID, formerCluster: format.formerClusterID,
@@ -71,6 +71,7 @@ extension Simulation {
         node.restartsAfterTurn = false
         var settings = settings.replica
         settings.join = node.joinSettings
+        settings.predecessors = node.formerDisks.compactMap { Predecessor(in: $0) }
         settings.maxFormat = node.maxFormat
         settings.placement.priority = node.leaderPriority
         settings.maxHistorySize = settings.maxHistorySize.map { $0 * UInt64(node.place + 1) }
@@ -152,8 +153,17 @@ extension Simulation {
         precondition(!nodes[place].isRunning, "a running node is not wiped")
         forgetInstance(of: nodes[place])
         nodes[place].disk = SimulatedDisk()
+        nodes[place].formerDisks = []
         nodes[place].disk.ignoresSync = settings.ignoresSync
         nodes[place].observedChunks = ObservedChunks()
+    }
+
+    /// Gives a stopped node another `--node-id`, and so an empty directory beside its old one.
+    public func rename(_ place: Int, to nodeID: String) {
+        let disks = nodes[place].formerDisks + [nodes[place].disk]
+        wipe(place)
+        nodes[place].formerDisks = disks
+        nodes[place].nodeID = nodeID
     }
 
     /// Drops what the checks know about the node's log: it returns as another instance.

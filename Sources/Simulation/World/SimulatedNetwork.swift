@@ -148,6 +148,8 @@ public struct NetworkSettings: Sendable {
     public var keepsOrder = true
     /// The time after which a sender gives up.
     public var timeoutMicroseconds: UInt64 = 1_000_000
+    /// Replaces it for operators' requests.
+    public var administrationTimeoutMicroseconds: UInt64?
 
     public init() {}
 }

@@ -99,7 +99,7 @@ import Testing
         #expect(
             Self.reason(Self.appendEntries(previous: (4, 3), entries: [(5, 3)]))
                 == .malformed("entry's kind: 3 is unknown"))
-        #expect(Self.reason(Self.frame(kind: 18) { _ in }) == .unknownKind(18))
+        #expect(Self.reason(Self.frame(kind: 19) { _ in }) == .unknownKind(19))
     }
 
     @Test func positionsCanExist() {

@@ -63,6 +63,8 @@ enum Samples {
         request(header, .suspend(.claim(members: peers, isCertain: true))),
         request(header, .suspend(.companion)),
         request(header, .ping(Ping(padding: [0, 0]))),
+        request(header, .joinCheck(.callback(address: "b:2"))),
+        request(header, .joinCheck(.target)),
     ]
 
     static let responses: [PeerResponse] = [
@@ -115,6 +117,8 @@ enum Samples {
             .ping(condition { ($0.isCongested, $0.priority, $0.quorumRoundTripMicroseconds) = (true, 5, 100_000) })),
         response(header, .ping(condition { ($0.canLead, $0.isLeaderless) = (false, true) })),
         response(header, .ping(condition { ($0.links.reachesRequester, $0.links.unreachedVoters) = (false, 1) })),
+        response(header, .joinCheck("b:2")),
+        response(header, .joinCheck(nil)),
     ]
 
     private static func condition(_ change: (inout MemberCondition) -> Void) -> MemberCondition {

@@ -68,7 +68,7 @@ enum EngineText {
         case .heartbeat(let heartbeat): "heartbeat round \(heartbeat.round) commit \(heartbeat.leaderCommit)"
         case .timeoutNow: "TimeoutNow"
         case .hello, .readIndex, .renewLeases, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping, .suspend:
+            .ping, .suspend, .joinCheck:
             "not of the engine"
         }
     }
@@ -86,7 +86,7 @@ enum EngineText {
         case .timeoutNow: "TimeoutNow received"
         case .refused(let refusal): "refused \(refusal)"
         case .hello, .readIndex, .propose, .installSnapshot, .administer, .chunks, .leaseTime, .invite,
-            .ping:
+            .ping, .joinCheck:
             "not of the engine"
         }
     }

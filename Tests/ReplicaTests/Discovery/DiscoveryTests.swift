@@ -67,6 +67,9 @@ import Testing
     @Test(arguments: [false, true], [false, true])
     func onlyAnEmptyNodeThatInvitesNobodyAcceptsAnInvitation(hasData: Bool, isInviting: Bool) {
         let discovery = start()
+        var view = view
+        let member = Member(number: 1, nodeID: own.nodeID, address: "n1:7000", instance: own.instance)
+        view.configuration = Configuration(clusterID: .none, members: [member])
         if hasData { discovery.noteData() }
         if isInviting { discovery.noteInvitationSent() }
         let invitation = Invitation(address: "n2:7000", recipientTerm: 0, isMember: false)

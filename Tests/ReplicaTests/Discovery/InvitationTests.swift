@@ -128,6 +128,14 @@ import Tiers
         #expect(try simulation.get("key", at: 0) == "value")
     }
 
+    @Test(.slow) func aWriteThatWaitsAtAWipedMemberDoesNotMakeItServe() throws {
+        let simulation = try Self.wipedFounder()
+        simulation.start(0)
+        let write = simulation.submit(.put("own", "value"), to: 0)
+        #expect(!simulation.run(withinMilliseconds: 3_000) { simulation.isReady(0) })
+        #expect(simulation.answers[write] == nil && simulation.reason(0).contains("another data directory"))
+    }
+
     @Test func aClusterWithoutAMajorityStopsItsWipedMember() throws {
         let simulation = try Simulation.loneNodes(2)
         try simulation.change(.join(simulation.nodes[1]), at: 0)
