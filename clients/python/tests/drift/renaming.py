@@ -36,8 +36,8 @@ def pytest_load_initial_conftests(early_config):
 
 
 def is_unsupported(error):
-    """Whether it names the installed release and the tested ones."""
-    found = UNSUPPORTED.match(str(error))
+    """Whether it names the installed release and the tested ones. A copy quotes that error in its report."""
+    found = UNSUPPORTED.match(str(error).split("could not read the source: RaftdError: ", 1)[-1])
     return bool(found) and metadata.version(found[1]) == found[2]
 
 
