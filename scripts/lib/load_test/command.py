@@ -42,8 +42,9 @@ def main() -> int:
         results.problems += stopped.problems
         status = stopped.status
     except NodeFailure as failure:
-        results.problems.append(str(failure))
-        status = 1
+        # Ctrl-C also reaches a node that has been forked, but has not left this process group yet.
+        results.problems.append("Interrupted." if driver.interrupted_status else str(failure))
+        status = driver.interrupted_status or 1
 
     for finding in results.findings:
         print(finding, flush=True)

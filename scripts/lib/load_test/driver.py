@@ -42,6 +42,11 @@ class Driver:
             if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # Under nohup.
                 signal.signal(number, self._forward)
 
+    @property
+    def interrupted_status(self) -> int:
+        """The exit status after a signal; 0 without one."""
+        return 128 + self._signal if self._signal else 0
+
     def raise_load(self, endpoints: str) -> None:
         """Doubles the rate until two steps in a row fall short, since one stall is not saturation. Raises Stopped."""
         print(HEAD, flush=True)
@@ -121,7 +126,7 @@ class Driver:
             problems.append(
                 f"Keys may remain under bench/. Delete them: raftctl bench --cleanup --count 0 --endpoints {endpoints}"
             )
-        raise Stopped(128 + self._signal if self._signal else max(status, 1), *problems)
+        raise Stopped(self.interrupted_status or max(status, 1), *problems)
 
 
 def _parse(output: bytes) -> Step | None:
