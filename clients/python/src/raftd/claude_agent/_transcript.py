@@ -57,9 +57,10 @@ def outcomes(entries: list[Entry], transcript: list[Entry]) -> list[Entry]:
 
 
 def is_readable(entries: Sequence[Entry]) -> bool:
-    """Whether the messages have the fields on which the history depends."""
-    messages = (each for each in entries if each.get("type") in ("user", "assistant"))
-    return all(each.keys() >= {"uuid", "parentUuid", "message"} for each in messages)
+    """False if a message names its parent in an unknown field. A stand-in for the CLI may name none."""
+    uuids = [each["uuid"] for each in entries if each.get("uuid")]
+    unlinked = (each for each in entries if "message" in each and "parentUuid" not in each)
+    return not any(value in uuids for each in unlinked for value in each.values() if value != each.get("uuid"))
 
 
 def starting_call(subagent: Sequence[Entry]) -> str | None:
