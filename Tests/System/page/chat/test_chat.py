@@ -68,6 +68,8 @@ def test_chats_are_listed_continued_and_exported(visit, model, request):
 
     tab.page.get_by_label("Search").fill("pebble")
     expect(tab.titles).to_have_text(["Pebble."])
+    # On one line, a long excerpt would be cut off before its match.
+    expect(tab.titles).to_have_css("white-space", "normal")
     tab.page.get_by_label("Search").clear()
     expect(tab.titles).to_have_count(3)
 
