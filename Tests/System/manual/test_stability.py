@@ -1,0 +1,43 @@
+"""docs/stability.md names the versions that the test jobs use."""
+
+import re
+
+from raftd._frameworks import TESTED
+from testbed.history import RELEASED, releases
+from testbed.packages import pins
+from testbed.programs import REPOSITORY
+
+DEBIAN = {"bookworm": "12", "trixie": "13"}
+
+
+def find(pattern: str, files: str) -> list[str]:
+    """Reads the jobs' sources, since one feature's tests may not import another's."""
+    found = [each for path in REPOSITORY.glob(files) for each in re.findall(pattern, path.read_text())]
+    assert found, f"{files} no longer has {pattern}: update this test"
+    return found
+
+
+def ordered(versions: list[str]) -> list[str]:
+    return sorted(set(versions), key=lambda version: [int(part) for part in version.split(".")])
+
+
+def test_the_tables_have_exactly_the_versions_of_the_jobs():
+    released = list(releases())
+    (first_client,) = find(r'release != "(.+?)"', "Tests/System/compatibility/test_released_clients.py")
+    pythons = ordered(find(r'"python=(3\.\d+)', "Tests/System/compatibility/interpreters.py"))
+    pinned = dict(re.sub(r"\[.*]", "", pin).split("==") for pin in pins("dev"))
+    versions = {
+        "Stored data": [each for each in released if (RELEASED / each / "data.tar.xz").exists()],
+        "Rolling upgrade and rollback": find(r'LAST_\w+ = "(.+)"', "Tests/System/upgrades/rolling.py"),
+        "Released clients and their tests": released[released.index(first_client) :],
+        "Debian on x86-64": [DEBIAN[each] for each in find(r'bootstrap\(\w+, "(\w+)"', "Tests/System/packaging/*.py")],
+        "Swift": find(r"swift:([\d.]+)-", "deploy/container/Containerfile"),
+        **{f"`{package}`": [oldest, pinned[package]] for package, (oldest, _) in TESTED.items()},
+    }
+    expected = {name: ", ".join(ordered(each)) for name, each in versions.items()}
+    expected["Python"] = f"{pythons[0]} to {pythons[-1]}"
+    assert dict(find(r"(?m)^\| (.+) \| (\d.*) \|$", "docs/stability.md")) == expected
+
+
+def test_the_readme_links_the_page():
+    assert "](docs/stability.md)" in (REPOSITORY / "README.md").read_text()
