@@ -59,3 +59,22 @@ def test_a_lost_server_is_reported(generate, node):
     node.kill()
     with pytest.raises(NodeFailure, match="loadgen: .* server"):
         generator.send(1)
+
+
+def test_scheduled_requests_are_not_sent_early(generate, node):
+    phase = generate(node, Load("grpc", "put", 2, 20)).run_at(rate=50, seconds=0.4)
+    assert outcome(phase) == (20, 0, "")
+    assert phase.seconds > 0.3
+
+
+def test_latency_includes_the_wait_for_a_free_client(generate, node):
+    phase = generate(node, Load("grpc", "put", 1, 1)).run_at(rate=10**9, seconds=100e-9)
+    assert outcome(phase) == (100, 0, "")
+    assert phase.max_ms > 0.5 * 1000 * phase.seconds
+
+
+def test_a_stop_ends_only_the_current_schedule(generate, node):
+    generator = generate(node, Load("grpc", "put", 1, 1))
+    generator.send(1)
+    assert 0 < generator.run_at(rate=10, seconds=600, should_stop=lambda: True).succeeded < 6000
+    assert generator.run_at(rate=100, seconds=0.1).succeeded == 10

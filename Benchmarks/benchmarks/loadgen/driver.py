@@ -1,7 +1,10 @@
 """Compiles and runs the load generator."""
 
 import json
+import select
+import signal
 import subprocess
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,6 +13,8 @@ from testbed import children
 from testbed.node import NodeFailure
 
 from .compiler import compile_c
+
+POLL_SECONDS = 1.0
 
 
 @dataclass(frozen=True)
@@ -78,12 +83,19 @@ class Generator:
     def send(self, requests: int) -> Phase:
         return self._run(f"requests {requests}\n")
 
-    def _run(self, command: str) -> Phase:
+    def run_at(self, rate: int, seconds: float, should_stop: Callable[[], bool] | None = None) -> Phase:
+        """Schedules `rate` requests a second. Polls `should_stop`, which can end the schedule early."""
+        return self._run(f"requests {max(1, round(rate * seconds))} rate {rate}\n", should_stop)
+
+    def _run(self, command: str, should_stop: Callable[[], bool] | None = None) -> Phase:
         """Raises NodeFailure if the process has ended, as it does when a connection breaks or the server hangs."""
         assert self._process.stdin and self._process.stdout
         # If it has ended, its output has the reason.
         with suppress(BrokenPipeError):
             self._process.stdin.write(command.encode())
+        while should_stop and not select.select([self._process.stdout], [], [], POLL_SECONDS)[0]:
+            if should_stop():
+                self._process.send_signal(signal.SIGUSR1)
         line = self._process.stdout.readline().decode(errors="replace").strip()
         if not line.startswith("{"):
             raise NodeFailure(line or f"the load generator ended with status {self._process.wait()}")

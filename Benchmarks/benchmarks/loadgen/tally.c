@@ -12,9 +12,9 @@ void tally_reset(Tally *tally) {
     *tally = (Tally){.latencies_us = latencies};
 }
 
-void tally_begin_request(Tally *tally, Client *client) {
+void tally_begin_request(Tally *tally, Client *client, uint64_t due_ns) {
     client->is_waiting = true;
-    client->sent_ns = tally->now_ns;
+    client->sent_ns = due_ns;
     tally->sent++;
 }
 

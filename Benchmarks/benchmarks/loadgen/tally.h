@@ -19,7 +19,8 @@ typedef struct {
 // Empties the tally and keeps its memory.
 void tally_reset(Tally *tally);
 
-void tally_begin_request(Tally *tally, Client *client);
+// The request's latency counts from `due_ns`.
+void tally_begin_request(Tally *tally, Client *client, uint64_t due_ns);
 
 // `error` is NULL for a correct response. `detail` is the server's own text, and may be empty.
 void tally_end_request(Tally *tally, Client *client, const char *error, Slice detail);
