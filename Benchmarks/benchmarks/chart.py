@@ -1,19 +1,20 @@
 """Usage: scripts/measure/chart
 
 Draws docs/images/performance.svg from every comparison that is recorded in docs/benchmarks. Run it after --record of
-scripts/measure/conversations, langgraph-chat, streams or peers.
+scripts/measure/conversations, langgraph-chat, streams, steady or peers.
 """
 
-import json
 import math
 from collections.abc import Iterator
 from html import escape
 from statistics import median
+from typing import Any
 
 from testbed.files import replace
 from testbed.programs import REPOSITORY
 from testbed.running import Arguments, run
 
+from benchmarks import records
 from benchmarks.comparisons import FOLDER, Comparison, recorded
 
 IMAGE = REPOSITORY / "docs" / "images" / "performance.svg"
@@ -49,23 +50,30 @@ def all_recorded() -> Groups:
         "OpenAI Agents SDK sessions": recorded("conversations"),
         "LangGraph checkpoints": recorded("langgraph-chat"),
         "Live streams": recorded("streams"),
-        "Keys and logs": list(peer_comparisons()),
+        "Keys and logs": [*steady_comparisons(), *peer_comparisons()],
     }
 
 
 def peer_comparisons() -> Iterator[Comparison]:
     """The rate in each row that has a peer, and the memory after the row in which all systems get equal writes."""
-    document = json.loads((FOLDER / "peers.json").read_text())
+    rows = records.rows(FOLDER / "peers.json")
+    for name, row in rows.items():
+        yield from _compare(name, row, "rate", "/s")
+    yield from _compare("Memory after put-1000-long", rows["put-1000-long"], "memory_mib", "MiB")
 
-    def compare(workload: str, row: str, figure: str, unit: str) -> Comparison:
-        runs = document["rows"][row]["runs"]
-        medians = {system: median(each[figure] for each in rounds) for system, rounds in runs.items()}
-        raftd = medians.pop("raftd")
-        peers = {f"{PEER_NAMES[system]} {document['versions'][system]}": value for system, value in medians.items()}
-        return Comparison(workload, unit, raftd, peers)
 
-    yield from (compare(name, name, "rate", "/s") for name, row in document["rows"].items() if len(row["runs"]) > 1)
-    yield compare("Memory after put-1000-long", "put-1000-long", "memory_mib", "MiB")
+def steady_comparisons() -> Iterator[Comparison]:
+    for row in records.rows(FOLDER / "steady.json").values():
+        yield from _compare("p99 at {rate:,} puts/s, {keys:,} keys".format(**row["load"]), row, "p99_ms", "ms")
+
+
+def _compare(workload: str, row: dict[str, Any], figure: str, unit: str) -> Iterator[Comparison]:
+    """Nothing unless the row has raftd and a peer."""
+    medians = {system: median(each[figure] for each in rounds) for system, rounds in row["runs"].items()}
+    versions = row["environment"]["versions"]
+    peers = {f"{PEER_NAMES[name]} {versions[name]}": value for name, value in medians.items() if name in PEER_NAMES}
+    if peers and "raftd" in medians:
+        yield Comparison(workload, unit, medians["raftd"], peers)
 
 
 def draw(groups: Groups) -> str:

@@ -43,9 +43,10 @@ def add_record_option(parser: argparse.ArgumentParser, name: str) -> None:
     parser.add_argument("--record", action="store_const", const=path, help=f"write {path.relative_to(REPOSITORY)}")
 
 
-def record(path: Path, comparisons: list[Comparison]) -> None:
+def record(path: Path, comparisons: list[Comparison], **details: object) -> None:
+    """`details` are further fields of the file, which the chart ignores."""
     rows = [asdict(each) for each in comparisons]
-    document = environment({"raftd": Programs.find().raftd}) | {"comparisons": rows}
+    document = environment({"raftd": Programs.find().raftd}) | {"comparisons": rows} | details
     replace(path, json.dumps(document, indent=1) + "\n")
 
 

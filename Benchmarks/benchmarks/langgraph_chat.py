@@ -1,4 +1,4 @@
-"""Usage: scripts/measure/langgraph-chat [--threads N] [--long TURNS] [--record]
+"""Usage: scripts/measure/langgraph-chat [--threads N] [--long TURNS] [--record] [OPTION...]
 
 A LangGraph chat with MessagesState and 1 KB of text per turn, on three raftd nodes and on one PostgreSQL server. They
 alternate, so other load on the machine affects both. Each step waits for its checkpoint. The nodes archive every entry
@@ -9,7 +9,8 @@ PostgreSQL is installed with micromamba.
 import time
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+from importlib import import_module
 from itertools import pairwise
 from multiprocessing import get_context
 from pathlib import Path
@@ -22,25 +23,28 @@ from raftd import Client
 from testbed.archive import wait_archived
 from testbed.cluster import Cluster
 from testbed.databases import postgres
+from testbed.figures import markdown_head, markdown_row
 from testbed.packages import require
 from testbed.programs import Programs
 from testbed.running import Arguments, run
 from testbed.timings import STEADY_FLAGS
 
-from benchmarks import comparisons, database_peers
+from benchmarks import baseline, comparisons, database_peers
 from benchmarks.peers.report import version
+from benchmarks.rounds import interleave
 
 TURNS = 100
 WINDOW = 5
 """The turns at each end of a chat that are timed. A turn is a load and three checkpoints."""
 STEPS = 10
 """Of an agent's loop, which adds a reply at each."""
-SYSTEMS = ("raftd", "PostgreSQL")
+PACKAGES = {"raftd": "raftd", baseline.NAME: baseline.PACKAGE}
+"""The client of each raftd cluster."""
 RANDOM = Random(0)
 TABLES = "SELECT sum(pg_total_relation_size(relid))::bigint FROM pg_stat_user_tables"
 
-Row = tuple[str, list[float], str]
-"""A workload, its figure on each of SYSTEMS, and their unit."""
+Row = tuple[str, dict[str, float], str]
+"""A workload, its figure on each system, and their unit."""
 
 
 def main() -> int:
@@ -48,58 +52,75 @@ def main() -> int:
     parser.add_argument("--threads", type=int, default=10, help=f"chats of {TURNS} turns")
     parser.add_argument("--long", type=int, default=1100, metavar="TURNS", help="of one more chat, only on raftd")
     comparisons.add_record_option(parser, "langgraph-chat")
+    baseline.add_option(parser)
+    parser.add_argument("--baseline-client", type=baseline.client_in, metavar="CHECKOUT", help="for --baseline")
     options = parser.parse_args()
+    if bool(options.baseline) != bool(options.baseline_client):
+        parser.error("give both --baseline and --baseline-client, or neither")
+    baseline.load_client(options.baseline_client)
     require("benchmarks")
     programs = database_peers.postgres_programs()
-    with (
-        TemporaryDirectory() as folder,
-        Cluster.on_free_ports(Programs.find(), Path(folder), STEADY_FLAGS) as cluster,
-        postgres(programs) as database,
-    ):
-        cluster.start()
-        cluster.wait_upgraded()
-        urls = {"raftd": cluster.wait_leader().url, "PostgreSQL": database}
+    with TemporaryDirectory() as folder, postgres(programs) as database, ExitStack() as stack:
+        clusters = {}
+        urls = {"PostgreSQL": database}
+        for name, binary in ({"raftd": Programs.find().raftd} | baseline.binaries(options)).items():
+            binaries = Programs(binary, binary.with_name("raftctl"))
+            cluster = stack.enter_context(Cluster.on_free_ports(binaries, Path(folder) / name, STEADY_FLAGS))
+            cluster.start()
+            cluster.wait_upgraded()
+            clusters[name] = cluster
+            urls[name] = cluster.wait_leader().url
         rows = [*compare_chats(urls, options.threads), *compare_steps(urls, 3 * options.threads)]
         growth = measure_growth(urls["raftd"], options.long)
-        cluster.stop()
-        for node in cluster.nodes:
-            node.arguments.append("--archive-after=0")
-        cluster.start()
-        wait_archived(leader := cluster.wait_leader())
-        rows.append(compare_loads(urls | {"raftd": leader.url}, options.threads))
+        urls |= {name: archive_all(cluster) for name, cluster in clusters.items()}
+        rows.append(compare_loads(urls, options.threads, options.baseline_client))
     report(rows, f"PostgreSQL {version(str(programs / 'postgres'), '--version')}", options.record)
     print(*growth, sep="\n")
     return 0
 
 
+def archive_all(cluster: Cluster) -> str:
+    """Returns the URL of the new leader."""
+    cluster.stop()
+    for node in cluster.nodes:
+        node.arguments.append("--archive-after=0")
+    cluster.start()
+    wait_archived(leader := cluster.wait_leader())
+    return leader.url
+
+
+def medians_ms(seconds: dict[str, list[float]]) -> dict[str, float]:
+    return {system: 1000 * median(samples) for system, samples in seconds.items()}
+
+
 def compare_chats(urls: dict[str, str], threads: int) -> Iterator[Row]:
     from psycopg import connect
 
-    with saver_of("raftd", urls) as ours, saver_of("PostgreSQL", urls) as theirs:
-        theirs.setup()
-        graphs = dict(zip(SYSTEMS, (chat(ours), chat(theirs)), strict=True))
-        turns: dict[str, list[list[float]]] = {system: [[] for _ in range(TURNS)] for system in SYSTEMS}
+    with ExitStack() as stack:
+        savers = {system: stack.enter_context(saver_of(system, urls)) for system in urls}
+        savers["PostgreSQL"].setup()
+        graphs = {system: chat(saver) for system, saver in savers.items()}
+        turns: dict[str, list[list[float]]] = {system: [[] for _ in range(TURNS)] for system in urls}
         for thread in range(threads):
-            for turn in range(TURNS):
-                for system in SYSTEMS[:: 1 if (thread + turn) % 2 else -1]:
-                    turns[system][turn].append(say(graphs[system], str(thread)))
+            for turn, system in interleave(list(urls)[:: -1 if thread % 2 else 1], TURNS):
+                turns[system][turn].append(say(graphs[system], str(thread)))
     for first in (0, TURNS - WINDOW):
-        samples = [[each for turn in turns[system][first : first + WINDOW] for each in turn] for system in SYSTEMS]
-        yield f"Each of turns {first + 1} to {first + WINDOW}", [1000 * median(each) for each in samples], "ms"
+        samples = {system: [each for turn in turns[system][first : first + WINDOW] for each in turn] for system in urls}
+        yield f"Each of turns {first + 1} to {first + WINDOW}", medians_ms(samples), "ms"
+    sizes = {name: sum(size_of(urls[name], str(each)) for each in range(threads)) for name in urls if name in PACKAGES}
     with connect(urls["PostgreSQL"]) as connection:
-        [[tables]] = connection.execute(TABLES)
-    logs = sum(size_of(urls["raftd"], str(thread)) for thread in range(threads))
-    yield f"Size of a chat of {TURNS} turns", [logs / threads / 1e6, tables / threads / 1e6], "MB"
+        [[sizes["PostgreSQL"]]] = connection.execute(TABLES)
+    yield f"Size of a chat of {TURNS} turns", {system: size / threads / 1e6 for system, size in sizes.items()}, "MB"
 
 
 def compare_steps(urls: dict[str, str], threads: int) -> Iterator[Row]:
-    with saver_of("raftd", urls) as ours, saver_of("PostgreSQL", urls) as theirs:
+    with ExitStack() as stack:
+        savers = {system: stack.enter_context(saver_of(system, urls)) for system in urls}
         for turn in (1, TURNS):
-            times: list[list[float]] = [[], []]
-            for thread in range(threads):
-                for saver, samples in zip((ours, theirs), times, strict=True):
-                    samples += time_steps(saver, f"steps-{turn}-{thread}", turn)
-            yield f"A step at turn {turn}", [1000 * median(each) for each in times], "ms"
+            times: dict[str, list[float]] = {system: [] for system in urls}
+            for thread, system in interleave(list(urls), threads):
+                times[system] += time_steps(savers[system], f"steps-{turn}-{thread}", turn)
+            yield f"A step at turn {turn}", medians_ms(times), "ms"
 
 
 def time_steps(saver: Any, thread: str, turn: int) -> list[float]:
@@ -136,13 +157,13 @@ def measure_growth(url: str, turns: int) -> list[str]:
     ]
 
 
-def compare_loads(urls: dict[str, str], threads: int) -> Row:
-    times: dict[str, list[float]] = {system: [] for system in SYSTEMS}
-    with ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=1) as processes:
-        for thread in range(threads):
-            for system in SYSTEMS:
-                times[system].append(processes.submit(time_load, system, urls, str(thread)).result())
-    return f"Load {TURNS} turns in a new process", [1000 * median(times[each]) for each in SYSTEMS], "ms"
+def compare_loads(urls: dict[str, str], threads: int, baseline_client: Path | None) -> Row:
+    times: dict[str, list[float]] = {system: [] for system in urls}
+    for thread, system in interleave(list(urls), threads):
+        client = baseline_client if system == baseline.NAME else None
+        with ProcessPoolExecutor(1, get_context("spawn"), baseline.load_client, (client,)) as process:
+            times[system].append(process.submit(time_load, system, urls, str(thread)).result())
+    return f"Load {TURNS} turns in a new process", medians_ms(times), "ms"
 
 
 def time_load(system: str, urls: dict[str, str], thread: str) -> float:
@@ -159,12 +180,12 @@ def time_load(system: str, urls: dict[str, str], thread: str) -> float:
 @contextmanager
 def saver_of(system: str, urls: dict[str, str]) -> Iterator[Any]:
     from langgraph.checkpoint.postgres import PostgresSaver
-    from raftd.langgraph import RaftdSaver
 
-    if system == "raftd":
-        with Client(urls[system], timeout=50) as client:
+    if package := PACKAGES.get(system):
+        adapter = import_module(f"{package}.langgraph")
+        with import_module(package).Client(urls[system], timeout=50) as client:
             client.get("connect")
-            yield RaftdSaver(client)
+            yield adapter.RaftdSaver(client)
     else:
         with PostgresSaver.from_conn_string(urls[system]) as saver:
             yield saver
@@ -198,11 +219,14 @@ def size_of(url: str, thread: str) -> int:
 
 
 def report(rows: list[Row], peer: str, record: Path | None) -> None:
-    print(f"| | raftd | {peer} | ratio |\n| --- | ---: | ---: | ---: |")
+    clusters = [system for system in PACKAGES if system in rows[0][1]]
+    print(markdown_head("Medians", "", peer, *(title for system in clusters for title in (system, "ratio"))))
     results = []
-    for name, (ours, theirs), unit in rows:
-        print(f"| {name} | {ours:.2f} {unit} | {theirs:.2f} {unit} | {ours / theirs:.2f} |")
-        results.append(comparisons.Comparison(name, unit, round(ours, 2), {peer: round(theirs, 2)}))
+    for name, figures, unit in rows:
+        theirs = figures["PostgreSQL"]
+        cells = [f"{figures[system]:.2f} {unit} | {figures[system] / theirs:.2f}" for system in clusters]
+        print(markdown_row(name, f"{theirs:.2f} {unit}", *cells))
+        results.append(comparisons.Comparison(name, unit, round(figures["raftd"], 2), {peer: round(theirs, 2)}))
     if record:
         comparisons.record(record, results)
 

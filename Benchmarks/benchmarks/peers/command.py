@@ -8,21 +8,20 @@ long row crossed no snapshot, or a ratio of --want was missed.
 """
 
 import argparse
-import json
 import math
 import tempfile
 from pathlib import Path
 
-from testbed.files import replace
-from testbed.node import NodeFailure
 from testbed.programs import REPOSITORY, Programs
 from testbed.running import Arguments, run
 
+from benchmarks import baseline, records
 from benchmarks.loadgen.driver import build
 from benchmarks.peers import binaries, report
 from benchmarks.peers.results import Runs, missed_goals, peer_wins, problems
 from benchmarks.peers.rows import ALL_SYSTEMS, ROWS
 from benchmarks.peers.trial import Trial
+from benchmarks.rounds import measure_rounds
 
 RECORD = REPOSITORY / "docs" / "benchmarks" / "peers.json"
 
@@ -32,6 +31,7 @@ def main() -> int:
     found = binaries.find(options.systems, options.binaries)
     if "raftd" in options.systems:
         found = {"raftd": Programs.find().raftd} | found
+    found |= baseline.binaries(options)
     record = report.environment(found) | {"problems": [], "rows": {}}
     print(", ".join(map(" ".join, record["versions"].items())), report.TABLE_HEAD, sep="\n\n", flush=True)
     results: dict[str, Runs] = {}
@@ -47,7 +47,7 @@ def main() -> int:
             record["rows"][name] = report.row_record(row, seconds, results[name])
             record["problems"] += [f"{name}, {failure}" for failure in failures]
     if options.record:
-        replace(options.record, json.dumps(record, indent=1) + "\n")
+        records.write(options.record, record, keeps_other_rows=options.record == RECORD)
     wins = [f"{name}: {win}" for name, runs in results.items() for win in peer_wins(runs)]
     missed = missed_goals(results, dict(options.want))
     for title, lines in {"A peer is ahead": wins, "Problems": record["problems"], "Missed goals": missed}.items():
@@ -58,20 +58,8 @@ def main() -> int:
 
 def measure_row(trial: Trial, rounds: int) -> tuple[Runs, list[str]]:
     """The runs that yielded figures, and all problems."""
-    systems = [system for system in trial.row.systems if system in trial.binaries]
-    runs: Runs = {system: [] for system in systems}
-    failures = []
-    for number in range(rounds):
-        # Each round starts with the next system, so that none always follows the same one.
-        first = number % max(1, len(systems))
-        for system in systems[first:] + systems[:first]:
-            try:
-                runs[system].append(trial.run(system))
-                reasons = problems(trial.row, runs[system][-1])
-            except NodeFailure as failure:
-                reasons = [str(failure)]
-            failures += [f"{system}, round {number + 1}: {reason}" for reason in reasons]
-    return {system: finished for system, finished in runs.items() if finished}, failures
+    systems = [system for system in (*trial.row.systems, baseline.NAME) if system in trial.binaries]
+    return measure_rounds(systems, rounds, trial.run, lambda _, result: problems(trial.row, result))
 
 
 def parse() -> argparse.Namespace:
@@ -93,12 +81,18 @@ def parse() -> argparse.Namespace:
     )
     add("--binaries", type=Path, metavar="FOLDER", help="that has etcd and nats-server")
     add("--record", type=Path, nargs="?", const=RECORD, metavar="FILE", help="(default: docs/benchmarks/peers.json)")
+    baseline.add_option(parser)
     options = parser.parse_args()
     if options.record and not options.record.parent.is_dir():
         parser.error(f"--record: the folder {options.record.parent} does not exist")
     wanted = [name for name, _ in options.want]
     others = options.rows or ([] if wanted and not options.record else ROWS)
     options.rows = [name for name in ROWS if name in wanted or name in others]
+    if options.record == RECORD:
+        for name in options.rows:
+            measured = set(ROWS[name].systems) & set(options.systems)
+            if "raftd" not in measured or len(measured) < min(2, len(ROWS[name].systems)):
+                parser.error(f"the chart needs raftd and a peer in {name}: add to --systems, or give --record a file")
     return options
 
 

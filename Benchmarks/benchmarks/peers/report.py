@@ -28,12 +28,12 @@ def table_lines(name: str, runs: Runs) -> list[str]:
             f"{middle(rounds, 'p99_ms'):.2f}",
             f"{max(run.max_ms for run in rounds):,.0f}",
             f"{middle(rounds, 'nodes_cpu_us'):,.1f}",
-            f"{middle(rounds, 'loop_cpu_us'):.1f}" if is_raftd else "",
+            f"{middle(rounds, 'loop_cpu_us'):.1f}" if rounds[0].loop_cpu_us is not None else "",
             f"{middle(rounds, 'generator_cpu_us'):.1f}",
             f"{middle(rounds, 'memory_mib'):,.0f}",
         ]
         padded = [cell.rjust(len(column)) for cell, column in zip(cells, COLUMNS, strict=True)]
-        lines.append(f"| {name:14} | {system:5} | {' | '.join(padded)} |")
+        lines.append(f"| {name:14} | {system:8} | {' | '.join(padded)} |")
     return lines
 
 

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from statistics import median
 
-from .rows import Row
+from .rows import PEER_PROTOCOLS, Row
 
 
 @dataclass(frozen=True)
@@ -40,7 +40,7 @@ def middle(runs: list[Run], figure: str) -> float:
 
 def ratio(runs: Runs) -> float | None:
     """raftd's median rate over that of the fastest peer; None unless both were measured."""
-    peers = [middle(rounds, "rate") for system, rounds in runs.items() if system != "raftd"]
+    peers = [middle(rounds, "rate") for system, rounds in runs.items() if system in PEER_PROTOCOLS]
     return middle(runs["raftd"], "rate") / max(peers) if peers and "raftd" in runs else None
 
 
@@ -50,6 +50,8 @@ def peer_wins(runs: Runs) -> list[str]:
         return []
     wins = []
     for system, rounds in runs.items():
+        if system not in PEER_PROTOCOLS:
+            continue
         if middle(rounds, "rate") > middle(runs["raftd"], "rate"):
             wins.append(f"{system} has a higher rate")
         if middle(rounds, "p99_ms") < middle(runs["raftd"], "p99_ms"):

@@ -1,8 +1,11 @@
 """A cluster under measurement."""
 
 import os
+import shutil
 import time
 from abc import ABC, abstractmethod
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from testbed import children
@@ -32,6 +35,20 @@ class System(ABC):
     @abstractmethod
     def snapshot_indexes(self) -> list[int]:
         """The log index of each node's newest snapshot; 0 if it has none."""
+
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        """Deletes the folder afterwards, except after a failure."""
+        try:
+            self.start()
+            yield
+        except NodeFailure as failure:
+            raise NodeFailure(f"{failure}; data and logs are in {self.folder}") from None
+        finally:
+            self.kill()
+        shutil.rmtree(self.folder)
+        # The next run must not pay for the writeback of this one.
+        os.sync()
 
     def wait_leader(self) -> int:
         deadline = time.monotonic() + ELECTION_SECONDS

@@ -1,11 +1,8 @@
 """One run: a fresh cluster of one system under the load of one row."""
 
-import os
-import shutil
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from testbed.node import NodeFailure
 from testbed.running import fresh_folder
 
 from benchmarks.loadgen.driver import Generator
@@ -20,6 +17,12 @@ from .system import System
 WARM_UP_SECONDS = 0.5
 
 
+def new_system(name: str, binary: Path, folder: Path, operation: str) -> System:
+    if name == "nats":
+        return NatsSystem(binary, folder, operation)
+    return (EtcdSystem if name == "etcd" else RaftdSystem)(binary, folder)
+
+
 @dataclass(frozen=True)
 class Trial:
     binaries: dict[str, Path]
@@ -32,24 +35,9 @@ class Trial:
 
     def run(self, name: str) -> Run:
         """Raises NodeFailure if the run yields no figures, and then keeps its data and logs."""
-        folder = fresh_folder(f"peers-{name}")
-        system = self._system(name, folder)
-        try:
-            system.start()
-            result = self._measure(name, system)
-        except NodeFailure as failure:
-            raise NodeFailure(f"{failure}; data and logs are in {folder}") from None
-        finally:
-            system.kill()
-        shutil.rmtree(folder)
-        # The next run must not pay for the writeback of this one.
-        os.sync()
-        return result
-
-    def _system(self, name: str, folder: Path) -> System:
-        if name == "nats":
-            return NatsSystem(self.binaries[name], folder, self.row.load.operation)
-        return (EtcdSystem if name == "etcd" else RaftdSystem)(self.binaries[name], folder)
+        system = new_system(name, self.binaries[name], fresh_folder(f"peers-{name}"), self.row.load.operation)
+        with system.running():
+            return self._measure(name, system)
 
     def _measure(self, name: str, system: System) -> Run:
         leader = system.wait_leader()
@@ -79,7 +67,7 @@ class Trial:
             p99_ms=phase.p99_ms,
             max_ms=phase.max_ms,
             nodes_cpu_us=round(1e6 * nodes_seconds / phase.succeeded, 2),
-            loop_cpu_us=round(1e6 * loop_seconds / phase.succeeded, 2) if name == "raftd" else None,
+            loop_cpu_us=round(1e6 * loop_seconds / phase.succeeded, 2) if isinstance(system, RaftdSystem) else None,
             generator_cpu_us=round(1e6 * phase.cpu_seconds / phase.succeeded, 2),
             memory_mib=round(system.largest_resident_mib()),
             snapshot_advance=min(new - old for old, new in snapshots),
